@@ -50,7 +50,7 @@ async fn workload_client(client: &Client, name: &str) -> Result<Option<Client>> 
     let admin = pki::Ca::parse(certificate, Some(key))?.issue(&template, now())?;
     let access = Access {
         server: format!("https://{address}:{PORT}"),
-        authority: String::from_utf8(certificate.clone())?,
+        ca: String::from_utf8(certificate.clone())?,
         user: Pair {
             certificate: admin.certificate,
             key: admin.key.expose_str().context("the key is not PEM")?.to_owned(),

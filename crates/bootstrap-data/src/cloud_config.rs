@@ -16,7 +16,7 @@ pub(crate) const HEADER: &str = "## template: jinja\n#cloud-config\n";
 
 /// Why a setup cannot be written as cloud-config.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum RenderFault {
+pub enum RenderError {
     /// The path of a file cannot be used.
     #[error(
         "files[{index}].path {path:?} must be absolute, without control characters, and without template delimiters unless it uses instance data"
@@ -96,7 +96,7 @@ enum Text {
 }
 
 /// Writes a setup as cloud-config.
-pub fn cloud_config(setup: &NodeSetup) -> Result<SecretBytes, RenderFault> {
+pub fn cloud_config(setup: &NodeSetup) -> Result<SecretBytes, RenderError> {
     // `install` is only needed to remove k0s from a host, which cloud-init never does.
     let NodeSetup { files, commands, custom, install: _ } = setup;
     let write_files =
@@ -118,12 +118,12 @@ pub fn cloud_config(setup: &NodeSetup) -> Result<SecretBytes, RenderFault> {
     }
 }
 
-fn text(document: &Document<'_>) -> Result<SecretBytes, RenderFault> {
+fn text(document: &Document<'_>) -> Result<SecretBytes, RenderError> {
     // Only the contents of files are written as blocks. Folding would change commands, and the template engine removes
     // a newline after the end of a raw block, which may only be at the end of a command.
     let options = serde_saphyr::ser_options! { prefer_block_scalars: false, compact_list_indent: false };
     let yaml = serde_saphyr::to_string_with_options(document, options)
-        .map_err(|why| RenderFault::Yaml(why.to_string()))?;
+        .map_err(|why| RenderError::Yaml(why.to_string()))?;
     Ok(format!("{HEADER}{yaml}").into())
 }
 
@@ -144,11 +144,11 @@ fn append(document: &mut Document<'_>, users: Map<String, Value>) {
     }
 }
 
-fn write_file(index: usize, file: &File) -> Result<Entry<'_>, RenderFault> {
+fn write_file(index: usize, file: &File) -> Result<Entry<'_>, RenderError> {
     let File { path, content, permissions, owner, append, rendering } = file;
     let literal = !jinja::has_delimiters(path) || jinja::uses_instance_data(path);
     if !path.starts_with('/') || path.chars().any(char::is_control) || !literal {
-        return Err(RenderFault::Path { index, path: path.clone() });
+        return Err(RenderError::Path { index, path: path.clone() });
     }
     let plain = content.expose_str().filter(|text| text.chars().all(printable));
     let templated = |text: &str| match rendering {
@@ -158,7 +158,7 @@ fn write_file(index: usize, file: &File) -> Result<Entry<'_>, RenderFault> {
     };
     let kept = plain.filter(|text| templated(text) || !jinja::has_delimiters(text));
     if kept.is_none() && content.expose_str().map_or(*rendering == Rendering::Jinja, templated) {
-        return Err(RenderFault::NoText { index, path: path.clone() });
+        return Err(RenderError::NoText { index, path: path.clone() });
     }
     let (encoding, content) = match kept {
         Some(text) if text.contains('\n') => (None, Text::Block(LitString(text.to_owned()))),
@@ -175,15 +175,15 @@ fn write_file(index: usize, file: &File) -> Result<Entry<'_>, RenderFault> {
     }))
 }
 
-fn run(index: usize, command: &Command) -> Result<Value, RenderFault> {
+fn run(index: usize, command: &Command) -> Result<Value, RenderError> {
     let text = posix::text(command);
     if text.contains('\0') {
-        return Err(RenderFault::Nul { index });
+        return Err(RenderError::Nul { index });
     }
     if !jinja::has_delimiters(&text) || jinja::uses_instance_data(&text) {
         return Ok(text.into());
     }
-    jinja::raw(&text).map(Value::from).ok_or(RenderFault::Template { index })
+    jinja::raw(&text).map(Value::from).ok_or(RenderError::Template { index })
 }
 
 /// Whether a reader of YAML 1.1 returns this character unchanged from a block. That is not so for control characters,

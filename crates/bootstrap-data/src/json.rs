@@ -6,7 +6,7 @@ use base64::engine::general_purpose::STANDARD;
 use pki::SecretBytes;
 use serde::{Deserialize, Serialize};
 
-use crate::{Argv, Command, Custom, File, NodeSetup, ParseFault, Permissions, Rendering};
+use crate::{Argv, Command, Custom, File, NodeSetup, ParseError, Permissions, Rendering};
 
 /// The version of this format. An unknown version is refused, because an older release would ignore a part of it.
 const FORM: u32 = 1;
@@ -91,11 +91,11 @@ pub fn to_json(setup: &NodeSetup) -> SecretBytes {
 }
 
 /// Reads what [`to_json`] wrote.
-pub fn from_json(text: &[u8]) -> Result<NodeSetup, ParseFault> {
+pub fn from_json(text: &[u8]) -> Result<NodeSetup, ParseError> {
     let Setup { form, files, commands, custom, install } =
-        serde_json::from_slice(text).map_err(|why| ParseFault::Json(why.to_string()))?;
+        serde_json::from_slice(text).map_err(|why| ParseError::Json(why.to_string()))?;
     if form != FORM {
-        return Err(ParseFault::Json(format!(
+        return Err(ParseError::Json(format!(
             "the format has version {form}, but this release only supports version {FORM}"
         )));
     }
@@ -124,10 +124,10 @@ fn file_out(file: &File) -> JsonFile {
     }
 }
 
-fn file_in(file: JsonFile) -> Result<File, ParseFault> {
+fn file_in(file: JsonFile) -> Result<File, ParseError> {
     let JsonFile { path, content, permissions, owner, append, rendering } = file;
     let permissions: Permissions =
-        permissions.parse().map_err(|why: crate::PermissionsFault| ParseFault::Json(why.to_string()))?;
+        permissions.parse().map_err(|why: crate::PermissionsError| ParseError::Json(why.to_string()))?;
     let rendering = match rendering {
         JsonRendering::Auto => Rendering::Auto,
         JsonRendering::Literal => Rendering::Literal,
@@ -143,13 +143,13 @@ fn content_out(content: &SecretBytes) -> Content {
     }
 }
 
-fn content_in(content: Content) -> Result<SecretBytes, ParseFault> {
+fn content_in(content: Content) -> Result<SecretBytes, ParseError> {
     match content {
         Content::Text(text) => Ok(text.into()),
         Content::Base64(text) => STANDARD
             .decode(text)
             .map(SecretBytes::from)
-            .map_err(|_| ParseFault::Json("the content of a file is not valid base64".to_owned())),
+            .map_err(|_| ParseError::Json("the content of a file is not valid base64".to_owned())),
     }
 }
 

@@ -15,10 +15,10 @@ mod script;
 mod setup;
 mod user_text;
 
-pub use cloud_config::{RenderFault, cloud_config};
+pub use cloud_config::{RenderError, cloud_config};
 pub use download::download_commands;
 pub use json::{from_json, to_json};
-pub use parse::{ParseFault, parse};
+pub use parse::{ParseError, parse};
 pub use posix::{quote_posix, quote_systemd, shell};
 pub use script::{Phase, SCRIPT_NAME, SENTINEL, ScriptOptions, Step, with_bootstrap_script};
-pub use setup::{Argv, Command, Custom, File, NodeSetup, Permissions, PermissionsFault, Rendering};
+pub use setup::{Argv, Command, Custom, File, NodeSetup, Permissions, PermissionsError, Rendering};

@@ -20,7 +20,7 @@ const LARGEST: u64 = 100 << 20;
 
 /// Why a text cannot be read. The message never contains a part of it, because it is full of secrets.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum ParseFault {
+pub enum ParseError {
     /// It is not text.
     #[error("the bootstrap data is not UTF-8 text")]
     NoText,
@@ -68,14 +68,14 @@ struct WriteFile {
 /// The files and commands of a cloud-config, which may be one or several YAML documents or a MIME message. Keys other
 /// than `write_files` and `runcmd` are ignored. Templates are not filled in, but the raw blocks that
 /// [`crate::cloud_config`] writes are removed.
-pub fn parse(text: &[u8]) -> Result<NodeSetup, ParseFault> {
-    let text = std::str::from_utf8(text).map_err(|_| ParseFault::NoText)?;
+pub fn parse(text: &[u8]) -> Result<NodeSetup, ParseError> {
+    let text = std::str::from_utf8(text).map_err(|_| ParseError::NoText)?;
     let mut setup = NodeSetup::default();
     if user_text::is_mime(text) {
         for (index, part) in mime::parts(text)?.iter().enumerate() {
             let kind = part.lines().next().unwrap_or_default();
             if kind.starts_with("#!") || kind.starts_with("#include") || kind.starts_with("#cloud-boothook") {
-                return Err(ParseFault::Part { index: index + 1, kind: kind.to_owned() });
+                return Err(ParseError::Part { index: index + 1, kind: kind.to_owned() });
             }
             documents(part, &mut setup)?;
         }
@@ -85,11 +85,11 @@ pub fn parse(text: &[u8]) -> Result<NodeSetup, ParseFault> {
     Ok(setup)
 }
 
-fn documents(text: &str, setup: &mut NodeSetup) -> Result<(), ParseFault> {
+fn documents(text: &str, setup: &mut NodeSetup) -> Result<(), ParseError> {
     let documents: Vec<Option<Document>> =
         serde_saphyr::from_multiple_with_options(text, user_text::yaml_1_1()).map_err(|why| {
             let why = why.without_snippet().to_string();
-            ParseFault::Yaml(why.lines().next().unwrap_or_default().to_owned())
+            ParseError::Yaml(why.lines().next().unwrap_or_default().to_owned())
         })?;
     for Document { write_files, runcmd } in documents.into_iter().flatten() {
         for entry in write_files.into_iter().flatten() {
@@ -102,10 +102,10 @@ fn documents(text: &str, setup: &mut NodeSetup) -> Result<(), ParseFault> {
     Ok(())
 }
 
-fn file(index: usize, entry: WriteFile) -> Result<File, ParseFault> {
+fn file(index: usize, entry: WriteFile) -> Result<File, ParseError> {
     let WriteFile { path, content, permissions, encoding, owner, append } = entry;
     let error =
-        |field: &str, why: String| ParseFault::Field { path: format!("write_files[{index}].{field}"), why };
+        |field: &str, why: String| ParseError::Field { path: format!("write_files[{index}].{field}"), why };
     if path.is_empty() {
         return Err(error("path", "it is empty; give an absolute path".to_owned()));
     }
@@ -123,7 +123,7 @@ fn mode(value: Option<Value>) -> Result<Permissions, String> {
         Some(Value::Number(number)) => format!("{:o}", number.as_u64().unwrap_or(u64::MAX)),
         Some(_) => return Err("it must be a string; write it like \"0644\"".to_owned()),
     };
-    text.parse().map_err(|why: crate::PermissionsFault| why.to_string())
+    text.parse().map_err(|why: crate::PermissionsError| why.to_string())
 }
 
 fn decode(content: &str, encoding: Option<&str>) -> Result<SecretBytes, String> {
@@ -146,8 +146,8 @@ fn decode(content: &str, encoding: Option<&str>) -> Result<SecretBytes, String> 
     }
 }
 
-fn command(index: usize, entry: Value) -> Result<Command, ParseFault> {
-    let error = |why: &str| ParseFault::Field { path: format!("runcmd[{index}]"), why: why.to_owned() };
+fn command(index: usize, entry: Value) -> Result<Command, ParseError> {
+    let error = |why: &str| ParseError::Field { path: format!("runcmd[{index}]"), why: why.to_owned() };
     let word = |value: Value| match value {
         Value::String(text) => Ok(text),
         Value::Number(number) => Ok(number.to_string()),

@@ -4,7 +4,7 @@
 use pki::SecretBytes;
 use sha2::{Digest as _, Sha256};
 
-use crate::{Command, File, NodeSetup, Permissions, RenderFault, jinja, posix, quote_posix};
+use crate::{Command, File, NodeSetup, Permissions, RenderError, jinja, posix, quote_posix};
 
 /// The last command of every setup. It creates the file that tells Cluster API of the success.
 pub const SENTINEL: &str = "mkdir -p /run/cluster-api && touch /run/cluster-api/bootstrap-success.complete";
@@ -92,7 +92,7 @@ pub fn with_bootstrap_script(
     mut files: Vec<File>,
     steps: &[Step],
     options: ScriptOptions<'_>,
-) -> Result<NodeSetup, RenderFault> {
+) -> Result<NodeSetup, RenderError> {
     let dir = options.working_dir.filter(|dir| !dir.is_empty()).unwrap_or(DIR).trim_end_matches('/');
     let path = format!("{dir}/{SCRIPT_NAME}");
     let text = script(steps, options.fail_on_command_error, &id(&files, steps))?;
@@ -119,17 +119,17 @@ fn id(files: &[File], steps: &[Step]) -> String {
 
 /// Our commands run in the shell of the script. Each command of the user is the input of a shell of its own, as a
 /// here-document, so it needs no quoting.
-fn script(steps: &[Step], fail_on_command_error: bool, id: &str) -> Result<SecretBytes, RenderFault> {
+fn script(steps: &[Step], fail_on_command_error: bool, id: &str) -> Result<SecretBytes, RenderError> {
     let mut text = beginning(steps, id);
     text.push_str(if fail_on_command_error { USERS_END } else { USERS_WARN });
     let templated = steps.iter().any(|step| jinja::uses_instance_data(&posix::text(&step.command)));
     for (index, Step { phase, command }) in steps.iter().enumerate() {
         let mut command = posix::unpiped(command);
         if command.contains('\0') {
-            return Err(RenderFault::Nul { index });
+            return Err(RenderError::Nul { index });
         }
         if templated && jinja::has_delimiters(&command) && !jinja::uses_instance_data(&command) {
-            command = jinja::raw_lines(&command).ok_or(RenderFault::Template { index })?;
+            command = jinja::raw_lines(&command).ok_or(RenderError::Template { index })?;
         }
         let phase_name = phase.name();
         let lines = if let Some(words) = phase.done_before() {

@@ -83,13 +83,13 @@ impl fmt::Display for Permissions {
 /// A text that is not a mode.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("permissions {0:?} are not an octal number between 0000 and 7777; write them like \"0644\"")]
-pub struct PermissionsFault(pub String);
+pub struct PermissionsError(pub String);
 
 impl FromStr for Permissions {
-    type Err = PermissionsFault;
+    type Err = PermissionsError;
 
     /// Reads an octal number, also with the prefix `0` or `0o`.
-    fn from_str(text: &str) -> Result<Self, PermissionsFault> {
+    fn from_str(text: &str) -> Result<Self, PermissionsError> {
         let digits = text.strip_prefix("0o").unwrap_or(text);
         let octal = !digits.is_empty() && digits.bytes().all(|digit| (b'0'..=b'7').contains(&digit));
         octal
@@ -97,7 +97,7 @@ impl FromStr for Permissions {
             .flatten()
             .filter(|bits| *bits <= 0o7777)
             .map(Self)
-            .ok_or_else(|| PermissionsFault(text.to_owned()))
+            .ok_or_else(|| PermissionsError(text.to_owned()))
     }
 }
 

@@ -6,7 +6,7 @@ use base64::engine::general_purpose::STANDARD;
 use pki::SecretBytes;
 use serde_json::{Map, Value};
 
-use crate::RenderFault;
+use crate::RenderError;
 
 /// The line between the parts. No line of our YAML begins like this, and the part of the user is base64 or was checked.
 const BOUNDARY: &str = "==k0smotron-bootstrap-part==";
@@ -28,7 +28,7 @@ pub(crate) enum Kind {
     Plain,
 }
 
-pub(crate) fn read(text: &SecretBytes) -> Result<UserText, RenderFault> {
+pub(crate) fn read(text: &SecretBytes) -> Result<UserText, RenderError> {
     let Some(text) = text.expose_str() else {
         return Ok(UserText::Other(Kind::Plain));
     };
@@ -36,7 +36,7 @@ pub(crate) fn read(text: &SecretBytes) -> Result<UserText, RenderFault> {
         if text.contains(BOUNDARY) {
             let why =
                 format!("it contains the MIME boundary {BOUNDARY:?}, which is reserved; choose another one");
-            return Err(RenderFault::Custom(why));
+            return Err(RenderError::Custom(why));
         }
         return Ok(UserText::Other(Kind::Mime));
     }

@@ -3,7 +3,7 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking, its helpers too")]
 
 use bootstrap_data::{
-    Argv, Command, Custom, File, NodeSetup, ParseFault, Permissions, RenderFault, Rendering, cloud_config,
+    Argv, Command, Custom, File, NodeSetup, ParseError, Permissions, RenderError, Rendering, cloud_config,
     parse, quote_posix, quote_systemd,
 };
 use pki::SecretBytes;
@@ -97,13 +97,13 @@ fn files_and_commands_that_are_impossible_are_refused_with_their_place() {
         ..NodeSetup::default()
     };
     for path in ["", "relative", "/a\nb", "/a\0b", "/{{x}}"] {
-        assert_eq!(error(file(path)), RenderFault::Path { index: 0, path: path.into() });
+        assert_eq!(error(file(path)), RenderError::Path { index: 0, path: path.into() });
     }
-    assert_eq!(error(command("a\0b")), RenderFault::Nul { index: 1 });
-    assert_eq!(error(command("{{x}} {% endraw %}")), RenderFault::Template { index: 1 });
+    assert_eq!(error(command("a\0b")), RenderError::Nul { index: 1 });
+    assert_eq!(error(command("{{x}} {% endraw %}")), RenderError::Template { index: 1 });
     let binary = File { rendering: Rendering::Jinja, ..File::new("/x", Permissions::PUBLIC, vec![0xff]) };
     let setup = NodeSetup { files: vec![binary], ..NodeSetup::default() };
-    assert!(matches!(error(setup), RenderFault::NoText { index: 0, .. }));
+    assert!(matches!(error(setup), RenderError::NoText { index: 0, .. }));
 }
 
 #[test]
@@ -151,7 +151,7 @@ fn invalid_data_is_refused_without_printing_it() {
     assert!(!broken.contains("hunter2"), "{broken}");
     let shape = error("write_files: hunter2\n");
     assert!(!shape.contains("hunter2"), "{shape}");
-    assert_eq!(parse(&[0xff]), Err(ParseFault::NoText));
+    assert_eq!(parse(&[0xff]), Err(ParseError::NoText));
     let part =
         "MIME-Version: 1.0\nContent-Type: multipart/mixed; boundary=b\n\n--b\n\n#!/bin/sh\nrm x\n--b--\n";
     assert!(error(part).starts_with("part 1 of the MIME message is #!/bin/sh"));

@@ -36,7 +36,7 @@ pub const STATIC: [&str; 8] = [
 /// A validation error of a configuration.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{path}: {why}")]
-pub struct ConfigFault {
+pub struct ConfigError {
     /// The path of the field, such as `spec.api` or `kind`.
     pub path: String,
     /// What is wrong there, with the value and the remedy.
@@ -59,12 +59,12 @@ pub struct Parts {
 impl ClusterConfig {
     /// From the configuration of a user, if there is one. A missing or empty `apiVersion` or `kind` is added; another
     /// one is refused.
-    pub fn from_user(given: Option<&Value>) -> Result<Self, ConfigFault> {
+    pub fn from_user(given: Option<&Value>) -> Result<Self, ConfigError> {
         let mut object = match given {
             None | Some(Value::Null) => Map::new(),
             Some(Value::Object(object)) => object.clone(),
             Some(other) => {
-                return Err(fault("k0s configuration", format!("must be an object, not {}", type_of(other))));
+                return Err(error("k0s configuration", format!("must be an object, not {}", type_of(other))));
             }
         };
         for (key, wanted) in [("apiVersion", API_VERSION), ("kind", KIND)] {
@@ -73,12 +73,12 @@ impl ClusterConfig {
                     object.insert(key.to_owned(), wanted.into());
                 }
                 Some(found) if found == wanted => {}
-                Some(found) => return Err(fault(key, format!("{found} must be {wanted:?} or be removed"))),
+                Some(found) => return Err(error(key, format!("{found} must be {wanted:?} or be removed"))),
             }
         }
         for section in ["spec", "metadata"] {
             if object.get(section).is_some_and(|value| !value.is_object() && !value.is_null()) {
-                return Err(fault(section, "must be an object".to_owned()));
+                return Err(error(section, "must be an object".to_owned()));
             }
         }
         Ok(Self(object))
@@ -206,7 +206,7 @@ impl ClusterConfig {
 
 /// Errors for changes that k0s cannot make in a cluster that exists. Effective values are compared, so it is no change
 /// to write down a default.
-pub fn changes_refused(old: &ClusterConfig, new: &ClusterConfig) -> Vec<ConfigFault> {
+pub fn changes_refused(old: &ClusterConfig, new: &ClusterConfig) -> Vec<ConfigError> {
     let fields = [
         ("spec.network.podCIDR", old.pod_cidr(), new.pod_cidr()),
         ("spec.network.serviceCIDR", old.service_cidr(), new.service_cidr()),
@@ -216,7 +216,7 @@ pub fn changes_refused(old: &ClusterConfig, new: &ClusterConfig) -> Vec<ConfigFa
         .into_iter()
         .filter(|(_, old, new)| old != new)
         .map(|(path, old, new)| {
-            fault(
+            error(
                 path,
                 format!("cannot change from {old:?} to {new:?} in a cluster that exists; set it back"),
             )
@@ -243,6 +243,6 @@ pub fn merge(theirs: &mut Value, ours: Value) {
     }
 }
 
-fn fault(path: &str, why: String) -> ConfigFault {
-    ConfigFault { path: path.to_owned(), why }
+fn error(path: &str, why: String) -> ConfigError {
+    ConfigError { path: path.to_owned(), why }
 }

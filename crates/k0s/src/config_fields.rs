@@ -3,7 +3,7 @@
 
 use serde_json::{Map, Value};
 
-use crate::{ConfigFault, Feature, Version};
+use crate::{ConfigError, Feature, Version};
 
 /// The possible values of a field.
 enum Field {
@@ -119,10 +119,10 @@ const SPEC: &[(&str, Field)] = &[
 
 /// An error for every field under `spec` that this version of k0s does not know. Some deeper fields, such as those of
 /// `calico` and `extensions.helm`, are not checked here, but only by k0s at its start.
-pub fn unknown_fields(spec: &Map<String, Value>, version: &Version) -> Vec<ConfigFault> {
-    let mut faults = Vec::new();
-    judge_keys("spec", spec, SPEC, version, &mut faults);
-    faults
+pub fn unknown_fields(spec: &Map<String, Value>, version: &Version) -> Vec<ConfigError> {
+    let mut errors = Vec::new();
+    judge_keys("spec", spec, SPEC, version, &mut errors);
+    errors
 }
 
 fn judge_keys(
@@ -130,46 +130,46 @@ fn judge_keys(
     found: &Map<String, Value>,
     known: &'static [(&'static str, Field)],
     version: &Version,
-    faults: &mut Vec<ConfigFault>,
+    errors: &mut Vec<ConfigError>,
 ) {
     for (key, value) in found {
         let path = format!("{path}.{key}");
         match known.iter().find(|(name, _)| name == key) {
-            Some((_, field)) => judge(&path, value, field, version, faults),
-            None => faults.push(unknown(path, version, "check its spelling, or remove it")),
+            Some((_, field)) => judge(&path, value, field, version, errors),
+            None => errors.push(unknown(path, version, "check its spelling, or remove it")),
         }
     }
 }
 
-fn judge(path: &str, value: &Value, field: &'static Field, version: &Version, faults: &mut Vec<ConfigFault>) {
+fn judge(path: &str, value: &Value, field: &'static Field, version: &Version, errors: &mut Vec<ConfigError>) {
     match (field, value) {
         (Any, _) | (_, Value::Null) => {}
         (Since(feature, _), _) if !feature.in_version(version) => {
-            faults.push(unknown(path.to_owned(), version, "remove it, or use a later version"));
+            errors.push(unknown(path.to_owned(), version, "remove it, or use a later version"));
         }
-        (Since(_, field), _) => judge(path, value, field, version, faults),
-        (Keys(known), Value::Object(found)) => judge_keys(path, found, known, version, faults),
+        (Since(_, field), _) => judge(path, value, field, version, errors),
+        (Keys(known), Value::Object(found)) => judge_keys(path, found, known, version, errors),
         (List(known), Value::Array(items)) => {
             for (index, item) in items.iter().enumerate() {
                 let path = format!("{path}[{index}]");
                 match item {
-                    Value::Object(found) => judge_keys(&path, found, known, version, faults),
-                    other => faults.push(wrong_type(path, other, "an object")),
+                    Value::Object(found) => judge_keys(&path, found, known, version, errors),
+                    other => errors.push(wrong_type(path, other, "an object")),
                 }
             }
         }
-        (Keys(_), other) => faults.push(wrong_type(path.to_owned(), other, "an object")),
-        (List(_), other) => faults.push(wrong_type(path.to_owned(), other, "a list")),
+        (Keys(_), other) => errors.push(wrong_type(path.to_owned(), other, "an object")),
+        (List(_), other) => errors.push(wrong_type(path.to_owned(), other, "a list")),
     }
 }
 
-fn unknown(path: String, version: &Version, remedy: &str) -> ConfigFault {
-    ConfigFault { path, why: format!("k0s {version} does not know this field; {remedy}") }
+fn unknown(path: String, version: &Version, remedy: &str) -> ConfigError {
+    ConfigError { path, why: format!("k0s {version} does not know this field; {remedy}") }
 }
 
 /// The value itself may be the address of a database with its password, so only its type is named.
-fn wrong_type(path: String, found: &Value, wanted: &str) -> ConfigFault {
-    ConfigFault { path, why: format!("must be {wanted}, not {}", type_of(found)) }
+fn wrong_type(path: String, found: &Value, wanted: &str) -> ConfigError {
+    ConfigError { path, why: format!("must be {wanted}, not {}", type_of(found)) }
 }
 
 /// The type of a value, for messages.
@@ -189,23 +189,23 @@ mod tests {
     use super::*;
     use serde_json::json;
 
-    fn faults(spec: &Value, version: &str) -> Vec<String> {
+    fn errors(spec: &Value, version: &str) -> Vec<String> {
         unknown_fields(spec.as_object().unwrap(), &version.parse().unwrap())
             .into_iter()
-            .map(|fault| fault.path)
+            .map(|error| error.path)
             .collect()
     }
 
     #[test]
     fn k0s7_a_field_of_a_later_version_is_reported_with_its_path() {
         let raw = json!({ "api": { "rawArgs": ["--v=2"] } });
-        assert_eq!(faults(&raw, "v1.33.13+k0s.0"), ["spec.api.rawArgs"]);
-        assert!(faults(&raw, "v1.34.1+k0s.0").is_empty());
+        assert_eq!(errors(&raw, "v1.33.13+k0s.0"), ["spec.api.rawArgs"]);
+        assert!(errors(&raw, "v1.34.1+k0s.0").is_empty());
         let konnectivity = json!({ "konnectivity": { "externalAddress": "h" } });
-        assert_eq!(faults(&konnectivity, "v1.32.9+k0s.0"), ["spec.konnectivity.externalAddress"]);
-        assert!(faults(&konnectivity, "v1.32.10+k0s.0").is_empty());
-        assert_eq!(faults(&json!({ "patches": [] }), "v1.35.7+k0s.0"), ["spec.patches"]);
-        assert!(faults(&json!({ "patches": [] }), "v1.36.3+k0s.0").is_empty());
+        assert_eq!(errors(&konnectivity, "v1.32.9+k0s.0"), ["spec.konnectivity.externalAddress"]);
+        assert!(errors(&konnectivity, "v1.32.10+k0s.0").is_empty());
+        assert_eq!(errors(&json!({ "patches": [] }), "v1.35.7+k0s.0"), ["spec.patches"]);
+        assert!(errors(&json!({ "patches": [] }), "v1.36.3+k0s.0").is_empty());
     }
 
     #[test]
@@ -215,7 +215,7 @@ mod tests {
             "workerProfiles": [{ "name": "a", "vals": {} }, 3], "telemetry": true, "storage": null,
         });
         assert_eq!(
-            faults(&spec, "v1.36.3+k0s.1"),
+            errors(&spec, "v1.36.3+k0s.1"),
             [
                 "spec.netwrok",
                 "spec.network.podCidr",
@@ -224,9 +224,9 @@ mod tests {
                 "spec.telemetry"
             ]
         );
-        let fault = &unknown_fields(spec.as_object().unwrap(), &"v1.36.3+k0s.1".parse().unwrap())[0];
+        let error = &unknown_fields(spec.as_object().unwrap(), &"v1.36.3+k0s.1".parse().unwrap())[0];
         assert_eq!(
-            fault.to_string(),
+            error.to_string(),
             "spec.netwrok: k0s v1.36.3+k0s.1 does not know this field; check its spelling, or remove it"
         );
     }
@@ -234,7 +234,7 @@ mod tests {
     #[test]
     fn a_value_of_a_wrong_type_is_not_quoted_because_it_may_contain_a_password() {
         let spec = json!({ "storage": { "kine": "postgres://user:password@host/db" } });
-        let fault = &unknown_fields(spec.as_object().unwrap(), &"v1.36.3+k0s.1".parse().unwrap())[0];
-        assert_eq!(fault.to_string(), "spec.storage.kine: must be an object, not a string");
+        let error = &unknown_fields(spec.as_object().unwrap(), &"v1.36.3+k0s.1".parse().unwrap())[0];
+        assert_eq!(error.to_string(), "spec.storage.kine: must be an object, not a string");
     }
 }

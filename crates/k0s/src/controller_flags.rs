@@ -1,13 +1,13 @@
 //! The command line of a control plane in a pod.
 
-use crate::{Flag, WordsFault, flags, is_workerish, names, split_words};
+use crate::{Flag, SplitError, flags, is_workerish, names, split_words};
 
 const DISABLE: &str = "--disable-components";
 const DYNAMIC: &str = "--enable-dynamic-config";
 
 /// Why `controlPlaneFlags` cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum FlagFault {
+pub enum FlagError {
     /// An item cannot be split into words.
     #[error("controlPlaneFlags[{index}] {item:?}: {why}")]
     Words {
@@ -16,7 +16,7 @@ pub enum FlagFault {
         /// The item.
         item: String,
         /// What is wrong with it.
-        why: WordsFault,
+        why: SplitError,
     },
     /// The flag would make the control plane a node too.
     #[error(
@@ -30,17 +30,17 @@ pub enum FlagFault {
 
 /// The arguments of `k0s controller`: first those of the user, then ours, unless the user has given the same flag. The
 /// components in `disable` are added to those that the user disables.
-pub fn controller_flags<S: AsRef<str>>(items: &[S], disable: &[&str]) -> Result<Vec<String>, FlagFault> {
+pub fn controller_flags<S: AsRef<str>>(items: &[S], disable: &[&str]) -> Result<Vec<String>, FlagError> {
     let mut arguments = Vec::new();
     for (index, item) in items.iter().map(AsRef::as_ref).enumerate() {
         let words = split_words(item);
-        arguments.extend(words.map_err(|why| FlagFault::Words { index, item: item.to_owned(), why })?);
+        arguments.extend(words.map_err(|why| FlagError::Words { index, item: item.to_owned(), why })?);
     }
     if is_workerish(&arguments) {
         let given = flags(&arguments)
             .into_iter()
             .find(|flag| (flag.name == "--enable-worker" || flag.name == "--single") && flag.is_true());
-        return Err(FlagFault::Worker { flag: given.map_or("--enable-worker", |flag| flag.name).to_owned() });
+        return Err(FlagError::Worker { flag: given.map_or("--enable-worker", |flag| flag.name).to_owned() });
     }
     let given = |names: &[&str]| flags(&arguments).iter().any(|flag| names.contains(&flag.name));
     let config = (!given(&["--config", "-c"])).then(|| format!("--config={}", names::CONFIG_PATH));
@@ -120,7 +120,7 @@ mod tests {
     #[test]
     fn flags_that_make_a_node_and_unquoted_shell_characters_are_refused() {
         let refusal = controller_flags(&["--debug", "--enable-worker"], &[]).unwrap_err();
-        assert_eq!(refusal, FlagFault::Worker { flag: "--enable-worker".into() });
+        assert_eq!(refusal, FlagError::Worker { flag: "--enable-worker".into() });
         let refusal = controller_flags(&["--debug", "--labels=$(id)"], &[]).unwrap_err();
         assert!(
             refusal.to_string().starts_with("controlPlaneFlags[1] \"--labels=$(id)\": unquoted '$'"),

@@ -32,7 +32,7 @@ pub enum Download {
 
 /// Why a `downloadURL` cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum DownloadFault {
+pub enum DownloadError {
     /// Another scheme, or none.
     #[error("downloadURL {0:?} must begin with http://, https:// or oci://")]
     Scheme(String),
@@ -53,7 +53,7 @@ impl Download {
         download_url: Option<&str>,
         version: Option<&Version>,
         install_dir: &str,
-    ) -> Result<Self, DownloadFault> {
+    ) -> Result<Self, DownloadError> {
         if pre_installed {
             return Ok(Self::PreInstalled);
         }
@@ -62,20 +62,20 @@ impl Download {
         if url.is_empty() || url == names::INSTALL_SCRIPT {
             return Ok(Self::Script { dir: dir.to_owned(), version: version.cloned() });
         }
-        let unparsable = || DownloadFault::Unparsable(url.to_owned());
+        let unparsable = || DownloadError::Unparsable(url.to_owned());
         if url.chars().any(|letter| letter.is_whitespace() || letter.is_control()) {
             return Err(unparsable());
         }
         let to = names::binary(dir);
-        let (scheme, rest) = url.split_once("://").ok_or_else(|| DownloadFault::Scheme(url.to_owned()))?;
+        let (scheme, rest) = url.split_once("://").ok_or_else(|| DownloadError::Scheme(url.to_owned()))?;
         if rest.is_empty() || rest.starts_with('/') {
             return Err(unparsable());
         }
         match scheme.to_ascii_lowercase().as_str() {
             "http" | "https" => Ok(Self::Fetch { url: url.to_owned(), to }),
-            "oci" if !rest.contains("@sha256:") => Err(DownloadFault::Digest(url.to_owned())),
+            "oci" if !rest.contains("@sha256:") => Err(DownloadError::Digest(url.to_owned())),
             "oci" => Ok(Self::Oci { reference: rest.to_owned(), to }),
-            _ => Err(DownloadFault::Scheme(url.to_owned())),
+            _ => Err(DownloadError::Scheme(url.to_owned())),
         }
     }
 }

@@ -2,7 +2,7 @@
 
 /// Why a line cannot be split.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum WordsFault {
+pub enum SplitError {
     /// An unquoted character that has a meaning for a shell.
     #[error("unquoted {0:?} has no effect, because no shell interprets the line; put it in single quotes")]
     Unquoted(char),
@@ -19,22 +19,22 @@ pub enum WordsFault {
 
 /// The words of a line. Quotes and backslashes work as in a POSIX shell; nothing is expanded; an unquoted
 /// `$`, backtick, `;`, `|`, `&`, `<`, `>` or newline is refused.
-pub fn split_words(line: &str) -> Result<Vec<String>, WordsFault> {
+pub fn split_words(line: &str) -> Result<Vec<String>, SplitError> {
     let mut words = Vec::new();
     let mut word: Option<String> = None;
     let mut letters = line.chars();
     while let Some(letter) = letters.next() {
         match letter {
             ' ' | '\t' => words.extend(word.take()),
-            '\0' => return Err(WordsFault::Nul),
-            '$' | '`' | ';' | '|' | '&' | '<' | '>' | '\n' => return Err(WordsFault::Unquoted(letter)),
+            '\0' => return Err(SplitError::Nul),
+            '$' | '`' | ';' | '|' | '&' | '<' | '>' | '\n' => return Err(SplitError::Unquoted(letter)),
             '\'' => single(&mut letters, word.get_or_insert_default())?,
             '"' => double(&mut letters, word.get_or_insert_default())?,
             '\\' => match letters.next() {
-                None => return Err(WordsFault::DanglingBackslash),
+                None => return Err(SplitError::DanglingBackslash),
                 // A backslash at the end of a line joins it with the next one.
                 Some('\n') => {}
-                Some('\0') => return Err(WordsFault::Nul),
+                Some('\0') => return Err(SplitError::Nul),
                 Some(quoted) => word.get_or_insert_default().push(quoted),
             },
             plain => word.get_or_insert_default().push(plain),
@@ -44,24 +44,24 @@ pub fn split_words(line: &str) -> Result<Vec<String>, WordsFault> {
     Ok(words)
 }
 
-fn single(letters: &mut impl Iterator<Item = char>, word: &mut String) -> Result<(), WordsFault> {
+fn single(letters: &mut impl Iterator<Item = char>, word: &mut String) -> Result<(), SplitError> {
     for letter in letters {
         match letter {
             '\'' => return Ok(()),
-            '\0' => return Err(WordsFault::Nul),
+            '\0' => return Err(SplitError::Nul),
             other => word.push(other),
         }
     }
-    Err(WordsFault::Open('\''))
+    Err(SplitError::Open('\''))
 }
 
-fn double(letters: &mut impl Iterator<Item = char>, word: &mut String) -> Result<(), WordsFault> {
+fn double(letters: &mut impl Iterator<Item = char>, word: &mut String) -> Result<(), SplitError> {
     while let Some(letter) = letters.next() {
         match letter {
             '"' => return Ok(()),
-            '\0' => return Err(WordsFault::Nul),
+            '\0' => return Err(SplitError::Nul),
             '\\' => match letters.next() {
-                None => return Err(WordsFault::Open('"')),
+                None => return Err(SplitError::Open('"')),
                 Some('\n') => {}
                 Some(special @ ('$' | '`' | '"' | '\\')) => word.push(special),
                 Some(other) => word.extend(['\\', other]),
@@ -69,7 +69,7 @@ fn double(letters: &mut impl Iterator<Item = char>, word: &mut String) -> Result
             other => word.push(other),
         }
     }
-    Err(WordsFault::Open('"'))
+    Err(SplitError::Open('"'))
 }
 
 #[cfg(test)]
@@ -98,11 +98,11 @@ mod tests {
     fn unquoted_characters_with_a_meaning_for_a_shell_are_refused() {
         for letter in ['$', '`', ';', '|', '&', '<', '>', '\n'] {
             let line = format!("--a{letter}b");
-            assert_eq!(split_words(&line), Err(WordsFault::Unquoted(letter)));
+            assert_eq!(split_words(&line), Err(SplitError::Unquoted(letter)));
         }
-        assert_eq!(split_words("'a"), Err(WordsFault::Open('\'')));
-        assert_eq!(split_words("\"a"), Err(WordsFault::Open('"')));
-        assert_eq!(split_words("a\\"), Err(WordsFault::DanglingBackslash));
-        assert_eq!(split_words("'a\0'"), Err(WordsFault::Nul));
+        assert_eq!(split_words("'a"), Err(SplitError::Open('\'')));
+        assert_eq!(split_words("\"a"), Err(SplitError::Open('"')));
+        assert_eq!(split_words("a\\"), Err(SplitError::DanglingBackslash));
+        assert_eq!(split_words("'a\0'"), Err(SplitError::Nul));
     }
 }

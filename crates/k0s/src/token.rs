@@ -37,7 +37,7 @@ impl Role {
 
 /// Why a text is not a join token. The message never contains a part of it (K0S-11).
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum TokenFault {
+pub enum TokenError {
     /// Not base64.
     #[error("the join token is not valid base64; copy all of it, as one line")]
     Base64,
@@ -67,12 +67,12 @@ pub struct BootstrapToken {
 
 impl BootstrapToken {
     /// From an existing id and secret.
-    pub fn new(id: &str, secret: &str) -> Result<Self, TokenFault> {
+    pub fn new(id: &str, secret: &str) -> Result<Self, TokenError> {
         if !of_alphabet(id, ID_LENGTH) {
-            return Err(TokenFault::Id);
+            return Err(TokenError::Id);
         }
         if !of_alphabet(secret, SECRET_LENGTH) {
-            return Err(TokenFault::Secret);
+            return Err(TokenError::Secret);
         }
         Ok(Self { id: id.to_owned(), secret: secret.to_owned().into() })
     }
@@ -85,7 +85,7 @@ impl BootstrapToken {
 
     /// A new secret for an existing id. Callers store the id before they create the token, so that only one is created
     /// even if they are interrupted (H-45).
-    pub fn generate_for(id: &str, mut fill: impl FnMut(&mut [u8])) -> Result<Self, TokenFault> {
+    pub fn generate_for(id: &str, mut fill: impl FnMut(&mut [u8])) -> Result<Self, TokenError> {
         Self::new(id, &draw(SECRET_LENGTH, &mut fill))
     }
 
@@ -95,8 +95,8 @@ impl BootstrapToken {
     }
 
     /// Reads `<id>.<secret>`.
-    pub fn parse(text: &str) -> Result<Self, TokenFault> {
-        let (id, secret) = text.split_once('.').ok_or(TokenFault::Id)?;
+    pub fn parse(text: &str) -> Result<Self, TokenError> {
+        let (id, secret) = text.split_once('.').ok_or(TokenError::Id)?;
         Self::new(id, secret)
     }
 
@@ -129,7 +129,7 @@ pub struct JoinToken {
     /// address has brackets.
     pub server: String,
     /// The certificate of the cluster's CA in PEM format.
-    pub authority: Vec<u8>,
+    pub ca: Vec<u8>,
     /// The bootstrap token.
     pub token: BootstrapToken,
 }
@@ -137,43 +137,43 @@ pub struct JoinToken {
 impl JoinToken {
     /// The text of the token: a kubeconfig, compressed with gzip, in base64, without a newline. Equal input gives equal
     /// text.
-    pub fn encode(&self) -> Result<SecretBytes, TokenFault> {
-        let Self { role, server, authority, token } = self;
+    pub fn encode(&self) -> Result<SecretBytes, TokenError> {
+        let Self { role, server, ca, token } = self;
         let kubeconfig = Kubeconfig {
             cluster: ENTRY.to_owned(),
             user: role.user().to_owned(),
             context: ENTRY.to_owned(),
             server: server.clone(),
-            authority: authority.clone(),
+            ca: ca.clone(),
             proxy_url: None,
             credentials: Credentials::Token(token.bearer()),
         };
-        let yaml = kubeconfig.to_yaml().map_err(|why| TokenFault::Kubeconfig(why.to_string()))?;
+        let yaml = kubeconfig.to_yaml().map_err(|why| TokenError::Kubeconfig(why.to_string()))?;
         // Writing to memory does not fail, so these errors are not expected.
         let mut gzip = GzBuilder::new().mtime(0).write(Vec::new(), Compression::best());
-        gzip.write_all(yaml.expose()).map_err(|_| TokenFault::Gzip)?;
-        let packed = gzip.finish().map_err(|_| TokenFault::Gzip)?;
+        gzip.write_all(yaml.expose()).map_err(|_| TokenError::Gzip)?;
+        let packed = gzip.finish().map_err(|_| TokenError::Gzip)?;
         Ok(STANDARD.encode(packed).into())
     }
 
     /// Reads a token, also one that k0s has made.
-    pub fn decode(text: &[u8]) -> Result<Self, TokenFault> {
-        let packed = STANDARD.decode(text.trim_ascii()).map_err(|_| TokenFault::Base64)?;
+    pub fn decode(text: &[u8]) -> Result<Self, TokenError> {
+        let packed = STANDARD.decode(text.trim_ascii()).map_err(|_| TokenError::Base64)?;
         let mut yaml = Vec::new();
         GzDecoder::new(packed.as_slice())
             .take(LARGEST)
             .read_to_end(&mut yaml)
-            .map_err(|_| TokenFault::Gzip)?;
-        let found = Kubeconfig::parse(&yaml).map_err(|why| TokenFault::Kubeconfig(why.to_string()))?;
+            .map_err(|_| TokenError::Gzip)?;
+        let found = Kubeconfig::parse(&yaml).map_err(|why| TokenError::Kubeconfig(why.to_string()))?;
         let role = [Role::Worker, Role::Controller]
             .into_iter()
             .find(|role| role.user() == found.user)
-            .ok_or(TokenFault::Role(found.user))?;
+            .ok_or(TokenError::Role(found.user))?;
         let Credentials::Token(bearer) = found.credentials else {
-            return Err(TokenFault::Kubeconfig("the user has no token".to_owned()));
+            return Err(TokenError::Kubeconfig("the user has no token".to_owned()));
         };
-        let token = BootstrapToken::parse(bearer.expose_str().ok_or(TokenFault::Id)?)?;
-        Ok(Self { role, server: found.server, authority: found.authority, token })
+        let token = BootstrapToken::parse(bearer.expose_str().ok_or(TokenError::Id)?)?;
+        Ok(Self { role, server: found.server, ca: found.ca, token })
     }
 }
 

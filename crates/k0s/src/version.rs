@@ -22,7 +22,7 @@ pub struct Version {
 /// Why a text is not a version.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("version {text:?}: {why}; write it like v1.36.3+k0s.1")]
-pub struct VersionFault {
+pub struct VersionError {
     /// The text.
     pub text: String,
     /// What is wrong with it.
@@ -36,7 +36,7 @@ impl Version {
     }
 
     /// The same as `parse`, but also reads `1` and `1.36`. Missing numbers are 0.
-    pub fn parse_lenient(text: &str) -> Result<Self, VersionFault> {
+    pub fn parse_lenient(text: &str) -> Result<Self, VersionError> {
         parse(text, 1)
     }
 
@@ -131,27 +131,27 @@ pub fn image_tag(version: &str) -> String {
 }
 
 impl FromStr for Version {
-    type Err = VersionFault;
+    type Err = VersionError;
 
-    fn from_str(text: &str) -> Result<Self, VersionFault> {
+    fn from_str(text: &str) -> Result<Self, VersionError> {
         parse(text, 3)
     }
 }
 
-fn parse(text: &str, fewest: usize) -> Result<Version, VersionFault> {
-    let fault = |why| VersionFault { text: text.to_owned(), why };
+fn parse(text: &str, fewest: usize) -> Result<Version, VersionError> {
+    let error = |why| VersionError { text: text.to_owned(), why };
     if text.is_empty() {
-        return Err(fault("it is empty"));
+        return Err(error("it is empty"));
     }
     if !text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+.-".contains(&byte)) {
-        return Err(fault("it may only contain letters, digits, '+', '.' and '-'"));
+        return Err(error("it may only contain letters, digits, '+', '.' and '-'"));
     }
     let (main, metadata) = match text.split_once('+') {
         Some((main, metadata)) => (main, Some(metadata)),
         None => (text, None),
     };
     if metadata == Some("") {
-        return Err(fault("nothing follows the '+'"));
+        return Err(error("nothing follows the '+'"));
     }
     let main = main.strip_prefix('v').unwrap_or(main);
     let (main, dashed) = dashed_build(main);
@@ -160,14 +160,14 @@ fn parse(text: &str, fewest: usize) -> Result<Version, VersionFault> {
         None => (main, None),
     };
     if prerelease == Some("") {
-        return Err(fault("nothing follows the '-'"));
+        return Err(error("nothing follows the '-'"));
     }
-    let numbers = three(numbers, fewest).ok_or_else(|| fault("it needs exactly three numbers"))?;
+    let numbers = three(numbers, fewest).ok_or_else(|| error("it needs exactly three numbers"))?;
     let (build, metadata) = match (dashed, metadata) {
-        (Some(_), Some(more)) if more.starts_with("k0s") => return Err(fault("it has two k0s suffixes")),
+        (Some(_), Some(more)) if more.starts_with("k0s") => return Err(error("it has two k0s suffixes")),
         (Some(build), more) => (Some(build), more.map(Box::from)),
         (None, None) => (None, None),
-        (None, Some(more)) => plus_build(more).ok_or_else(|| fault("a number must follow '+k0s.'"))?,
+        (None, Some(more)) => plus_build(more).ok_or_else(|| error("a number must follow '+k0s.'"))?,
     };
     Ok(Version { numbers, prerelease: prerelease.map(Box::from), build, metadata })
 }
@@ -246,9 +246,9 @@ impl std::hash::Hash for Version {
 }
 
 impl TryFrom<String> for Version {
-    type Error = VersionFault;
+    type Error = VersionError;
 
-    fn try_from(text: String) -> Result<Self, VersionFault> {
+    fn try_from(text: String) -> Result<Self, VersionError> {
         text.parse()
     }
 }

@@ -6,14 +6,14 @@ use std::io::{Read as _, Write as _};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use k0s::{BootstrapToken, JoinToken, Role, TokenFault};
+use k0s::{BootstrapToken, JoinToken, Role, TokenError};
 use proptest::prelude::*;
 
 fn token(role: Role, server: &str) -> JoinToken {
     JoinToken {
         role,
         server: server.to_owned(),
-        authority: b"-----BEGIN CERTIFICATE-----\n".to_vec(),
+        ca: b"-----BEGIN CERTIFICATE-----\n".to_vec(),
         token: BootstrapToken::new("abcdef", "0123456789abcdef").unwrap(),
     }
 }
@@ -64,7 +64,7 @@ fn tokens_of_k0s_can_be_read() {
     );
     let found = JoinToken::decode(format!("{text}\n").as_bytes()).unwrap();
     assert_eq!(found.role, Role::Controller);
-    assert_eq!(found.authority, b"hi");
+    assert_eq!(found.ca, b"hi");
     assert_eq!(found.token.id(), "abcdef");
 }
 
@@ -72,12 +72,12 @@ fn tokens_of_k0s_can_be_read() {
 fn each_error_in_a_token_has_a_message_of_its_own() {
     let good = unpack(token(Role::Worker, "https://h").encode().unwrap().expose());
     let error = |yaml: &str| JoinToken::decode(pack(yaml).as_bytes()).unwrap_err();
-    assert_eq!(JoinToken::decode(b"%%%").unwrap_err(), TokenFault::Base64);
-    assert_eq!(JoinToken::decode(b"aGk=").unwrap_err(), TokenFault::Gzip);
-    assert!(matches!(error("["), TokenFault::Kubeconfig(_)));
-    assert_eq!(error(&good.replace("kubelet-bootstrap", "admin")), TokenFault::Role("admin".into()));
-    assert_eq!(error(&good.replace("abcdef.", "ABCDEF.")), TokenFault::Id);
-    assert_eq!(error(&good.replace("0123456789abcdef", "0123")), TokenFault::Secret);
+    assert_eq!(JoinToken::decode(b"%%%").unwrap_err(), TokenError::Base64);
+    assert_eq!(JoinToken::decode(b"aGk=").unwrap_err(), TokenError::Gzip);
+    assert!(matches!(error("["), TokenError::Kubeconfig(_)));
+    assert_eq!(error(&good.replace("kubelet-bootstrap", "admin")), TokenError::Role("admin".into()));
+    assert_eq!(error(&good.replace("abcdef.", "ABCDEF.")), TokenError::Id);
+    assert_eq!(error(&good.replace("0123456789abcdef", "0123")), TokenError::Secret);
 }
 
 #[test]
@@ -106,11 +106,11 @@ fn all_characters_of_ids_and_secrets_are_equally_likely() {
 proptest! {
     #[test]
     fn a_token_that_is_written_can_be_read_back(
-        controller: bool, server in "https://[a-z0-9.:\\[\\]-]{1,40}", authority in prop::collection::vec(any::<u8>(), 0..2000),
+        controller: bool, server in "https://[a-z0-9.:\\[\\]-]{1,40}", ca in prop::collection::vec(any::<u8>(), 0..2000),
         id in "[a-z0-9]{6}", secret in "[a-z0-9]{16}",
     ) {
         let role = if controller { Role::Controller } else { Role::Worker };
-        let token = JoinToken { role, server, authority, token: BootstrapToken::new(&id, &secret).unwrap() };
+        let token = JoinToken { role, server, ca, token: BootstrapToken::new(&id, &secret).unwrap() };
         prop_assert_eq!(JoinToken::decode(token.encode().unwrap().expose()).unwrap(), token);
     }
 }

@@ -18,7 +18,7 @@ pub struct Kubeconfig {
     /// `https://host:port`.
     pub server: String,
     /// The certificate of the CA in PEM format. If it is empty, the CAs of the system are used.
-    pub authority: Vec<u8>,
+    pub ca: Vec<u8>,
     /// The proxy for all requests.
     pub proxy_url: Option<String>,
     /// The credentials of the user.
@@ -53,19 +53,19 @@ pub struct ClientKubeconfig {
     /// The proxy for all requests.
     pub proxy_url: Option<String>,
     /// The client certificate, see [`crate::cluster_admin`].
-    pub leaf: CertificateTemplate,
+    pub certificate: CertificateTemplate,
 }
 
 impl ClientKubeconfig {
     /// Generates the key and the certificate, and returns the YAML text.
     pub fn issue(&self, ca: &Ca, now: Timestamp) -> Result<SecretBytes, PkiError> {
-        let pair = ca.issue(&self.leaf, now)?;
+        let pair = ca.issue(&self.certificate, now)?;
         let kubeconfig = Kubeconfig {
             cluster: self.cluster.clone(),
             user: self.user.clone(),
             context: format!("{}@{}", self.user, self.cluster),
             server: self.server.clone(),
-            authority: ca.certificate_pem().into(),
+            ca: ca.certificate_pem().into(),
             proxy_url: self.proxy_url.clone(),
             credentials: Credentials::Certificate { certificate: pair.certificate.into(), key: pair.key },
         };

@@ -20,7 +20,7 @@ fn admin() -> ClientKubeconfig {
         user: "a-admin".into(),
         server: "https://10.0.0.1:30443".into(),
         proxy_url: None,
-        leaf: cluster_admin("kubernetes-admin", &["system:masters".into()], 365),
+        certificate: cluster_admin("kubernetes-admin", &["system:masters".into()], 365),
     }
 }
 
@@ -58,11 +58,11 @@ proptest! {
     fn what_is_written_is_read_back(
         names in prop::array::uniform4("[^\\x00-\\x08\\x0b-\\x1f\\x7f]{1,20}"),
         token in "[a-z0-9]{6}\\.[a-z0-9]{16}",
-        authority in prop::collection::vec(any::<u8>(), 0..100),
+        ca in prop::collection::vec(any::<u8>(), 0..100),
     ) {
         let [cluster, user, context, server] = names;
         let credentials = Credentials::Token(SecretBytes::from(token));
-        let written = Kubeconfig { cluster, user, context, server, authority, proxy_url: None, credentials };
+        let written = Kubeconfig { cluster, user, context, server, ca, proxy_url: None, credentials };
         let yaml = written.to_yaml().unwrap();
         prop_assert_eq!(Kubeconfig::parse(yaml.expose()).unwrap(), written);
     }

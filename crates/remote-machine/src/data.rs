@@ -102,7 +102,7 @@ pub(crate) fn is_private(mode: u32) -> bool {
 }
 
 /// Adds the user's own cloud-config, as cloud-init would do (C-13).
-fn with_custom(mut setup: NodeSetup) -> Result<NodeSetup, bootstrap_data::ParseFault> {
+fn with_custom(mut setup: NodeSetup) -> Result<NodeSetup, bootstrap_data::ParseError> {
     if let Some(custom) = setup.custom.take() {
         let more = parse(custom.text.expose())?;
         setup.files.extend(more.files);

@@ -16,7 +16,7 @@ pub struct Access {
     /// Its URL.
     pub server: String,
     /// The certificate of its CA, as PEM.
-    pub authority: String,
+    pub ca: String,
     /// The certificate and key of the user.
     pub user: Pair,
 }
@@ -28,7 +28,7 @@ impl Access {
         let config = json!({
             "apiVersion": "v1", "kind": "Config", "current-context": "testbed",
             "clusters": [{"name": "testbed", "cluster": {
-                "server": self.server, "certificate-authority-data": encode(&self.authority),
+                "server": self.server, "certificate-authority-data": encode(&self.ca),
             }}],
             "users": [{"name": "testbed", "user": {
                 "client-certificate-data": encode(&self.user.certificate), "client-key-data": encode(&self.user.key),

@@ -132,8 +132,8 @@ pub struct CertificateStatus {
     /// When it expires.
     pub not_after: Time,
     /// Whether it is a CA.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub authority: Option<bool>,
+    #[serde(rename = "authority", default, skip_serializing_if = "Option::is_none")]
+    pub is_ca: Option<bool>,
 }
 
 /// The part of the k0s configuration that was applied in the running cluster.
@@ -144,7 +144,7 @@ pub struct DynamicConfigStatus {
     pub digest: String,
     /// UID of the namespace `kube-system` of the cluster in which it was applied.
     #[serde(rename = "childUID", default, skip_serializing_if = "Option::is_none")]
-    pub child_uid: Option<String>,
+    pub workload_uid: Option<String>,
 }
 
 /// A change of the size of volumes that is in progress.

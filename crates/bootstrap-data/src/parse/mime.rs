@@ -3,15 +3,15 @@
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 
-use super::ParseFault;
+use super::ParseError;
 
 /// The decoded parts of a message, in order. Parts may contain parts themselves.
-pub(super) fn parts(message: &str) -> Result<Vec<String>, ParseFault> {
+pub(super) fn parts(message: &str) -> Result<Vec<String>, ParseError> {
     entity(&message.trim_start().replace("\r\n", "\n"))
 }
 
 /// The parts of a message or of a part. If it has no headers, it begins with the empty line after them.
-fn entity(text: &str) -> Result<Vec<String>, ParseFault> {
+fn entity(text: &str) -> Result<Vec<String>, ParseError> {
     let (headers, body) = match text.strip_prefix('\n') {
         Some(body) => ("", body),
         None => text.split_once("\n\n").unwrap_or((text, "")),
@@ -19,7 +19,7 @@ fn entity(text: &str) -> Result<Vec<String>, ParseFault> {
     let kind = header(headers, "content-type").unwrap_or_else(|| "text/plain".to_owned());
     if kind.to_ascii_lowercase().starts_with("multipart/") {
         let boundary =
-            boundary(&kind).ok_or_else(|| ParseFault::Yaml("the MIME message has no boundary".to_owned()))?;
+            boundary(&kind).ok_or_else(|| ParseError::Yaml("the MIME message has no boundary".to_owned()))?;
         let mut found = Vec::new();
         for part in between(body, &boundary) {
             found.extend(entity(&part)?);
@@ -34,10 +34,10 @@ fn entity(text: &str) -> Result<Vec<String>, ParseFault> {
             let bytes = STANDARD.decode(joined).ok();
             bytes
                 .and_then(|bytes| String::from_utf8(bytes).ok())
-                .ok_or_else(|| ParseFault::Yaml("a MIME part is not valid base64, or not text".to_owned()))?
+                .ok_or_else(|| ParseError::Yaml("a MIME part is not valid base64, or not text".to_owned()))?
         }
         other => {
-            return Err(ParseFault::Yaml(format!(
+            return Err(ParseError::Yaml(format!(
                 "MIME transfer encoding {other:?} is not supported; use base64"
             )));
         }

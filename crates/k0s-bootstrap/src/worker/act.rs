@@ -73,15 +73,12 @@ impl Workers {
             .map_err(|errors| anyhow::anyhow!("{}", ValidationError::join(&errors)))?;
         let name = ca_secret(&cluster.name, "ca");
         let secret = content::secret(&self.client, &Key::new(&*config.namespace, &*name)).await?;
-        let authority = secret.as_ref().and_then(|data| data.get(SECRET_KEY_CERTIFICATE));
-        let authority = authority
-            .with_context(|| format!("Secret {name} has no certificate any more"))?
-            .expose()
-            .to_vec();
+        let ca = secret.as_ref().and_then(|data| data.get(SECRET_KEY_CERTIFICATE));
+        let ca = ca.with_context(|| format!("Secret {name} has no certificate any more"))?.expose().to_vec();
         let contents = contents(&self.client, &config.namespace, &config.spec).await?;
         let workload = self.workload(observed).await?;
         let (token, exists) = find_token(&workload, &config.uid).await?;
-        let join = JoinToken { role: Role::Worker, server: format!("https://{endpoint}"), authority, token };
+        let join = JoinToken { role: Role::Worker, server: format!("https://{endpoint}"), ca, token };
         let setup = setup::setup(&config.spec, &parts, &contents, join.encode()?, self.bootstrap_script)?;
         let text = cloud_config(&setup)?;
         let expires = token::expiry(observed.now);

@@ -1,7 +1,7 @@
 //! The parts of the bootstrap data, from the spec of a config and its owner.
 
 use api::K0sWorkerConfigSpec;
-use bootstrap_data::{Permissions, PermissionsFault, Rendering};
+use bootstrap_data::{Permissions, PermissionsError, Rendering};
 use cluster_api::ValidationError;
 use k0s::{Download, NodeArgs, Version};
 
@@ -114,7 +114,7 @@ fn files(spec: &K0sWorkerConfigSpec, errors: &mut Vec<ValidationError>) -> Vec<F
         let path = file.path.clone().unwrap_or_default();
         let permissions = file.permissions.as_deref().filter(|text| !text.is_empty());
         let permissions = permissions.map_or(Ok(Permissions::default()), str::parse);
-        let permissions = permissions.unwrap_or_else(|why: PermissionsFault| {
+        let permissions = permissions.unwrap_or_else(|why: PermissionsError| {
             errors.push(ValidationError::new(format!("{field}.permissions"), "", why.to_string()));
             Permissions::default()
         });

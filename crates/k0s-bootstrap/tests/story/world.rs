@@ -95,7 +95,7 @@ impl World {
     }
 
     pub fn ca(&self, namespace: &str) -> Result<Value> {
-        Ok(secret(namespace, "c1-ca", "tls.crt", &self.workload.admin()?.authority))
+        Ok(secret(namespace, "c1-ca", "tls.crt", &self.workload.admin()?.ca))
     }
 
     /// Creates a Machine, and its config as Cluster API creates it.

@@ -195,7 +195,11 @@ impl Hosted {
             user: format!("{cluster}-admin"),
             server: server.clone(),
             proxy_url: None,
-            leaf: pki::cluster_admin(wanted.spec.kubeconfig_user(), &wanted.spec.kubeconfig_groups(), days),
+            certificate: pki::cluster_admin(
+                wanted.spec.kubeconfig_user(),
+                &wanted.spec.kubeconfig_groups(),
+                days,
+            ),
         };
         let text = kubeconfig.issue(&ca, reconcile.now)?;
         let issued_for = kubeconfig_issued_for(wanted, &server, &pki::certificates_digest(&certificate)?);

@@ -236,14 +236,16 @@ fn changed_config(situation: &Situation<'_>) -> Option<DynamicConfigStatus> {
         return None;
     }
     let (_, digest) = dynamic_part(&situation.wanted);
-    let wanted = DynamicConfigStatus { digest, child_uid: Some(workload.uid.clone()) };
+    let wanted = DynamicConfigStatus { digest, workload_uid: Some(workload.uid.clone()) };
     if seen.push_waits(&wanted.digest) {
         return None;
     }
     let known = seen.known_config();
     // The last valid spec may be older than the configuration in the workload cluster. k0s would uninstall the Helm
     // charts that it does not contain.
-    if !seen.refused.is_empty() && known.as_ref().is_some_and(|known| known.child_uid == wanted.child_uid) {
+    if !seen.refused.is_empty()
+        && known.as_ref().is_some_and(|known| known.workload_uid == wanted.workload_uid)
+    {
         return None;
     }
     (known.as_ref() != Some(&wanted)).then_some(wanted)

@@ -111,7 +111,7 @@ fn certificates(situation: &Situation<'_>) -> Vec<CertificateStatus> {
     names.sort();
     let status = |(secret, is_ca): (String, bool)| {
         let (_, not_after) = seen.secret(&secret)?.fact.validity?;
-        Some(CertificateStatus { secret, not_after: Time(not_after), authority: is_ca.then_some(true) })
+        Some(CertificateStatus { secret, not_after: Time(not_after), is_ca: is_ca.then_some(true) })
     };
     names.into_iter().filter_map(status).collect()
 }
@@ -123,7 +123,7 @@ fn dynamic_config(situation: &Situation<'_>) -> Option<DynamicConfigStatus> {
     }
     // Without dynamic configuration the field tells only which workload cluster it is.
     let workload = situation.seen.workload.as_ref()?.yes()?;
-    Some(DynamicConfigStatus { digest: String::new(), child_uid: Some(workload.uid.clone()) })
+    Some(DynamicConfigStatus { digest: String::new(), workload_uid: Some(workload.uid.clone()) })
 }
 
 fn deprecated(seen: &Observed, conditions: &[Condition]) -> HostedDeprecated {

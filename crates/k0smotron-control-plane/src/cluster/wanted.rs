@@ -217,7 +217,7 @@ fn image(
     let runs = running.image.and_then(|image| image.rsplit_once(':'));
     let written = spec.wanted_version();
     let text = written.or(runs.map(|(_, tag)| tag)).or(running.version).unwrap_or(&operator.default_version);
-    let version = text.parse().unwrap_or_else(|error: k0s::VersionFault| {
+    let version = text.parse().unwrap_or_else(|error: k0s::VersionError| {
         errors.push(ValidationError::new("spec.version", "", error.to_string()));
         Version::new(0, 0, 0, None)
     });
@@ -234,10 +234,10 @@ fn image(
 }
 
 /// An error in the flags, at the item that causes it.
-fn flag_error(spec: &HostedControlPlaneSpec, error: &k0s::FlagFault) -> ValidationError {
+fn flag_error(spec: &HostedControlPlaneSpec, error: &k0s::FlagError) -> ValidationError {
     let index = match error {
-        k0s::FlagFault::Words { index, .. } => Some(*index),
-        k0s::FlagFault::Worker { flag } => {
+        k0s::FlagError::Words { index, .. } => Some(*index),
+        k0s::FlagError::Worker { flag } => {
             spec.control_plane_flags.iter().position(|item| item.contains(flag.as_str()))
         }
     };
@@ -246,7 +246,7 @@ fn flag_error(spec: &HostedControlPlaneSpec, error: &k0s::FlagFault) -> Validati
 }
 
 /// An error in the k0s configuration.
-pub fn config_error(error: k0s::ConfigFault) -> ValidationError {
+pub fn config_error(error: k0s::ConfigError) -> ValidationError {
     ValidationError::new(format!("spec.k0sConfig.{}", error.path), "", error.why)
 }
 

@@ -127,7 +127,7 @@ fn provisioned(observed: &Observed, cluster: &ClusterFacts) -> Option<Effect> {
 }
 
 fn workload_cluster_uid(observed: &Observed) -> Option<&str> {
-    observed.hosted.as_ref()?.status.dynamic_config.as_ref()?.child_uid.as_deref()
+    observed.hosted.as_ref()?.status.dynamic_config.as_ref()?.workload_uid.as_deref()
 }
 
 fn endpoint(observed: &Observed) -> Option<ApiEndpoint> {

@@ -163,7 +163,8 @@ fn the_cluster_gets_the_identity_of_its_workload_cluster() {
         applied(observed)[1]["metadata"]["annotations"]["k0sproject.io/cluster-id"].clone()
     };
     assert!(identity(&observed).is_null());
-    let known = api::hosted::DynamicConfigStatus { digest: "d".into(), child_uid: Some("u-workload".into()) };
+    let known =
+        api::hosted::DynamicConfigStatus { digest: "d".into(), workload_uid: Some("u-workload".into()) };
     observed.hosted.as_mut().unwrap().status.dynamic_config = Some(known);
     assert_eq!(identity(&observed), "kube-system:u-workload");
 }

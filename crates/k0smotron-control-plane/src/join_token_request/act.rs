@@ -52,10 +52,10 @@ async fn issue(
 ) -> anyhow::Result<bool> {
     let id = observed.recorded().context("no token id is recorded")?;
     let server = observed.server().context("the endpoint of the Cluster is not known any more")?;
-    let authority = ca_certificate(controller, observed).await?;
+    let ca = ca_certificate(controller, observed).await?;
     let workload = controller.workloads.of(&observed.cluster_key(), true).await?.required()?;
     let token = ensure_token(&workload, observed, id).await?;
-    let text = JoinToken { role: Role::Worker, server, authority, token }.encode()?;
+    let text = JoinToken { role: Role::Worker, server, ca, token }.encode()?;
     let mut object = secret(observed, id, text.expose())?;
     if let Some(known) = &observed.secret {
         object.metadata.uid = Some(known.uid.clone());

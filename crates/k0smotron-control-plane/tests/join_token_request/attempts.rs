@@ -201,7 +201,7 @@ async fn use_kubeconfig_of_other_cluster(tenant: &Tenant, name: &str) -> Result<
         "contexts": [{"name": "x", "context": {"cluster": "x", "user": "x"}}],
     });
     for (suffix, key, value) in
-        [("kubeconfig", "value", kubeconfig.to_string()), ("ca", "tls.crt", other.authority.clone())]
+        [("kubeconfig", "value", kubeconfig.to_string()), ("ca", "tls.crt", other.ca.clone())]
     {
         let secret = json!({"metadata": {"name": format!("{name}-{suffix}")}, "stringData": {key: value}});
         tenant.secrets().create(&PostParams::default(), &serde_json::from_value(secret)?).await?;

@@ -74,7 +74,7 @@ async fn a_request_leads_to_one_token_that_works_and_is_deleted_with_it() -> Res
 
     // If the endpoint or the CA changes, the Secret is written again with the same token. If it is deleted, it is
     // created again. The Secret of the user's own CA lacks the label by which Secrets are watched.
-    let ca = format!("{}\n", world.workload.admin()?.authority);
+    let ca = format!("{}\n", world.workload.admin()?.ca);
     let own = json!({
         "apiVersion": "v1", "kind": "Secret", "metadata": {"name": "mine", "namespace": "a"},
         "stringData": {"tls.crt": ca},
@@ -93,7 +93,7 @@ async fn a_request_leads_to_one_token_that_works_and_is_deleted_with_it() -> Res
     });
     let moved = moved.await?;
     assert_eq!(moved.token, join.token);
-    assert_eq!(String::from_utf8(moved.authority)?, ca);
+    assert_eq!(String::from_utf8(moved.ca)?, ca);
     Api::<Secret>::namespaced(world.client.clone(), "a").delete("j", &DeleteParams::default()).await?;
     let rebuilt = until(async || Ok(world.secret("a", "j").await?.map(|secret| token(&secret)))).await?;
     assert_eq!(rebuilt.token, join.token);

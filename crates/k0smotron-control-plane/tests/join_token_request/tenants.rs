@@ -83,7 +83,7 @@ impl Tenant {
         let token = JoinToken {
             role: k0s::Role::Worker,
             server: self.world.workload.url(),
-            authority: self.world.workload.admin()?.authority.into_bytes(),
+            ca: self.world.workload.admin()?.ca.into_bytes(),
             token: k0s::BootstrapToken::new(FOREIGN.0, "aaaaaaaaaaaaaaaa")?,
         };
         let text = token.encode()?;

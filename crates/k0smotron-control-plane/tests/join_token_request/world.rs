@@ -61,7 +61,7 @@ impl World {
         let objects = [
             json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": namespace}}),
             secret("c1-kubeconfig", "value", &admin.kubeconfig()),
-            secret("c1-ca", "tls.crt", &admin.authority),
+            secret("c1-ca", "tls.crt", &admin.ca),
             json!({
                 "apiVersion": "k0smotron.io/v1beta2", "kind": "Cluster",
                 "metadata": {"name": "c1", "namespace": namespace}, "spec": {"version": "v1.34.1+k0s.0"},

@@ -78,7 +78,7 @@ struct Context {
 impl Kubeconfig {
     /// The YAML text.
     pub fn to_yaml(&self) -> Result<SecretBytes, PkiError> {
-        let Self { cluster, user, context, server, authority, proxy_url, credentials } = self;
+        let Self { cluster, user, context, server, ca, proxy_url, credentials } = self;
         let entry = match credentials {
             Credentials::Certificate { certificate, key } => User {
                 client_certificate_data: Some(STANDARD.encode(certificate)),
@@ -98,7 +98,7 @@ impl Kubeconfig {
                 name: cluster.clone(),
                 cluster: Cluster {
                     server: server.clone(),
-                    certificate_authority_data: STANDARD.encode(authority),
+                    certificate_authority_data: STANDARD.encode(ca),
                     proxy_url: proxy_url.clone(),
                 },
             }],
@@ -141,7 +141,7 @@ impl Kubeconfig {
             user: user_name.clone(),
             context: context.name.clone(),
             server: cluster.server.clone(),
-            authority: decode("certificate-authority-data", &cluster.certificate_authority_data)?,
+            ca: decode("certificate-authority-data", &cluster.certificate_authority_data)?,
             proxy_url: cluster.proxy_url.clone(),
             credentials: credentials(user)?,
         })

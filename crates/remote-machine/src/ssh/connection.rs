@@ -12,7 +12,7 @@ use russh::{Channel, ChannelMsg, Disconnect, Preferred};
 use tokio::net::TcpStream;
 
 use super::host_key::{Trust, fingerprint};
-use super::rsa::SignFault;
+use super::rsa::SignError;
 use super::user_key::{Kind, UserKey};
 use crate::failure::{Failure, Reason};
 
@@ -308,9 +308,9 @@ async fn login(handle: &mut Handle<Guard>, target: &Target, key: &UserKey) -> Re
                         .await
                 }
             };
-            outcome.map_err(|fault| match fault {
-                SignFault::Gone => lost(),
-                SignFault::Sign => Failure::new(Reason::SSHKeyInvalid, "the RSA key cannot sign"),
+            outcome.map_err(|error| match error {
+                SignError::Gone => lost(),
+                SignError::Sign => Failure::new(Reason::SSHKeyInvalid, "the RSA key cannot sign"),
             })?
         }
     };

@@ -29,9 +29,9 @@ impl Trust {
 
 /// Why the host keys of the spec cannot be used.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct HostKeysFault(String);
+pub struct HostKeysError(String);
 
-impl fmt::Display for HostKeysFault {
+impl fmt::Display for HostKeysError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
@@ -43,9 +43,9 @@ pub fn pins(
     known_hosts: Option<&str>,
     address: &str,
     port: u16,
-) -> Result<BTreeSet<String>, HostKeysFault> {
+) -> Result<BTreeSet<String>, HostKeysError> {
     if address.len() > LONGEST_ADDRESS {
-        return Err(HostKeysFault(format!(
+        return Err(HostKeysError(format!(
             "spec.address has {} characters; no host name has more than {LONGEST_ADDRESS}",
             address.len()
         )));
@@ -57,7 +57,7 @@ pub fn pins(
             allowed.insert(key.trim_end_matches('=').to_owned());
         } else {
             let parsed = PublicKey::from_openssh(key).map_err(|_| {
-                HostKeysFault(format!(
+                HostKeysError(format!(
                     "spec.hostKeys[{index}] is neither a fingerprint (SHA256:...) nor a public key line (ssh-ed25519 AAAA...)"
                 ))
             })?;
@@ -75,7 +75,7 @@ pub fn pins(
             continue;
         }
         let parsed = PublicKey::from_openssh(&format!("{algorithm} {key}")).map_err(|_| {
-            HostKeysFault(format!(
+            HostKeysError(format!(
                 "line {} of the known-hosts Secret has a key that cannot be read",
                 index + 1
             ))
@@ -84,7 +84,7 @@ pub fn pins(
     }
     if allowed.is_empty() {
         let place = if known_hosts.is_some() { "spec.hostKeysRef" } else { "spec.hostKeys" };
-        return Err(HostKeysFault(format!(
+        return Err(HostKeysError(format!(
             "{place} has no key for {}; add the output of \"ssh-keyscan -p {port} {address}\" after comparing it with the keys on the host",
             in_known_hosts(address, port)
         )));

@@ -12,5 +12,5 @@ mod rsa;
 mod user_key;
 
 pub use connection::{Connection, Live, Output, Target, fingerprint_of};
-pub use host_key::{HostKeysFault, Trust, pins};
-pub use user_key::{UserKey, UserKeyFault};
+pub use host_key::{HostKeysError, Trust, pins};
+pub use user_key::{UserKey, UserKeyError};

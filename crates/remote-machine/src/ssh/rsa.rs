@@ -60,14 +60,14 @@ impl RsaKey {
 }
 
 impl Signer for RsaKey {
-    type Error = SignFault;
+    type Error = SignError;
 
     async fn auth_sign(
         &mut self,
         _key: &AgentIdentity,
         hash: Option<HashAlg>,
         to_sign: Vec<u8>,
-    ) -> Result<Vec<u8>, SignFault> {
+    ) -> Result<Vec<u8>, SignError> {
         // See RFC 8332. Signatures with SHA-1 are not offered.
         let (name, padding) = match hash {
             Some(HashAlg::Sha512) => ("rsa-sha2-512", &RSA_PKCS1_SHA512),
@@ -76,7 +76,7 @@ impl Signer for RsaKey {
         let mut signature = vec![0; self.private.public_modulus_len()];
         self.private
             .sign(padding, &SystemRandom::new(), &to_sign, &mut signature)
-            .map_err(|_| SignFault::Sign)?;
+            .map_err(|_| SignError::Sign)?;
         // The request, followed by one string that holds two: the algorithm and the signature.
         let mut signed = to_sign;
         put_length(&mut signed, 4 + name.len() + 4 + signature.len());
@@ -90,14 +90,14 @@ impl Signer for RsaKey {
 
 /// Why a login request could not be signed.
 #[derive(Debug)]
-pub(super) enum SignFault {
+pub(super) enum SignError {
     /// The key cannot sign.
     Sign,
     /// The connection was lost.
     Gone,
 }
 
-impl From<russh::SendError> for SignFault {
+impl From<russh::SendError> for SignError {
     fn from(_: russh::SendError) -> Self {
         Self::Gone
     }

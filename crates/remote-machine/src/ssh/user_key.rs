@@ -30,9 +30,9 @@ pub(super) enum Kind {
 
 /// Why a text cannot be used as a private key. It never contains a part of the text.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct UserKeyFault(String);
+pub struct UserKeyError(String);
 
-impl fmt::Display for UserKeyFault {
+impl fmt::Display for UserKeyError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.0)
     }
@@ -50,11 +50,11 @@ impl UserKey {
         text: &str,
         passphrase: Option<&str>,
         certificate: Option<&str>,
-    ) -> Result<Self, UserKeyFault> {
+    ) -> Result<Self, UserKeyError> {
         let certificate = certificate
             .map(|line| Certificate::from_openssh(line.trim()))
             .transpose()
-            .map_err(|_| UserKeyFault("the certificate is not an OpenSSH user certificate".into()))?;
+            .map_err(|_| UserKeyError("the certificate is not an OpenSSH user certificate".into()))?;
         // Copied texts may have line ends of Windows and surrounding blanks. No format needs them.
         let text = Zeroizing::new(text.trim().replace('\r', "") + "\n");
         let digest = hex::encode(&Sha256::digest(text.as_bytes())[..8]);
@@ -75,56 +75,56 @@ impl UserKey {
     }
 }
 
-fn kind(text: &str, passphrase: Option<&str>) -> Result<Kind, UserKeyFault> {
+fn kind(text: &str, passphrase: Option<&str>) -> Result<Kind, UserKeyError> {
     let begin = text.lines().find(|line| line.starts_with("-----BEGIN ")).unwrap_or_default();
     match begin {
-        "" => Err(UserKeyFault("it is not in PEM format; a private key begins with \"-----BEGIN\"".into())),
+        "" => Err(UserKeyError("it is not in PEM format; a private key begins with \"-----BEGIN\"".into())),
         "-----BEGIN RSA PRIVATE KEY-----" => rsa_pkcs1(text),
         "-----BEGIN OPENSSH PRIVATE KEY-----" => openssh(text, passphrase),
         _ => other(text, passphrase),
     }
 }
 
-fn rsa_pkcs1(text: &str) -> Result<Kind, UserKeyFault> {
+fn rsa_pkcs1(text: &str) -> Result<Kind, UserKeyError> {
     if text.contains("ENCRYPTED") {
-        return Err(UserKeyFault(
+        return Err(UserKeyError(
             "it is an RSA key in the old encrypted form; convert it with \"ssh-keygen -p -f FILE\"".into(),
         ));
     }
     RsaKey::from_pkcs1(&der(text))
         .map(Kind::Rsa)
-        .ok_or_else(|| UserKeyFault("it is damaged, or not an RSA key of 2048 to 8192 bits".into()))
+        .ok_or_else(|| UserKeyError("it is damaged, or not an RSA key of 2048 to 8192 bits".into()))
 }
 
-fn openssh(text: &str, passphrase: Option<&str>) -> Result<Kind, UserKeyFault> {
-    let damaged = |_| UserKeyFault("it begins with \"BEGIN OPENSSH PRIVATE KEY\" but is damaged".into());
+fn openssh(text: &str, passphrase: Option<&str>) -> Result<Kind, UserKeyError> {
+    let damaged = |_| UserKeyError("it begins with \"BEGIN OPENSSH PRIVATE KEY\" but is damaged".into());
     let mut key = PrivateKey::from_openssh(text).map_err(damaged)?;
     if key.is_encrypted() {
         let passphrase = passphrase.ok_or_else(|| {
-            UserKeyFault("it is encrypted; put its passphrase into key \"passphrase\" of the Secret".into())
+            UserKeyError("it is encrypted; put its passphrase into key \"passphrase\" of the Secret".into())
         })?;
-        key = key.decrypt(passphrase).map_err(|_| UserKeyFault("its passphrase is wrong".into()))?;
+        key = key.decrypt(passphrase).map_err(|_| UserKeyError("its passphrase is wrong".into()))?;
     }
     match key.key_data() {
         KeypairData::Rsa(pair) => RsaKey::from_openssh(pair)
             .map(Kind::Rsa)
-            .ok_or_else(|| UserKeyFault("it is not an RSA key of 2048 to 8192 bits".into())),
+            .ok_or_else(|| UserKeyError("it is not an RSA key of 2048 to 8192 bits".into())),
         KeypairData::Ed25519(_) | KeypairData::Ecdsa(_) => Ok(Kind::Other(Arc::new(key))),
-        _ => Err(UserKeyFault(format!("keys of type {} are not supported", key.algorithm()))),
+        _ => Err(UserKeyError(format!("keys of type {} are not supported", key.algorithm()))),
     }
 }
 
 /// PKCS#8 and SEC1.
-fn other(text: &str, passphrase: Option<&str>) -> Result<Kind, UserKeyFault> {
+fn other(text: &str, passphrase: Option<&str>) -> Result<Kind, UserKeyError> {
     if let Some(rsa) = RsaKey::from_pkcs8(&der(text)) {
         return Ok(Kind::Rsa(rsa));
     }
     let key = russh::keys::decode_secret_key(text, passphrase).map_err(|_| {
-        UserKeyFault("it is not an Ed25519, ECDSA or RSA key, or it is damaged, or it is encrypted and its passphrase is missing or wrong".into())
+        UserKeyError("it is not an Ed25519, ECDSA or RSA key, or it is damaged, or it is encrypted and its passphrase is missing or wrong".into())
     })?;
     match key.key_data() {
         KeypairData::Ed25519(_) | KeypairData::Ecdsa(_) => Ok(Kind::Other(Arc::new(key))),
-        _ => Err(UserKeyFault(format!("keys of type {} are not supported", key.algorithm()))),
+        _ => Err(UserKeyError(format!("keys of type {} are not supported", key.algorithm()))),
     }
 }
 

@@ -51,7 +51,7 @@ pub fn credentials(dir: &Path) -> Result<Access> {
     ];
     let certificate = ca.certificate();
     let access = |user: &str, groups: &[&str]| -> Result<Access> {
-        Ok(Access { server: api_server(), authority: certificate.clone(), user: ca.client(user, groups)? })
+        Ok(Access { server: api_server(), ca: certificate.clone(), user: ca.client(user, groups)? })
     };
     for (file, user, groups) in users {
         access(user, groups)?.write(&dir.join(file))?;

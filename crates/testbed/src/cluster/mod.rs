@@ -116,7 +116,7 @@ impl Cluster {
     pub fn access(&self, user: &str, groups: &[&str]) -> Result<Access> {
         let pki = self.dir().join("pki");
         let user = Ca::read(&pki, control_plane::CA)?.client(user, groups)?;
-        Ok(Access { server: network::api_server(), authority: Pair::read(&pki, "ca")?.certificate, user })
+        Ok(Access { server: network::api_server(), ca: Pair::read(&pki, "ca")?.certificate, user })
     }
 
     /// A client with the rights of an administrator.

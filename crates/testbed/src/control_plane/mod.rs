@@ -42,7 +42,7 @@ pub struct ControlPlaneOnly {
     apiserver: Process,
     etcd: Process,
     options: ControlPlaneOptions,
-    authority: Ca,
+    ca: Ca,
     service_account: Pair,
     etcd_port: Port,
     port: Port,
@@ -73,8 +73,8 @@ impl ControlPlaneOnly {
 
     /// Credentials for a user with this name and these groups (at most two).
     pub fn access(&self, user: &str, groups: &[&str]) -> Result<Access> {
-        let user = self.authority.client(user, groups)?;
-        Ok(Access { server: self.url(), authority: self.authority.certificate(), user })
+        let user = self.ca.client(user, groups)?;
+        Ok(Access { server: self.url(), ca: self.ca.certificate(), user })
     }
 
     /// Credentials of the administrator.

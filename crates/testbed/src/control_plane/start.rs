@@ -35,11 +35,11 @@ pub fn write_audit_policy(path: &Path) -> Result<()> {
 pub async fn start(options: ControlPlaneOptions) -> Result<ControlPlaneOnly> {
     let dir = RunDir::new("control-plane")?;
     let path = dir.path();
-    let authority = Ca::new("testbed-ca")?;
+    let ca = Ca::new("testbed-ca")?;
     let pki = path.join("pki");
-    authority.pair().write(&pki, "ca")?;
+    ca.pair().write(&pki, "ca")?;
     let hosts = ["127.0.0.1", "localhost", "kubernetes.default.svc"];
-    authority.server("kube-apiserver", &hosts)?.write(&pki, "apiserver")?;
+    ca.server("kube-apiserver", &hosts)?.write(&pki, "apiserver")?;
     let service_account = service_account()?;
     service_account.write(&pki, "service-account")?;
     write_audit_policy(&path.join("audit-policy.yaml"))?;
@@ -52,7 +52,7 @@ pub async fn start(options: ControlPlaneOptions) -> Result<ControlPlaneOnly> {
         apiserver,
         etcd,
         options,
-        authority,
+        ca,
         service_account,
         etcd_port,
         port,

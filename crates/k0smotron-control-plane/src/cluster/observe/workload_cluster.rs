@@ -27,7 +27,7 @@ impl Hosted {
             return Ok(());
         };
         let known = seen.known_config();
-        let identity = known.as_ref().is_none_or(|known| known.child_uid.is_none());
+        let identity = known.as_ref().is_none_or(|known| known.workload_uid.is_none());
         // No replica was Ready before, so it may be another cluster now, for example one from a backup.
         // The question stays open until it is answered.
         let dynamic = k0s::dynamic_config_enabled(&wanted.flags);
