@@ -63,8 +63,11 @@ impl Membership {
                 **known == claim.uid || (unknown && **name == claim.pod)
             })
         };
+        // A user who restores a backup or replaces a member by hand gets new ids on the same PVCs. So the PVC of a voter
+        // is never retired, whatever member it belonged to before.
         let retired = |claim: &&Claim| {
-            before.is_some_and(|before| before.retired.contains(&claim.uid)) || of_former(claim)
+            voters.iter().all(|voter| voter.name != claim.pod)
+                && (before.is_some_and(|before| before.retired.contains(&claim.uid)) || of_former(claim))
         };
         let retired = self.claims.iter().filter(retired).map(|claim| claim.uid.clone()).collect();
         let done = |name: &String| removed.iter().any(|old| old.name == *name);

@@ -4,7 +4,7 @@ use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 use workload::Reach;
 
-use super::plans::condition;
+use super::plans::{condition, settled, three_members};
 use super::world::{after, effects, exposed, running, with_keys, with_spec};
 use crate::cluster::etcd::{Member, MemberList};
 use crate::cluster::membership::Membership;
@@ -186,4 +186,21 @@ fn a_learner_that_is_not_needed_any_more_is_removed_at_once() {
     assert_eq!(waiting.message, "waiting for pod kmc-one-etcd-1 to start");
     seen.spec = with_spec(&ETCD.replace("replicas: 3", "replicas: 1")).spec;
     assert_eq!(effects(&plan(&with_learner(seen))), [r#"Remove("a1")"#]);
+}
+
+/// `etcdutl snapshot restore` gives the members new ids, so the recorded ones seem to have been removed.
+#[test]
+fn h_31_pvcs_into_which_a_backup_was_restored_are_not_deleted() {
+    let mut restored = three_members();
+    restored.cluster = "restored".into();
+    restored.members.iter_mut().for_each(|member| member.id.push('f'));
+    let mut seen = settled(ETCD);
+    seen.etcd_pods[2].fact.ready_since = None;
+    for _ in 0..3 {
+        seen.members = Some(Reach::Yes(restored.clone()));
+        let next = plan(&seen);
+        assert!(!next.disruptive, "{:?}", effects(&next));
+        assert!(members_file(&next)["members.json"].as_str().unwrap().contains(r#""id":"2f""#));
+        seen = after(seen, &next);
+    }
 }
