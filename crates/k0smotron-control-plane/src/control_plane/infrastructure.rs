@@ -26,11 +26,19 @@ pub struct Infrastructure {
     pub provisioned: bool,
 }
 
+/// What matters of a CRD that fulfils the contract of Cluster API.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Contract {
+    kind: String,
+    /// The version that fulfils it.
+    version: String,
+}
+
 /// One cache for each kind that a Cluster has referred to.
 pub struct InfrastructureCaches {
     context: Context,
-    /// By name of the CRD: the version that fulfils the contract of Cluster API.
-    pub versions: Cache<Option<String>>,
+    /// All CRDs.
+    pub crds: Cache<Option<Contract>>,
     kinds: Mutex<HashMap<(String, String), Cache<Infrastructure>>>,
     sender: mpsc::UnboundedSender<(String, String)>,
 }
@@ -55,16 +63,19 @@ impl InfrastructureCaches {
     /// object changes.
     pub fn new(context: &Context) -> (Self, mpsc::UnboundedReceiver<(String, String)>) {
         let (sender, changes) = mpsc::unbounded_channel();
-        let versions =
-            context.cluster_cache(ApiResource::erase::<CustomResourceDefinition>(&()), "", contract_version);
-        (Self { context: context.clone(), versions, kinds: Mutex::default(), sender }, changes)
+        let crds = context.cluster_cache(ApiResource::erase::<CustomResourceDefinition>(&()), "", contract);
+        (Self { context: context.clone(), crds, kinds: Mutex::default(), sender }, changes)
     }
 
     /// The cache of a referenced kind; `None` while its CRD does not exist.
     pub fn cache(&self, reference: &ContractVersionedObjectReference) -> Option<Cache<Infrastructure>> {
         let name = (reference.api_group.clone(), reference.kind.clone());
         let mut kinds = self.kinds.lock().unwrap_or_else(PoisonError::into_inner);
-        let version = self.versions.get(&Key::new("", crd_of(reference)))?.fact.clone()?;
+        let Contract { kind, version } = self.crds.get(&Key::new("", crd_of(reference)))?.fact.clone()?;
+        // The name of the CRD is in lower case, so users could otherwise start a watch for each spelling of a kind.
+        if kind != reference.kind {
+            return None;
+        }
         if let Some(known) = kinds.get(&name) {
             if known.resource().version == version {
                 return Some(known.clone());
@@ -135,7 +146,7 @@ fn infrastructure(object: DynamicObject) -> anyhow::Result<Infrastructure> {
 
 /// CRDs list the versions that fulfil a contract in a label. Like Cluster API we prefer the newer contract.
 #[allow(clippy::unnecessary_wraps)] // the signature that a cache needs
-fn contract_version(crd: DynamicObject) -> anyhow::Result<Option<String>> {
+fn contract(crd: DynamicObject) -> anyhow::Result<Option<Contract>> {
     let labels = crd.metadata.labels.unwrap_or_default();
     let listed =
         ["cluster.x-k8s.io/v1beta2", "cluster.x-k8s.io/v1beta1"].iter().find_map(|key| labels.get(*key));
@@ -143,5 +154,6 @@ fn contract_version(crd: DynamicObject) -> anyhow::Result<Option<String>> {
         let all = versions.split('_').max_by_key(|version| kube::core::Version::parse(version).priority());
         all.map(ToOwned::to_owned)
     };
-    Ok(listed.and_then(newest))
+    let kind = crd.data["spec"]["names"]["kind"].as_str().unwrap_or_default().to_owned();
+    Ok(listed.and_then(newest).map(|version| Contract { kind, version }))
 }

@@ -71,7 +71,7 @@ pub async fn run(context: Context, concurrency: usize) {
     };
     let by_kind = {
         let (clusters, of_cluster) = (controller.clusters.clone(), of_cluster.clone());
-        move |change: &Change<Option<String>>| -> Vec<Key> {
+        move |change: &Change<Option<infrastructure::Contract>>| -> Vec<Key> {
             if !change.differs(|crd| crd.fact.clone()) {
                 return Vec::new();
             }
@@ -94,7 +94,7 @@ pub async fn run(context: Context, concurrency: usize) {
             // Besides the owners: a control plane waits until a Cluster of somebody else, which has its name, is gone.
             owners(change).into_iter().chain(by_name(&change.key.namespace, &change.key.name)).collect()
         })
-        .by(&controller.infrastructure.versions, by_kind)
+        .by(&controller.infrastructure.crds, by_kind)
         .by(&controller.machines, move |change| of_deleted(change, &by_machine))
         .by(&controller.machine_pools, move |change| of_deleted(change, &by_pool))
         .signal(triggered);

@@ -1,4 +1,4 @@
-//! The provider of the infrastructure is replaced by a new release while the manager runs.
+//! The watches of infrastructure kinds, which begin when a Cluster refers to one.
 
 use std::time::Duration;
 
@@ -6,7 +6,7 @@ use anyhow::Result;
 use manager::bundle::Bundle;
 use serde_json::{Value, json};
 
-use crate::bed::{Bed, eventually};
+use crate::bed::{Bed, account, eventually};
 
 const GROUP: &str = "infrastructure.cluster.x-k8s.io";
 
@@ -28,8 +28,8 @@ fn crd(served: &str) -> Value {
     })
 }
 
-/// Creates a Cluster with its infrastructure object and its control plane.
-async fn create(bed: &Bed, name: &str, version: &str) -> Result<()> {
+/// Creates a Cluster with its infrastructure object and its control plane. The Cluster refers to the former as `kind`.
+async fn create(bed: &Bed, name: &str, kind: &str, version: &str) -> Result<()> {
     let metadata =
         json!({"name": name, "namespace": "racks", "labels": {"cluster.x-k8s.io/cluster-name": name}});
     let control_plane = "controlplane.cluster.x-k8s.io";
@@ -40,7 +40,7 @@ async fn create(bed: &Bed, name: &str, version: &str) -> Result<()> {
     bed.apply(json!({
         "apiVersion": "cluster.x-k8s.io/v1beta2", "kind": "Cluster", "metadata": metadata, "spec": {
             "controlPlaneRef": {"apiGroup": control_plane, "kind": "K0smotronControlPlane", "name": name},
-            "infrastructureRef": {"apiGroup": GROUP, "kind": "Rack", "name": name},
+            "infrastructureRef": {"apiGroup": GROUP, "kind": kind, "name": name},
         },
     }))
     .await?;
@@ -72,13 +72,29 @@ async fn k_25_infrastructure_gets_the_address_after_its_provider_has_changed_the
     bed.namespace("racks").await?;
     let manager = bed.manager("racks", Bundle::ControlPlane, &[])?;
     manager.until_ready().await?;
-    create(&bed, "before", "v1").await?;
+    create(&bed, "before", "Rack", "v1").await?;
     until_it_has_an_endpoint(&bed, "before", "v1").await?;
 
     bed.server.apply_crds(&[crd("v2")]).await?;
     // The API server ends watches of the former version only after a second or two.
     tokio::time::sleep(Duration::from_secs(4)).await;
-    create(&bed, "after", "v2").await?;
+    create(&bed, "after", "Rack", "v2").await?;
     until_it_has_an_endpoint(&bed, "after", "v2").await?;
+    Ok(())
+}
+
+/// A kind has thousands of spellings, and a cache for each would exhaust the memory of the manager.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn another_spelling_of_an_infrastructure_kind_starts_no_watch() -> Result<()> {
+    let bed = Bed::with(Bundle::ControlPlane).await?;
+    bed.install_cluster_api().await?;
+    bed.server.apply_crds(&[crd("v1")]).await?;
+    bed.namespace("racks").await?;
+    let _manager = bed.manager("racks", Bundle::ControlPlane, &[])?;
+    create(&bed, "wrong", "rAck", "v1").await?;
+    eventually("its control plane is created", || async { Ok(bed.secrets("racks").await? > 0) }).await?;
+    let mut requests = bed.server.audit()?;
+    requests.retain(|entry| entry.user == account(Bundle::ControlPlane) && entry.resource == "racks");
+    assert!(requests.is_empty(), "{requests:?}");
     Ok(())
 }
