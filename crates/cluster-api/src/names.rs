@@ -55,6 +55,8 @@ pub const ANNOTATION_SKIP_CRD_NAME_CHECK: &str = "clusterctl.cluster.x-k8s.io/sk
 pub const FINALIZER_CLUSTER: &str = "cluster.cluster.x-k8s.io";
 /// Finalizer of Cluster API on a Machine.
 pub const FINALIZER_MACHINE: &str = "machine.cluster.x-k8s.io";
+/// The finalizer of an object that is deleted with `--cascade=orphan`, until it owns nothing any more.
+pub const FINALIZER_ORPHAN: &str = "orphan";
 
 /// Type of the Secrets that Cluster API and its providers exchange.
 pub const SECRET_TYPE: &str = "cluster.x-k8s.io/secret";

@@ -5,7 +5,7 @@
 //!
 //! 1. The cluster is being deleted: delete its join token requests and its StatefulSets, that of the control plane
 //!    first. PVCs that stay are first made independent of the StatefulSets, and the others are deleted. Then remove the
-//!    finalizer (H-56).
+//!    finalizer (H-56). With `--cascade=orphan`, only remove the finalizer.
 //! 2. The spec is invalid: follow the last valid one (H-3). Without one, write nothing.
 //! 3. Objects of a deleted cluster of this name still exist, or an object of somebody else has a name that is needed
 //!    (H-7): write nothing.
@@ -18,6 +18,9 @@
 //! 10. The dynamic configuration has changed: apply it in the workload cluster (H-16).
 //! 11. Something is not ready yet: wait for it.
 //! 12. Otherwise there is nothing to do.
+//!
+//! Rules 6, 8 and 9 wait while a CA or a certificate is missing or wrong, because a new pod could not start, or would
+//! start with a CA that nobody trusts (H-9).
 //!
 //! [`deletion`] is rule 1, [`super::validation::errors`] finds what rule 2 speaks of, and [`decide`] has the others.
 
@@ -85,6 +88,8 @@ pub enum Deletion {
     Etcd,
     /// Remove the finalizer.
     RemoveFinalizer,
+    /// Remove the finalizer and delete nothing, because the user wants to keep all generated objects.
+    Orphan,
     /// The finalizer has been removed.
     Done,
 }
@@ -93,6 +98,8 @@ pub enum Deletion {
 pub fn deletion(seen: &Observed) -> Deletion {
     if !seen.has_finalizer {
         Deletion::Done
+    } else if seen.orphans() {
+        Deletion::Orphan
     } else if let Some(set) = &seen.control_plane {
         let keep = retention::keep(seen, set, seen.spec.auto_delete_claims());
         keep.map_or(Deletion::ControlPlane, Deletion::Keep)
@@ -115,8 +122,9 @@ pub fn decide(situation: &Situation<'_>) -> Step {
     let seen = situation.seen;
     let etcd_pods: Vec<_> = seen.etcd_pods.iter().collect();
     let pods: Vec<_> = seen.pods.iter().collect();
-    let etcd = situation.etcd_rollout(&etcd_pods);
-    let control_plane = situation.control_plane_rollout(&pods);
+    let may_restart = situation.certificates.problem.is_none();
+    let etcd = situation.etcd_rollout(&etcd_pods).filter(|_| may_restart);
+    let control_plane = situation.control_plane_rollout(&pods).filter(|_| may_restart);
     let etcd_next = etcd.as_ref().map_or(Restart::Nothing, Rollout::next);
     let next = control_plane.as_ref().map_or(Restart::Nothing, Rollout::next);
     if let Restart::Pod { name, uid, why, repair: true } = &etcd_next {

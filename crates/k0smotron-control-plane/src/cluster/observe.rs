@@ -14,6 +14,7 @@ use std::sync::Arc;
 use api::hosted::{DynamicConfigStatus, HostedClusterStatus, HostedControlPlaneSpec, ServiceType};
 use api::{HostedCluster, JoinTokenRequest};
 use cluster_api::ValidationError;
+use cluster_api::names::FINALIZER_ORPHAN;
 use jiff::Timestamp;
 use kube::{Resource as _, ResourceExt as _};
 use reconcile::{Controller, Entry, Reconcile};
@@ -176,6 +177,11 @@ impl Observed {
     /// The ConfigMap of this name.
     pub fn config_map(&self, name: &str) -> Option<&Seen<ConfigMapFact>> {
         self.config_maps.iter().find(|map| map.name == name)
+    }
+
+    /// Whether the objects of the cluster stay when it is deleted (`--cascade=orphan`).
+    pub fn orphans(&self) -> bool {
+        self.other_finalizers.iter().any(|one| one == FINALIZER_ORPHAN)
     }
 
     /// How many control plane pods are Ready.

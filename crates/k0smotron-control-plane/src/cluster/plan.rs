@@ -201,6 +201,9 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
             let effects = claims.chain([Effect::RemoveFinalizer]).collect();
             ("removing the finalizer; garbage collection deletes the rest".to_owned(), effects)
         }
+        Deletion::Orphan => {
+            ("removing the finalizer; all generated objects stay".to_owned(), vec![Effect::RemoveFinalizer])
+        }
         Deletion::Done => {
             (format!("finalizers of others remain: {}", seen.other_finalizers.join(", ")), Vec::new())
         }
@@ -209,7 +212,8 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
     // PVCs are deleted too, now or by garbage collection, so which of them stay is decided again on live reads.
     plan.disruptive = last.iter().any(|effect| matches!(effect, Effect::Delete { .. }));
     // Join token requests go first, but are not waited for, because their tokens end with the workload cluster.
-    plan.effects = seen.requests.iter().map(remove_request).chain(last).collect();
+    let requests = if seen.orphans() { &[][..] } else { &seen.requests };
+    plan.effects = requests.iter().map(remove_request).chain(last).collect();
     (plan.status, plan.conditions) = status::of_deleted(seen, &message);
     if let Deletion::Keep(Keep::Wait(at)) = deletion {
         plan.next = until(seen, *at);

@@ -30,7 +30,8 @@ pub enum Step {
 ///
 /// Deletion needs less than everything else, so it comes first (H-57):
 ///
-/// 1. Without our finalizer, or when no `k0smotron.io` Cluster of ours is left: remove the finalizer.
+/// 1. Without our finalizer, with `--cascade=orphan`, or when no `k0smotron.io` Cluster of ours is left: remove the
+///    finalizer.
 /// 2. While there are workers: wait for them, unless the Cluster is being deleted too or an annotation says otherwise.
 /// 3. Delete the `k0smotron.io` Cluster, and wait until it is gone.
 ///
@@ -43,7 +44,9 @@ pub enum Step {
 pub fn decide(observed: &Observed) -> Step {
     let ours = observed.hosted.as_ref().filter(|hosted| hosted.ours);
     if observed.deleting {
-        let Some(hosted) = ours.filter(|_| observed.has_finalizer) else { return Step::RemoveFinalizer };
+        let Some(hosted) = ours.filter(|_| observed.has_finalizer && !observed.orphans) else {
+            return Step::RemoveFinalizer;
+        };
         let cluster_goes =
             observed.cluster.as_ref().is_none_or(|cluster| cluster.deleting || !cluster.exists);
         if observed.workers > 0 && !cluster_goes && !observed.delete_without_workers {

@@ -4,7 +4,7 @@ use api::hosted::{
     HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlane, K0smotronControlPlaneStatus,
 };
 use cluster_api::cluster::{ApiEndpoint, ClusterNetwork};
-use cluster_api::names::{ANNOTATION_MANAGED_BY, LABEL_CLUSTER_NAME, LABEL_WATCH_FILTER};
+use cluster_api::names::{ANNOTATION_MANAGED_BY, FINALIZER_ORPHAN, LABEL_CLUSTER_NAME, LABEL_WATCH_FILTER};
 use cluster_api::reference::ContractVersionedObjectReference;
 use kube::ResourceExt;
 use reconcile::{Controller, Key, Reconcile};
@@ -34,6 +34,8 @@ pub struct Observed {
     pub has_finalizer: bool,
     /// It is being deleted.
     pub deleting: bool,
+    /// What it owns stays when it is deleted (`--cascade=orphan`).
+    pub orphans: bool,
     /// It has the annotation that deletes it although there are workers.
     pub delete_without_workers: bool,
     /// Its spec.
@@ -143,6 +145,7 @@ pub(super) async fn observe(
         watch_filter: object.labels().get(LABEL_WATCH_FILTER).cloned(),
         has_finalizer: object.finalizers().iter().any(|one| one == finalizer),
         deleting: object.metadata.deletion_timestamp.is_some(),
+        orphans: object.finalizers().iter().any(|one| one == FINALIZER_ORPHAN),
         delete_without_workers: object
             .annotations()
             .get(DELETE_WITHOUT_WORKERS)

@@ -248,3 +248,9 @@ fn h_57_a_missing_cluster_does_not_hold_up_the_deletion() {
     let observed = Observed { deleting: true, cluster: None, ..owned() };
     assert_eq!(decide(&observed), Step::RemoveFinalizer);
 }
+
+#[test]
+fn h_56_a_deletion_with_cascade_orphan_leaves_the_hosted_cluster() {
+    let observed = Observed { deleting: true, orphans: true, ..serving() };
+    assert_eq!(plan(&observed).effects, vec![Effect::RemoveFinalizer]);
+}

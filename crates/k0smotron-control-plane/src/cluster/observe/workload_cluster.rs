@@ -60,11 +60,12 @@ impl Hosted {
         }
         let answer = self.ask_workload_cluster(key, kubelets).await?;
         seen.workload_tries = tries;
-        let answered = answer.yes().is_some();
+        let known_uid = known.and_then(|known| known.workload_uid);
         seen.nodes_unknown_since = self.remember(key, |memory| {
-            if answered {
+            if let Some(facts) = answer.yes() {
                 (memory.workload_tries, memory.nodes_unknown_since) = ((ready, 0), None);
-                memory.returned = false;
+                // Another cluster needs the configuration, and this reconcile may not get as far as applying it.
+                memory.returned = dynamic && known_uid.is_some_and(|uid| uid != facts.uid);
             } else if kubelets {
                 memory.nodes_unknown_since.get_or_insert(seen.now);
             }

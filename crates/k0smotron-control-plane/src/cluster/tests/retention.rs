@@ -118,3 +118,12 @@ fn an_ordinary_deletion_does_not_write_to_pvcs() {
         assert_eq!(effects(&plan(&seen)), ["RemoveFinalizer"], "{spec}");
     }
 }
+
+#[test]
+fn h_56_a_deletion_with_cascade_orphan_deletes_nothing_else() {
+    for ran in [DELETED, KEPT] {
+        let mut seen = deleted(ran, DELETED);
+        seen.other_finalizers = vec!["orphan".into()];
+        assert_eq!(effects(&plan(&seen)), ["RemoveFinalizer"], "{ran}");
+    }
+}

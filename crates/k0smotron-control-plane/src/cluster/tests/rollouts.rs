@@ -267,3 +267,19 @@ fn a_moved_address_is_one_rollout_and_the_former_one_stays_in_the_certificates()
         seen.control_plane.unwrap().fact.template
     );
 }
+
+/// A new pod could not mount a CA that is lost, and would use one that was altered.
+#[test]
+fn h_9_a_rollout_does_not_go_on_while_a_ca_is_lost_or_altered() {
+    let mut seen = settled(ETCD);
+    seen.pods[2].fact.revision = "former".into();
+    assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-2"]);
+    let ca = seen.secrets.iter().position(|secret| secret.name == "one-ca").unwrap();
+
+    seen.secrets[ca].fact.certificate = Some("another".into());
+    assert_eq!(plan(&seen).step, "InvalidCertificateRef");
+    seen.secrets.remove(ca);
+    assert_eq!(plan(&seen).step, "CALost");
+    seen.etcd_pods[0].fact.revision = "former".into();
+    assert_eq!(plan(&seen).step, "CALost");
+}
