@@ -8,7 +8,8 @@ use http::{Request, Response};
 use http_body_util::Limited;
 use tower::{Layer, Service};
 
-/// The largest answer that is read. A page of 500 large Nodes has about 10 MiB.
+/// The largest answer that is read. A page of 500 large Nodes has about 10 MiB. Watches have the same limit, because a
+/// single event could be endless. They are started again twice a minute anyway.
 pub(crate) const LARGEST_ANSWER: usize = 32 << 20;
 
 /// Adds the limit to a client.
@@ -40,11 +41,8 @@ where
     }
 
     fn call(&mut self, request: Request<B>) -> Self::Future {
-        // A watch goes on for ever, and its events are processed one by one.
-        let watch = request.uri().query().is_some_and(|query| query.contains("watch="));
-        let limit = if watch { usize::MAX } else { LARGEST_ANSWER };
         let answer = self.0.call(request);
-        Box::pin(async move { Ok(answer.await?.map(|body| Limited::new(body, limit))) })
+        Box::pin(async move { Ok(answer.await?.map(|body| Limited::new(body, LARGEST_ANSWER))) })
     }
 }
 
@@ -71,9 +69,9 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn h62_an_answer_that_is_too_large_is_refused_and_a_watch_has_no_limit() {
+    async fn h62_an_answer_that_is_too_large_is_refused_also_in_a_watch() {
         assert_eq!(answer("/api/v1/nodes", LARGEST_ANSWER).await, Ok(LARGEST_ANSWER));
         assert!(answer("/api/v1/nodes", LARGEST_ANSWER + 1).await.is_err());
-        assert_eq!(answer("/api/v1/nodes?watch=true", LARGEST_ANSWER + 1).await, Ok(LARGEST_ANSWER + 1));
+        assert!(answer("/api/v1/nodes?watch=true", LARGEST_ANSWER + 1).await.is_err());
     }
 }

@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 
 use crate::connect::PATIENCE;
 use crate::messages::{chain, refusal};
+use crate::node_set::NodeSet;
 use crate::nodes::NodeFact;
 use crate::reach::Reach;
 use crate::tokens::KUBE_SYSTEM;
@@ -195,6 +196,8 @@ impl WorkloadCluster {
     fn failed<T>(&self, why: String, slow: bool) -> Reach<T> {
         let mut state = self.state();
         let times = match &state.health {
+            // Nothing is sent during a pause, so this request has failed together with the one that began it.
+            Health::Fails(failing) if failing.paused_until > clock::instant() => failing.times - 1,
             Health::Fails(failing) => failing.times,
             Health::Unknown | Health::Answers => 0,
         };
@@ -223,18 +226,26 @@ impl WorkloadCluster {
         let found = self.ask("list the nodes", |client| async move {
             let api = Api::<Node>::all(client);
             let mut page = ListParams::default().limit(500);
-            let mut nodes = Vec::new();
+            let mut nodes = NodeSet::default();
             for _ in 0..MOST_PAGES {
                 let list = api.list(&page).await?;
-                nodes.extend(list.items.iter().map(NodeFact::from));
+                if let Err(why) = list.items.iter().try_for_each(|node| nodes.insert(node)) {
+                    return Ok(Reach::No(format!(
+                        "cannot list the nodes of cluster {}: {why}",
+                        self.cluster()
+                    )));
+                }
                 match list.metadata.continue_.filter(|token| !token.is_empty()) {
                     Some(token) => page = page.continue_token(&token),
                     None => break,
                 }
             }
-            Ok(nodes)
+            Ok(Reach::Yes(nodes.to_vec()))
         });
-        found.await
+        match found.await {
+            Reach::Yes(nodes) => nodes,
+            Reach::No(why) => Reach::No(why),
+        }
     }
 
     /// Sets `spec.providerID` (unless it is `None`) and labels of a Node, if the Node still has the same uid.

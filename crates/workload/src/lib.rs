@@ -13,6 +13,7 @@ mod clusters;
 mod connect;
 mod kubeconfig;
 mod messages;
+mod node_set;
 mod nodes;
 mod reach;
 mod secrets;

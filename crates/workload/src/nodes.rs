@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use futures::StreamExt;
 use k8s_openapi::api::core::v1::Node;
+use kube::runtime::watcher::Event;
 use kube::runtime::{WatchStreamExt, watcher};
 use kube::{Api, ResourceExt};
 use reconcile::{Context, Key, clock};
@@ -16,6 +17,7 @@ use tokio::task::AbortHandle;
 
 use crate::cluster::WorkloadCluster;
 use crate::messages::chain;
+use crate::node_set::NodeSet;
 use crate::reach::Reach;
 
 /// What is kept of a Node. The regular status updates of a kubelet do not change it.
@@ -97,9 +99,6 @@ struct Following {
 #[derive(Clone, Default)]
 pub(crate) struct Watches(Arc<Mutex<HashMap<Key, Following>>>);
 
-/// After so many failures in a row a workload cluster counts as unreachable. A single one is normal, because every
-/// watch ends after some minutes.
-const FAILURES_TO_REPORT: u32 = 2;
 /// The pause before the next watch of a cluster that does not answer. It is multiplied by the number of failures.
 const PAUSE: Duration = Duration::from_secs(1);
 const LONGEST_PAUSE: Duration = Duration::from_secs(30);
@@ -178,58 +177,44 @@ impl Watches {
         task.abort_handle()
     }
 
+    /// Each new watch begins with a list, so everybody learns at once when the cluster answers again.
     async fn watch(self, workload: WorkloadCluster) {
-        let api: Api<Node> = Api::all(workload.client());
-        let watch = || watcher(api.clone(), reconcile::watch_config()).default_backoff().boxed();
-        let mut events = watch();
-        let mut nodes: BTreeMap<String, NodeFact> = BTreeMap::new();
-        let mut listing: Option<BTreeMap<String, NodeFact>> = None;
         let mut failures = 0;
-        while let Some(event) = events.next().await {
-            match event {
-                Ok(watcher::Event::Init) => listing = Some(BTreeMap::new()),
-                Ok(watcher::Event::InitApply(node)) => {
-                    let fact = NodeFact::from(&node);
-                    listing.get_or_insert_default().insert(fact.name.clone(), fact);
-                }
-                Ok(watcher::Event::InitDone) => {
-                    nodes = listing.take().unwrap_or_default();
-                    failures = 0;
-                    self.saw(&workload, Reach::Yes(&nodes));
-                }
-                Ok(watcher::Event::Apply(node)) => {
-                    let fact = NodeFact::from(&node);
-                    nodes.insert(fact.name.clone(), fact);
-                    failures = 0;
-                    self.saw(&workload, Reach::Yes(&nodes));
-                }
-                Ok(watcher::Event::Delete(node)) => {
-                    nodes.remove(&node.name_any());
-                    failures = 0;
-                    self.saw(&workload, Reach::Yes(&nodes));
-                }
-                Err(error) => {
-                    failures += 1;
-                    if failures >= FAILURES_TO_REPORT {
-                        let why = format!(
-                            "cannot watch the nodes of cluster {}: {}",
-                            workload.cluster(),
-                            chain(&error)
-                        );
-                        workload.lose();
-                        self.saw(&workload, Reach::No(why));
-                        // A new watch begins with a list, so everybody learns at once when the cluster answers again.
-                        clock::sleep(PAUSE.saturating_mul(failures).min(LONGEST_PAUSE)).await;
-                        events = watch();
-                    }
-                }
-            }
+        while let Err(why) = self.list_and_watch(&workload, &mut failures).await {
+            failures += 1;
+            workload.lose();
+            let cluster = workload.cluster();
+            self.saw(&workload, Reach::No(format!("cannot watch the nodes of cluster {cluster}: {why}")));
+            clock::sleep(PAUSE.saturating_mul(failures).min(LONGEST_PAUSE)).await;
         }
     }
 
+    /// Follows the Nodes until there is a failure to report. `failures` counts those in a row.
+    async fn list_and_watch(&self, workload: &WorkloadCluster, failures: &mut u32) -> Result<(), String> {
+        let api: Api<Node> = Api::all(workload.client());
+        let mut events = watcher(api, reconcile::watch_config()).default_backoff().boxed();
+        let mut nodes = NodeSet::default();
+        while let Some(event) = events.next().await {
+            let complete = matches!(event, Ok(Event::InitDone | Event::Apply(_) | Event::Delete(_)));
+            match event {
+                Ok(Event::Init) => nodes = NodeSet::default(),
+                Ok(Event::InitApply(node) | Event::Apply(node)) => nodes.insert(&node)?,
+                Ok(Event::Delete(node)) => nodes.remove(&node.name_any()),
+                Ok(Event::InitDone) => {}
+                // A single failure is normal, for example when an API server restarts.
+                Err(_) if *failures == 0 => *failures = 1,
+                Err(error) => return Err(chain(&error)),
+            }
+            if complete {
+                *failures = 0;
+                self.saw(workload, Reach::Yes(Arc::new(nodes.to_vec())));
+            }
+        }
+        Ok(())
+    }
+
     /// Stores what was seen, and triggers everybody who waits if it has changed.
-    fn saw(&self, workload: &WorkloadCluster, seen: Reach<&BTreeMap<String, NodeFact>>) {
-        let seen = seen.map(|nodes| Arc::new(nodes.values().cloned().collect::<Vec<_>>()));
+    fn saw(&self, workload: &WorkloadCluster, seen: Reach<Nodes>) {
         let mut all = self.all();
         let Some(following) = all.get_mut(workload.cluster()).filter(|one| one.workload.is(workload)) else {
             return;

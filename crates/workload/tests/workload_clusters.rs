@@ -140,7 +140,8 @@ async fn h62_a_workload_cluster_that_hangs_holds_up_one_reconcile_and_is_then_as
     let apiserver = Pid::from_raw(plane.pids()[1]);
     kill(apiserver, Signal::SIGSTOP)?;
 
-    let no = workload.uid().await;
+    // Requests that fail together count as one failure. After ten in a row the pause would be a minute.
+    let no = futures::future::join_all((0..10).map(|_| workload.uid())).await.remove(0);
     assert!(no.why_not().is_some_and(|why| why.contains("no answer within 2 s")), "{no:?}");
     // Longer than the pause after a failure.
     tokio::time::sleep(Duration::from_secs(3)).await;
@@ -155,6 +156,30 @@ async fn h62_a_workload_cluster_that_hangs_holds_up_one_reconcile_and_is_then_as
         }
     };
     tokio::time::timeout(Duration::from_secs(30), answered).await.context("it answers again")?;
+    context.stop().cancel();
+    Ok(())
+}
+
+#[tokio::test]
+async fn h62_nodes_that_would_need_too_much_memory_are_not_kept() -> Result<()> {
+    let plane = ControlPlaneOnly::start().await?;
+    let context = context(&plane).await?;
+    let workloads = WorkloadClusters::new(&context, false);
+    let (key, kubeconfig) = (Key::new("default", "one"), plane.admin()?.kubeconfig());
+    let workload = workloads.open_with(&key, kubeconfig.as_bytes(), Way::AsWritten).await.required()?;
+    let nodes: Api<Node> = Api::all(plane.client().await?);
+    for number in 0..20 {
+        let mut large = node(&format!("n{number}"));
+        large.metadata.labels =
+            Some((0..20_000).map(|label| (format!("{label:x}"), String::new())).collect());
+        nodes.create(&PostParams::default(), &large).await?;
+    }
+
+    let (wake, mut triggers) = mpsc::unbounded_channel();
+    workloads.follow_nodes(&workload, &key, &wake);
+    triggers.recv().await;
+    let seen = workloads.follow_nodes(&workload, &key, &wake).map(|nodes| nodes.len());
+    assert!(seen.why_not().is_some_and(|why| why.contains("more than 32 MiB")), "{seen:?}");
     context.stop().cancel();
     Ok(())
 }
