@@ -11,7 +11,7 @@ use serde_json::Value;
 use crate::clock;
 use crate::controller::{Controller, Reconcile};
 use crate::driver::{Driver, Failure};
-use crate::effect::{Condition, ConditionStatus, Effect, Event, Next, Plan};
+use crate::effect::{Condition, ConditionStatus, Effect, Event, Guard, Next, Plan};
 use crate::entry::{Entry, Key};
 use crate::events::reference;
 use crate::pause;
@@ -41,7 +41,10 @@ impl<C: Controller> Driver<C> {
     ) -> Result<Next, Failure> {
         let Done { changed, mut failures, outdated } =
             self.effects(entry, reconcile, observed, &plan, writer).await;
-        if outdated {
+        // A uid cannot guard a write to the status, and a version would fail after every edit. So the cache tells whether
+        // another object has taken the name during this reconcile.
+        let replaced = self.primary.get(key).is_some_and(|now| now.uid() != entry.uid());
+        if outdated || replaced {
             return Ok(self.look_again(key));
         }
         self.remember(key, |memory| memory.outdated = 0);
@@ -142,8 +145,8 @@ impl<C: Controller> Driver<C> {
             Effect::Create(object) => writer.create(object).await,
             Effect::Delete { what, uid } => writer.delete(what, uid).await,
             Effect::Patch { what, guard, patch } => writer.patch(what, None, guard, patch).await,
-            Effect::PatchStatus { what, guard, patch } => {
-                writer.patch(what, Some("status"), guard, patch).await
+            Effect::PatchStatus { what, version, patch } => {
+                writer.patch(what, Some("status"), &Guard::Version(version.clone()), patch).await
             }
             Effect::AddFinalizer => self.finalizer(entry, writer, true).await,
             Effect::RemoveFinalizer => self.finalizer(entry, writer, false).await,

@@ -45,8 +45,9 @@ pub enum Effect<Action = Infallible> {
     PatchStatus {
         /// Which object.
         what: ObjectId,
-        /// What must still be true of it.
-        guard: Guard,
+        /// The `resourceVersion` that it must still have. The API server ignores a uid in a patch of the status of a
+        /// custom resource.
+        version: String,
         /// The patch.
         patch: Value,
     },

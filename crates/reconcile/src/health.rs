@@ -46,7 +46,9 @@ pub async fn serve_health(context: &Context, address: SocketAddr, ready: Ready) 
     let all = context.clone();
     let readyz = move |RawQuery(query): RawQuery| async move {
         let waiting = all.waiting();
-        let filled = ready.0.load(Ordering::Relaxed) && waiting.is_empty();
+        // A controller that starts late, for example when Cluster API is installed, needs a moment for its first lists.
+        let failed = waiting.iter().flat_map(|(_, missing)| missing).any(|missing| missing.why.is_some());
+        let filled = ready.0.load(Ordering::Relaxed) && !failed;
         let verbose = wants_all(query.as_deref());
         let (code, mut text) = answer(&[("ping", true), ("caches", filled)], verbose);
         if verbose || !filled {

@@ -46,9 +46,9 @@ impl<'a> StartUp<'a> {
             return None;
         }
         self.missing = self.context.missing();
-        self.count(1);
         let message = self.missing.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ");
         tracing::error!(controller = self.name, missing = message, "this controller cannot begin");
+        self.count(1);
         Some(message)
     }
 

@@ -141,7 +141,15 @@ async fn c34_the_token_stays_if_its_config_moves_to_another_manager() -> Result<
     world.patch("default", "K0sWorkerConfig", "w1", watch_filter("a")).await?;
     let process = World::start_filtered(world.client.clone(), "default", Some("a".to_owned()));
     world.reason("default", "DataSecretAvailable", "Available").await?;
+    let reads = || -> Result<usize> {
+        let all = world.management.audit()?;
+        Ok(all.iter().filter(|entry| entry.verb == "get" && entry.resource == "k0sworkerconfigs").count())
+    };
+    let before = reads()?;
     world.patch("default", "K0sWorkerConfig", "w1", watch_filter("b")).await?;
+    until(async || Ok((reads()? > before).then_some(())))
+        .await
+        .context("the manager asks whether the config still exists")?;
     world.quiet().await?;
     assert_eq!(world.tokens().await?.len(), 1);
     world.patch("default", "K0sWorkerConfig", "w1", watch_filter("a")).await?;

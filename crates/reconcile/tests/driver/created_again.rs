@@ -85,6 +85,16 @@ async fn start(world: &World) -> Result<(Process, Arc<Patching>)> {
     Ok((process, controller))
 }
 
+/// Deletes the Toy and creates it again. Returns its new uid once the cache shows it.
+async fn create_again(world: &World, controller: &Patching) -> Result<String> {
+    let toys = world.toys("again");
+    toys.delete("t", &DeleteParams::default()).await?;
+    world.make("again", 0).await?;
+    let (key, uid) = (Key::new("again", "t"), toys.get("t").await?.uid().unwrap());
+    eventually(|| async { Ok(controller.toys.get(&key).is_some_and(|toy| toy.uid() == uid)) }).await?;
+    Ok(uid)
+}
+
 /// No reconcile sees that the object is gone, because the next one begins when there is another of the same name.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn what_is_remembered_of_a_deleted_object_is_not_used_for_the_next_one_of_the_same_name() -> Result<()>
@@ -93,11 +103,7 @@ async fn what_is_remembered_of_a_deleted_object_is_not_used_for_the_next_one_of_
     world.namespace("again").await?;
     world.make("again", 0).await?;
     let (_process, controller) = start(&world).await?;
-    let toys = world.toys("again");
-    toys.delete("t", &DeleteParams::default()).await?;
-    world.make("again", 0).await?;
-    let (key, uid) = (Key::new("again", "t"), toys.get("t").await?.uid().unwrap());
-    eventually(|| async { Ok(controller.toys.get(&key).is_some_and(|toy| toy.uid() == uid)) }).await?;
+    let uid = create_again(&world, &controller).await?;
 
     controller.permits.add_permits(2);
     eventually(|| async { Ok(controller.log().contains(&uid)) }).await?;
@@ -124,5 +130,23 @@ async fn a_patch_for_a_deleted_object_does_not_change_the_next_one_of_the_same_n
     let conditions = world.toys("again").get("t").await?.status.unwrap_or_default().conditions;
     assert!(conditions.is_empty(), "only a failure is reported in a condition: {conditions:?}");
     assert_eq!(config_maps.get("t").await?.data, None);
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_status_of_a_deleted_object_is_not_written_to_the_next_one_of_the_same_name() -> Result<()> {
+    let world = World::new().await?;
+    world.namespace("again").await?;
+    world.make("again", 0).await?;
+    let config_map: ConfigMap = serde_json::from_value(json!({"metadata": {"name": "t"}}))?;
+    world.config_maps("again").create(&PostParams::default(), &config_map).await?;
+    let (_process, controller) = start(&world).await?;
+    // The patch changes nothing now, so the same reconcile goes on to write the status.
+    world.config_maps("again").delete("t", &DeleteParams::default()).await?;
+    let uid = create_again(&world, &controller).await?;
+
+    controller.permits.add_permits(1);
+    eventually(|| async { Ok(controller.log().contains(&uid)) }).await?;
+    assert_eq!(world.toys("again").get("t").await?.status, None);
     Ok(())
 }
