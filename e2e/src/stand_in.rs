@@ -12,6 +12,8 @@ use testbed::tools::{self, Tool};
 use crate::progress::Progress;
 use crate::{repo, run};
 
+/// Its folder in the repository.
+const SOURCE: &str = "e2e/k0s-stand-in";
 /// The programs that it contains.
 const PARTS: [Tool; 14] = [
     Tool::KubeApiserver,
@@ -42,10 +44,19 @@ const PACKAGES: [&str; 9] = [
     "curl",
 ];
 
+/// A command of Go in the folder of the stand-in. It has the same arguments as for the tools, so that the packages that
+/// they share are not compiled again.
+pub fn go(verb: &str) -> Command {
+    let mut go = Command::new("go");
+    go.current_dir(repo::root().join(SOURCE)).arg(verb).args(tools::GO_FLAGS);
+    go.env("CGO_ENABLED", "0").env(tools::GO_COLLECTOR.0, tools::GO_COLLECTOR.1);
+    go
+}
+
 /// The folder with the stand-in for `version`. It is built if it does not exist.
 pub fn bundle(version: &str) -> Result<PathBuf> {
     testbed::debian::ensure(&PACKAGES)?;
-    let source = repo::root().join("e2e/k0s-stand-in");
+    let source = repo::root().join(SOURCE);
     let paths = tools::ensure(&PARTS)?;
     let mut folders = BTreeSet::new();
     for part in PARTS {
@@ -57,19 +68,19 @@ pub fn bundle(version: &str) -> Result<PathBuf> {
     if folder.is_dir() {
         return Ok(folder);
     }
+    // Stages of the tests that run side by side may both need it.
+    let lock = fs::File::create(folder.with_file_name("k0s-stand-in.lock"))?;
+    lock.lock().context("cannot wait for another build of the k0s stand-in")?;
+    if folder.is_dir() {
+        return Ok(folder);
+    }
     let progress = Progress::start();
     let work = folder.with_extension("partial");
     let _ = fs::remove_dir_all(&work);
     fs::create_dir_all(&work).with_context(|| format!("cannot create {}", work.display()))?;
     let programs = work.join("build");
     fs::create_dir_all(&programs)?;
-    let built = Command::new("go")
-        .current_dir(&source)
-        .env("CGO_ENABLED", "0")
-        .env(tools::GO_COLLECTOR.0, tools::GO_COLLECTOR.1)
-        // With the same arguments as for the tools, shared packages have been compiled already.
-        .arg("build")
-        .args(tools::GO_FLAGS)
+    let built = go("build")
         .args(["-ldflags", "-s -w", "-o"])
         .arg(&programs)
         .args([".", "./network-agent"])

@@ -1,26 +1,35 @@
-//! Runs the tests of k0s alone (`e2e/k0s-stand-in/integration`): controllers with sqlite and etcd, in network
-//! namespaces. They test genuine k0s if `K0S_BINARY` names it.
+//! Runs the Go tests of the k0s stand-in. Those of k0s alone (`e2e/k0s-stand-in/integration`) start controllers with
+//! sqlite and etcd in network namespaces, and test genuine k0s if `K0S_BINARY` names it.
 
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
-use e2e::{k0s, repo, stand_in};
+use e2e::{k0s, stand_in};
+use testbed::tools::GO_TAGS;
+
+fn run(go: &mut Command) -> Result<()> {
+    let status = go.status().context("cannot run go")?;
+    ensure!(status.success(), "{go:?}: {status}");
+    Ok(())
+}
+
+fn with_integration_tests() -> String {
+    format!("-tags={GO_TAGS},integration")
+}
+
+#[test]
+fn the_stand_in_passes_go_vet_and_its_unit_tests() -> Result<()> {
+    run(stand_in::go("vet").arg(with_integration_tests()).arg("./..."))?;
+    // `go test` would repeat a part of these checks, and analyse all dependencies again for that.
+    run(stand_in::go("test").args(["-vet=off", "./..."]))
+}
 
 #[test]
 fn the_tests_of_k0s_alone_pass() -> Result<()> {
-    let mut go = Command::new("go");
-    go.current_dir(repo::root().join("e2e/k0s-stand-in")).args([
-        "test",
-        "-tags=integration",
-        "-count=1",
-        "-timeout=15m",
-        "-v",
-        "./integration",
-    ]);
+    let mut go = stand_in::go("test");
+    go.arg(with_integration_tests()).args(["-vet=off", "-count=1", "-timeout=15m", "-v", "./integration"]);
     if std::env::var_os("K0S_BINARY").is_none_or(|path| path.is_empty()) {
         go.env("K0S_STANDIN_BUNDLE", stand_in::bundle(k0s::VERSION)?);
     }
-    let status = go.status().context("cannot run go")?;
-    ensure!(status.success(), "go test: {status}");
-    Ok(())
+    run(&mut go)
 }

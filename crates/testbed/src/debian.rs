@@ -37,6 +37,9 @@ pub fn ensure(packages: &[&str]) -> Result<()> {
         return Ok(());
     }
     require_root()?;
+    // Tests run side by side, and apt-get waits only for the lock of dpkg, not for that of its package lists.
+    let lock = std::fs::File::create("/run/k0smotron-testbed-packages.lock")?;
+    lock.lock().context("wait for another installation of packages")?;
     let start = std::time::Instant::now();
     eprintln!("debian: installing {}", missing.join(" "));
     // A new installation has no package lists, and an old one may have lists of packages that no longer exist.

@@ -11,7 +11,7 @@ use serde_json::json;
 use testbed::cluster::{self, ClusterOptions};
 use testbed::cluster_api::{Provider, ProviderKind};
 use testbed::control_plane::apply;
-use testbed::{Cluster, cluster_api};
+use testbed::{Cluster, cluster_api, debian};
 
 /// Only one cluster can run at a time, and one of these tests keeps its own.
 static ONE: tokio::sync::Mutex<()> = tokio::sync::Mutex::const_new(());
@@ -39,6 +39,8 @@ fn output(program: &str, args: &[&str]) -> Result<String> {
 /// What a cluster could leave on this computer. It is found by other means than those that the test bed uses for its
 /// own check.
 fn traces(state: &Path) -> Result<BTreeSet<String>> {
+    // On a new computer this runs before the first cluster has installed `nft`.
+    debian::ensure(&debian::PACKAGES)?;
     let mut seen = BTreeSet::new();
     for (of, text) in [
         ("mount", fs::read_to_string("/proc/mounts")?),

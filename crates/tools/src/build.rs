@@ -14,8 +14,7 @@ use crate::{Tool, cache};
 
 /// The arguments of `go build`, except package, output and linker flags. Debug information is left out, because the
 /// linker would drop it. Large generated packages that do little at runtime are compiled without inlining, which
-/// takes a third less time. With these tags, packages are the same in programs with and without C, so both can share
-/// them.
+/// takes a third less time.
 pub const FLAGS: [&str; 9] = [
     "-trimpath",
     "-buildvcs=false",
@@ -25,8 +24,11 @@ pub const FLAGS: [&str; 9] = [
     "-gcflags=k8s.io/client-go/...=-dwarf=false -l",
     "-gcflags=k8s.io/kubernetes/...=-dwarf=false -l",
     "-tags",
-    "providerless,osusergo,netgo,sqlite_omit_load_extension",
+    TAGS,
 ];
+
+/// With these build tags, packages are the same in programs with and without C, so both can share them.
+pub const TAGS: &str = "providerless,osusergo,netgo,sqlite_omit_load_extension";
 
 /// Lets the compiler and linker of Go collect garbage less often. That saves a sixth of the time, and costs half a
 /// gigabyte of memory for each process.

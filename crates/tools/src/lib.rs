@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 
-pub use build::{COLLECTOR as GO_COLLECTOR, FLAGS as GO_FLAGS};
+pub use build::{COLLECTOR as GO_COLLECTOR, FLAGS as GO_FLAGS, TAGS as GO_TAGS};
 pub use cache::{cache_dir, own_cache_dir};
 use download::Downloader;
 use group::Group;

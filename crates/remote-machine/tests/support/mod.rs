@@ -43,17 +43,7 @@ fn done(output: &Output, what: &str) -> String {
 /// Installs what the hosts run. They copy /etc when they start, so its files must be complete by then.
 fn install_packages() {
     static INSTALLED: Once = Once::new();
-    INSTALLED.call_once(|| {
-        if Path::new("/usr/sbin/sshd").exists() && Path::new("/etc/sudoers").exists() {
-            return;
-        }
-        let mut apt = Command::new("apt-get");
-        // Other tests may be installing packages right now.
-        apt.args(["install", "-y", "--no-install-recommends", "-o", "DPkg::Lock::Timeout=300"])
-            .args(["openssh-server", "sudo"])
-            .env("DEBIAN_FRONTEND", "noninteractive");
-        done(&apt.output().expect("apt-get"), "apt-get install");
-    });
+    INSTALLED.call_once(|| testbed::debian::ensure(&["openssh-server", "sudo"]).unwrap());
 }
 
 impl Host {

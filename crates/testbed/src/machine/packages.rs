@@ -4,14 +4,8 @@ use super::shell;
 use anyhow::{Context, Result, bail};
 use std::sync::Mutex;
 
-/// A program, and the Debian package that contains it.
-const PROGRAMS: [(&str, &str); 5] = [
-    ("debootstrap", "debootstrap"),
-    ("runc", "runc"),
-    ("ip", "iproute2"),
-    ("iptables", "iptables"),
-    ("ssh-keygen", "openssh-client"),
-];
+/// The Debian packages of the programs that create and reach machines.
+const PACKAGES: [&str; 5] = ["debootstrap", "runc", "iproute2", "iptables", "openssh-client"];
 
 /// Kernel modules that containers in a machine need and that a machine cannot load itself, with a path that exists if
 /// the module is loaded.
@@ -30,7 +24,7 @@ pub(super) fn ensure() -> Result<()> {
     if *checked {
         return Ok(());
     }
-    install()?;
+    crate::debian::ensure(&PACKAGES)?;
     for (module, present) in MODULES {
         if !std::path::Path::new(present).exists() && !built_in(module) {
             shell::run("modprobe", &[module])
@@ -44,24 +38,4 @@ pub(super) fn ensure() -> Result<()> {
 fn built_in(module: &str) -> bool {
     std::fs::read_to_string("/proc/filesystems")
         .is_ok_and(|list| list.lines().any(|line| line.trim_start_matches("nodev").trim() == module))
-}
-
-fn install() -> Result<()> {
-    let missing: Vec<&str> =
-        PROGRAMS.iter().filter(|(program, _)| !shell::exists(program)).map(|(_, package)| *package).collect();
-    if missing.is_empty() {
-        return Ok(());
-    }
-    if !shell::exists("apt-get") {
-        bail!("{} are missing, and there is no apt-get; install them yourself", missing.join(", "));
-    }
-    eprintln!("testbed: installing {}", missing.join(" "));
-    // Waits for the lock if another installation is running.
-    let options = ["-o", "DPkg::Lock::Timeout=300", "install", "-y", "--no-install-recommends"];
-    let arguments: Vec<&str> = options.into_iter().chain(missing.iter().copied()).collect();
-    if shell::run("apt-get", &arguments).is_err() {
-        shell::run("apt-get", &["-o", "DPkg::Lock::Timeout=300", "update"])?;
-        shell::run("apt-get", &arguments)?;
-    }
-    Ok(())
 }

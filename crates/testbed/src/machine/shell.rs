@@ -33,11 +33,3 @@ pub(super) fn feed(program: &str, arguments: &[&str], input: &str) -> Result<Str
     }
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
-
-/// Whether `program` exists in one of the folders in which a shell of root would find it.
-pub(super) fn exists(program: &str) -> bool {
-    let path = std::env::var_os("PATH").unwrap_or_default();
-    std::env::split_paths(&path)
-        .chain(["/usr/sbin".into(), "/sbin".into()])
-        .any(|folder| folder.join(program).is_file())
-}
