@@ -90,8 +90,8 @@ pub fn bundle(version: &str) -> Result<PathBuf> {
     let (program, out) = (programs.join("k0s-stand-in").display().to_string(), work.display().to_string());
     run::output(&program, &["make-bundle", "--bin", &folders.join(","), "--out", &out, "--play", version])?;
     // The list of files contains absolute paths, which change with the name of the folder.
+    rewrite_paths(&work, &folder)?;
     fs::rename(&work, &folder)?;
-    rewrite_paths(&folder, &work)?;
     progress.log(&format!("the k0s stand-in {version} has been built"));
     Ok(folder)
 }
@@ -109,10 +109,10 @@ pub fn pod_files(bundle: &Path) -> Result<Vec<(PathBuf, String)>> {
     Ok(pairs.map(|(source, target)| (PathBuf::from(source), target.trim().to_owned())).collect())
 }
 
-fn rewrite_paths(folder: &Path, before: &Path) -> Result<()> {
+fn rewrite_paths(folder: &Path, after: &Path) -> Result<()> {
     let list = folder.join("pod-files.txt");
     let text = fs::read_to_string(&list).with_context(|| format!("cannot read {}", list.display()))?;
-    fs::write(&list, text.replace(&before.display().to_string(), &folder.display().to_string()))?;
+    fs::write(&list, text.replace(&folder.display().to_string(), &after.display().to_string()))?;
     Ok(())
 }
 

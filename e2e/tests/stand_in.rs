@@ -26,6 +26,7 @@ fn the_stand_in_passes_go_vet_and_its_unit_tests() -> Result<()> {
 
 #[test]
 fn the_tests_of_k0s_alone_pass() -> Result<()> {
+    testbed::debian::ensure(&["iproute2"])?;
     let mut go = stand_in::go("test");
     go.arg(with_integration_tests()).args(["-vet=off", "-count=1", "-timeout=15m", "-v", "./integration"]);
     if std::env::var_os("K0S_BINARY").is_none_or(|path| path.is_empty()) {

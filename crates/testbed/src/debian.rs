@@ -5,7 +5,7 @@ use std::process::Command;
 use anyhow::{Context, Result, bail};
 
 /// The packages of all programs that the [`Cluster`](crate::Cluster) and [`machine`](crate::machine)s use.
-pub const PACKAGES: [&str; 14] = [
+pub const PACKAGES: [&str; 15] = [
     "containerd",
     "runc",
     "containernetworking-plugins",
@@ -18,6 +18,7 @@ pub const PACKAGES: [&str; 14] = [
     "tini",
     "busybox-static",
     "debootstrap",
+    "procps",
     "psmisc",
     "iproute2",
 ];
