@@ -11895,6 +11895,7 @@ rules:
   resources:
   - clusters
   verbs:
+  - get
   - list
   - watch
   - patch

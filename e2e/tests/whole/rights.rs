@@ -14,7 +14,7 @@ const UNREADABLE: &str =
     "an object that cannot be decoded; tested in crates/reconcile/tests/driver/unreadable.rs";
 
 /// Rights that this test does not use: mode (`*` means any), verb, group and resource, and what needs it.
-const NOT_EXERCISED: [(&str, &str, &str, &str); 15] = [
+const NOT_EXERCISED: [(&str, &str, &str, &str); 14] = [
     (
         "*",
         "create",
@@ -29,7 +29,6 @@ const NOT_EXERCISED: [(&str, &str, &str, &str); 15] = [
     ),
     ("*", "patch", "events.k8s.io/events", "an event that is repeated within minutes"),
     ("bootstrap", "get", "bootstrap.cluster.x-k8s.io/k0sworkerconfigs", UNREADABLE),
-    ("control-plane", "get", "controlplane.cluster.x-k8s.io/k0smotroncontrolplanes", UNREADABLE),
     ("control-plane", "get", "k0smotron.io/jointokenrequests", UNREADABLE),
     ("infrastructure", "get", "infrastructure.cluster.x-k8s.io/remoteclusters", UNREADABLE),
     ("infrastructure", "get", "infrastructure.cluster.x-k8s.io/remotemachines", UNREADABLE),

@@ -230,10 +230,11 @@ reasons! {
             remedy: "Bring back the pods of etcd with their volumes, or restore a backup.",
         }
         MEMBERSHIP_UNKNOWN "MembershipUnknown" {
-            meaning: "There is data of etcd but no record of its members, and no member answers.",
-            next: "The controller changes nothing in etcd until a member answers.",
+            meaning: "There is data of etcd but no record of its members, and no member answers. Or etcd no \
+                      longer lists members that the controller has not removed.",
+            next: "The controller changes nothing in etcd until it is known which data counts.",
             remedy: "Find out with `kubectl describe pod` and `kubectl logs` why the pods of etcd are not \
-                     Ready.",
+                     Ready. If you have restored etcd on purpose, delete the PVCs that the message names.",
         }
     }
 

@@ -105,6 +105,8 @@ pub struct Certificates {
     pub due: Vec<EtcdCertificate>,
     /// The first problem. Pods get no new template until it is solved.
     pub problem: Option<Problem>,
+    /// A problem concerns something that pods mount, so a new pod would not work.
+    pub unusable: bool,
     /// Digest of the certificates of all CAs, once they exist.
     pub digest: Option<String>,
     /// A message about CAs that expire within months. It changes once a week, and so is reported again (H-13).
@@ -161,10 +163,11 @@ pub fn check(
         };
         let has_key = found.fact.keys.iter().any(|key| key == "tls.key");
         if !has_key {
-            all.report(
-                reasons::SIGNING_KEY_MISSING,
-                format!("Secret {name} has no tls.key, so nothing can be signed with it; add the key"),
-            );
+            let message =
+                format!("Secret {name} has no tls.key, so nothing can be signed with it; add the key");
+            all.problem.get_or_insert(Problem { reason: reasons::SIGNING_KEY_MISSING, message });
+            // No pod mounts the key of the etcd CA (H-10).
+            all.unusable |= purpose != CertificateType::Etcd;
         }
         if let Some(hash) = &mut hash {
             hash.update(format!("{}={certificate}\n", purpose.as_str()));
@@ -224,6 +227,7 @@ impl Certificates {
     }
 
     fn report(&mut self, reason: Reason, message: String) {
+        self.unusable = true;
         self.problem.get_or_insert(Problem { reason, message });
     }
 

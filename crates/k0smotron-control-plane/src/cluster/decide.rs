@@ -122,7 +122,7 @@ pub fn decide(situation: &Situation<'_>) -> Step {
     let seen = situation.seen;
     let etcd_pods: Vec<_> = seen.etcd_pods.iter().collect();
     let pods: Vec<_> = seen.pods.iter().collect();
-    let may_restart = situation.certificates.problem.is_none();
+    let may_restart = !situation.certificates.unusable;
     let etcd = situation.etcd_rollout(&etcd_pods).filter(|_| may_restart);
     let control_plane = situation.control_plane_rollout(&pods).filter(|_| may_restart);
     let etcd_next = etcd.as_ref().map_or(Restart::Nothing, Rollout::next);

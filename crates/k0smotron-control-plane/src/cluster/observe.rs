@@ -179,15 +179,22 @@ impl Observed {
         self.config_maps.iter().find(|map| map.name == name)
     }
 
-    /// Whether the objects of the cluster stay when it is deleted (`--cascade=orphan`).
+    /// Whether the objects of the cluster stay when it is deleted (`--cascade=orphan`). Garbage collection does not
+    /// wait for the manager, so it may have removed the owner references and then its finalizer.
     pub fn orphans(&self) -> bool {
         self.other_finalizers.iter().any(|one| one == FINALIZER_ORPHAN)
+            || self.control_plane.iter().chain(&self.etcd).any(|set| is_orphaned(set, &self.origin.uid))
     }
 
     /// How many control plane pods are Ready.
     pub fn ready(&self) -> i32 {
         count(self.pods.iter().filter(|pod| pod.fact.ready_since.is_some() && !pod.deleting).count())
     }
+}
+
+/// Whether a StatefulSet was created for the cluster with this uid and has no owner any more.
+fn is_orphaned(set: &Seen<SetFact>, uid: &str) -> bool {
+    set.controller.is_none() && set.labels.get(CLUSTER_UID).is_some_and(|label| label == uid)
 }
 
 /// A count in the type that the API uses.
@@ -204,7 +211,8 @@ pub(super) async fn observe(
     former::set_aside(&mut seen);
     if seen.deleting {
         // A StatefulSet of somebody else must not be deleted.
-        let ours = |set: &Seen<_>| set.controller.as_ref() == Some(&seen.origin.uid);
+        let uid = &seen.origin.uid;
+        let ours = |set: &Seen<_>| set.controller.as_ref() == Some(uid) || is_orphaned(set, uid);
         seen.control_plane = seen.control_plane.take().filter(|set| ours(set));
         seen.etcd = seen.etcd.take().filter(|set| ours(set));
         seen.requests = requests_for(hosted, &seen.origin.uid);

@@ -178,8 +178,11 @@ async fn cluster(
     };
     let spec = &entry.fact.spec;
     let infrastructure = match &spec.infrastructure_ref {
-        Some(reference) => infrastructure(controller, reconcile, reference).await?,
-        None => None,
+        // A deletion must not depend on the infrastructure provider, whose webhook may be gone.
+        Some(reference) if reconcile.object.metadata.deletion_timestamp.is_none() => {
+            infrastructure(controller, reconcile, reference).await?
+        }
+        _ => None,
     };
     Ok(Some(ClusterFacts {
         name: entry.name().to_owned(),

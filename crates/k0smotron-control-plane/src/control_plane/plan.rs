@@ -49,7 +49,7 @@ pub(super) fn plan(observed: &Observed) -> Plan<K0smotronControlPlaneStatus> {
         step: step_name(&step, observed),
         message: step.message(observed),
         events,
-        disruptive: false,
+        disruptive: step == Step::DeleteHosted,
     }
 }
 

@@ -251,6 +251,8 @@ fn h_57_a_missing_cluster_does_not_hold_up_the_deletion() {
 
 #[test]
 fn h_56_a_deletion_with_cascade_orphan_leaves_the_hosted_cluster() {
-    let observed = Observed { deleting: true, orphans: true, ..serving() };
+    let mut observed = Observed { deleting: true, ..serving() };
+    assert!(plan(&observed).disruptive, "the cache may still show an owner that was removed");
+    observed.orphans = true;
     assert_eq!(plan(&observed).effects, vec![Effect::RemoveFinalizer]);
 }

@@ -61,7 +61,7 @@ const STANDALONE: &[Rule] = &[
 ];
 
 const CONTROL_PLANE: &[Rule] = &[
-    ("cluster.x-k8s.io", &["clusters"], WATCH_PATCH),
+    ("cluster.x-k8s.io", &["clusters"], READ_PATCH),
     ("cluster.x-k8s.io", &["machines", "machinepools"], WATCH),
     ("controlplane.cluster.x-k8s.io", &["k0smotroncontrolplanes"], READ_PATCH),
     ("controlplane.cluster.x-k8s.io", &["k0smotroncontrolplanes/status"], PATCH),

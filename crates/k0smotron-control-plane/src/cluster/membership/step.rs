@@ -69,6 +69,7 @@ impl Membership {
     ///
     /// 1. There is neither a record nor data: record the members of a new etcd cluster (H-30).
     /// 2. There is data but no record: record the members that etcd lists. If it does not answer, change nothing.
+    ///    Neither is anything changed if members have vanished that may have newer data than the others.
     /// 3. A new cluster starts: record it as running once a quorum has started.
     /// 4. There is a learner: record it, give it a pod, and promote it. Remove it if it has not caught up after ten
     ///    minutes or is not needed any more.
@@ -84,6 +85,9 @@ impl Membership {
         };
         if record.phase == Phase::Bootstrapping {
             return MemberStep::Record(self.new_record(live, Some(record), None));
+        }
+        if let Some(step) = self.vanished(record, live) {
+            return step;
         }
         if let Some(learner) = live.members.iter().find(|member| member.learner) {
             return self.learner(record, live, learner);
@@ -116,6 +120,25 @@ impl Membership {
                     .to_owned(),
             ),
         }
+    }
+
+    /// Members are removed one at a time, and the id of the cluster stays. Otherwise somebody has started a member as a
+    /// cluster of its own, and only a user knows which side has the data to keep.
+    fn vanished(&self, record: &Record, live: &MemberList) -> Option<MemberStep> {
+        let listed = |name: &str| live.members.iter().any(|member| member.name == name);
+        let vanished: Vec<_> = record.members.iter().filter(|known| !listed(&known.name)).collect();
+        if vanished.len() <= 1 && record.cluster == live.cluster {
+            return None;
+        }
+        let theirs = self.claims.iter().filter(|claim| vanished.iter().any(|known| known.claim == claim.uid));
+        let left: Vec<_> =
+            theirs.filter(|claim| !claim.deleting).map(|claim| format!("etcd-data-{}", claim.pod)).collect();
+        (!left.is_empty()).then(|| {
+            MemberStep::Unknown(format!(
+                "etcd no longer lists the members with these PVCs, which may have newer data: {}; delete them if you have restored etcd on purpose",
+                left.join(", ")
+            ))
+        })
     }
 
     /// What the record and the pods say while etcd has not been asked, or has not answered.

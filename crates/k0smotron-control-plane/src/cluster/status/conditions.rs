@@ -183,25 +183,27 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
     let (updated, all) = (situation.updated_replicas(), count(pods.len()));
     let [_, etcd] = &rollouts;
     let etcd_is_outdated = etcd.as_ref().is_some_and(|rollout| rollout.next() != Restart::Nothing);
+    let held = if situation.certificates.unusable {
+        "; no pod is restarted until the problem in condition CertificatesAvailable is solved"
+    } else {
+        ""
+    };
     if updated == wanted && all == wanted && !etcd_is_outdated {
-        let message = rollouts.iter().flatten().find_map(Rollout::announcement).unwrap_or_default();
+        let announcement = rollouts.iter().flatten().find_map(Rollout::announcement);
+        let message = announcement.map(|text| text + held).unwrap_or_default();
         return Condition::new(up_to_date::TYPE, true, up_to_date::ALL_REPLICAS_UP_TO_DATE, message);
     }
-    let message = format!("{updated} of {wanted} replicas are up to date");
+    let message = format!("{updated} of {wanted} replicas are up to date{held}");
     Condition::new(up_to_date::TYPE, false, up_to_date::NOT_ALL_REPLICAS_UP_TO_DATE, message)
 }
 
 fn etcd_healthy(situation: &Situation<'_>, membership: &Membership) -> Condition {
     let type_ = etcd_healthy::TYPE;
+    if let MemberStep::Unknown(message) = membership.next() {
+        return Condition::new(type_, ConditionStatus::Unknown, etcd_healthy::MEMBERSHIP_UNKNOWN, message);
+    }
     let Some(record) = &membership.record else {
-        return match membership.next() {
-            MemberStep::Unknown(message) => {
-                Condition::new(type_, ConditionStatus::Unknown, etcd_healthy::MEMBERSHIP_UNKNOWN, message)
-            }
-            _ => {
-                Condition::new(type_, false, etcd_healthy::SCALING, "the initial members are about to start")
-            }
-        };
+        return Condition::new(type_, false, etcd_healthy::SCALING, "the initial members are about to start");
     };
     let ready = |name: &str| membership.pods.iter().any(|pod| pod.name == name && pod.ready);
     let down: Vec<_> =

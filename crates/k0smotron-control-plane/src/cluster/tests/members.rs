@@ -204,3 +204,23 @@ fn h_31_pvcs_into_which_a_backup_was_restored_are_not_deleted() {
         seen = after(seen, &next);
     }
 }
+
+/// Somebody has started one member as a cluster of its own: from a backup, which gives it another id, or with
+/// `--force-new-cluster`, which does not. The others may have newer data.
+#[test]
+fn h_31_pvcs_of_members_that_have_all_vanished_stay_until_a_user_deletes_them() {
+    for cluster in ["restored", "c"] {
+        let alone = MemberList { cluster: cluster.into(), members: three_members().members[..1].to_vec() };
+        let mut seen = settled(ETCD);
+        seen.etcd_pods[1].fact.ready_since = None;
+        seen.members = Some(Reach::Yes(alone));
+        for ordinal in [1, 2] {
+            let waits = plan(&seen);
+            assert_eq!(waits.step, "MembershipUnknown");
+            let message = &condition(&waits, "EtcdHealthy").message;
+            assert!(message.contains(&seen.claims[ordinal].name), "{message}");
+            seen.claims[ordinal].deleting = true;
+        }
+        assert_eq!(plan(&seen).message, "recording the members of etcd");
+    }
+}

@@ -125,5 +125,9 @@ fn h_56_a_deletion_with_cascade_orphan_deletes_nothing_else() {
         let mut seen = deleted(ran, DELETED);
         seen.other_finalizers = vec!["orphan".into()];
         assert_eq!(effects(&plan(&seen)), ["RemoveFinalizer"], "{ran}");
+        // Garbage collection was faster than the manager.
+        seen.other_finalizers.clear();
+        seen.etcd.as_mut().unwrap().controller = None;
+        assert_eq!(effects(&plan(&seen)), ["RemoveFinalizer"], "{ran}");
     }
 }

@@ -278,8 +278,18 @@ fn h_9_a_rollout_does_not_go_on_while_a_ca_is_lost_or_altered() {
 
     seen.secrets[ca].fact.certificate = Some("another".into());
     assert_eq!(plan(&seen).step, "InvalidCertificateRef");
+    assert!(condition(&plan(&seen), "ControlPlaneUpToDate").message.contains("CertificatesAvailable"));
     seen.secrets.remove(ca);
     assert_eq!(plan(&seen).step, "CALost");
     seen.etcd_pods[0].fact.revision = "former".into();
     assert_eq!(plan(&seen).step, "CALost");
+}
+
+/// No pod mounts that key, and without restarts the certificates of k0s would expire.
+#[test]
+fn pods_restart_although_the_ca_of_etcd_has_no_key() {
+    let mut seen = settled(ETCD);
+    seen.pods[2].fact.revision = "former".into();
+    seen.secrets.iter_mut().find(|secret| secret.name == "one-etcd").unwrap().fact.keys.clear();
+    assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-2"]);
 }
