@@ -252,7 +252,11 @@ impl Certificates {
                     reasons::INVALID_CERTIFICATE_REF,
                     format!("Secret {name} does not exist; create it with the keys tls.crt and tls.key"),
                 ),
-                None => self.due.push(certificate),
+                None => {
+                    // Pods mount it, and it cannot be issued without the key.
+                    self.unusable |= ca.is_some() && !has_key && certificate != EtcdCertificate::Operator;
+                    self.due.push(certificate);
+                }
                 // Names can collide: Secret `a-apiserver-etcd-client` is needed by the clusters `a` and `a-apiserver`.
                 // Those that a spec names may be shared.
                 // The controller of another kind, such as an ExternalSecret, brings the certificate of a user.

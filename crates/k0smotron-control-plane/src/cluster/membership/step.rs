@@ -130,7 +130,10 @@ impl Membership {
         if vanished.len() <= 1 && record.cluster == live.cluster {
             return None;
         }
-        let theirs = self.claims.iter().filter(|claim| vanished.iter().any(|known| known.claim == claim.uid));
+        let theirs = self.claims.iter().filter(|claim| {
+            let known = vanished.iter().find(|known| known.name == claim.pod);
+            known.is_some_and(|known| known.claim.is_empty() || known.claim == claim.uid)
+        });
         let left: Vec<_> =
             theirs.filter(|claim| !claim.deleting).map(|claim| format!("etcd-data-{}", claim.pod)).collect();
         (!left.is_empty()).then(|| {

@@ -10,6 +10,7 @@ use crate::cluster::etcd::{Member, MemberList};
 use crate::cluster::membership::Membership;
 use crate::cluster::observe::Observed;
 use crate::cluster::plan::{ClusterPlan, plan};
+use crate::cluster::record::Record;
 use crate::cluster::wanted::{Running, Wanted};
 
 const ETCD: &str = "version: v1.36.3+k0s.2\nstorage: {etcd: {replicas: 3, scaleDownDelaySeconds: 0}}";
@@ -223,4 +224,16 @@ fn h_31_pvcs_of_members_that_have_all_vanished_stay_until_a_user_deletes_them() 
         }
         assert_eq!(plan(&seen).message, "recording the members of etcd");
     }
+}
+
+#[test]
+fn h_31_pvcs_of_vanished_members_stay_also_if_the_record_does_not_know_them() {
+    let mut seen = settled(ETCD);
+    let alone = MemberList { cluster: "c".into(), members: three_members().members[..1].to_vec() };
+    seen.members = Some(Reach::Yes(alone));
+    let map = seen.config_maps.iter().position(|map| map.name == "kmc-one-etcd-members").unwrap();
+    let mut record = Record::parse(seen.config_maps[map].fact.members.as_deref().unwrap()).unwrap();
+    record.members.iter_mut().for_each(|member| member.claim.clear());
+    seen.config_maps[map].fact.members = Some(record.text());
+    assert_eq!(plan(&seen).step, "MembershipUnknown");
 }

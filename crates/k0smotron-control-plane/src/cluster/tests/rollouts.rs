@@ -292,4 +292,6 @@ fn pods_restart_although_the_ca_of_etcd_has_no_key() {
     seen.pods[2].fact.revision = "former".into();
     seen.secrets.iter_mut().find(|secret| secret.name == "one-etcd").unwrap().fact.keys.clear();
     assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-2"]);
+    seen.secrets.retain(|secret| secret.name != "one-apiserver-etcd-client");
+    assert!(!plan(&seen).disruptive, "pods mount this certificate, and it cannot be issued");
 }
