@@ -17,6 +17,9 @@ use crate::world::World;
 
 /// Much longer than any step takes, with several runs at the same time on a busy machine.
 const PATIENCE: Duration = Duration::from_mins(2);
+/// The limit for reaching a checkpoint while managers still write. Each new manager generates all missing RSA keys again,
+/// which takes minutes in all if the whole-system test uses the same two cores.
+const PATIENCE_WITH_PROGRESS: Duration = Duration::from_mins(6);
 /// Without a write for this long, a manager has nothing left to do. All timers of the controllers are shorter, except
 /// for the delay before etcd is scaled down and for workload clusters that do not answer.
 const QUIET: Duration = Duration::from_millis(1200);
@@ -162,8 +165,13 @@ impl Run {
     /// Waits until the condition holds. Meanwhile the members of etcd run.
     pub async fn until(&mut self, what: &str, holds: impl AsyncFn(&World) -> Result<bool>) -> Result<()> {
         let start = Instant::now();
+        let (mut writes, mut last_write) = (0, start);
         while !holds(&self.world).await? {
-            if start.elapsed() > PATIENCE {
+            let now = self.manager.writes().len();
+            if now != writes {
+                (writes, last_write) = (now, Instant::now());
+            }
+            if last_write.elapsed() > PATIENCE || start.elapsed() > PATIENCE_WITH_PROGRESS {
                 let logs = self.etcds.as_ref().map(Etcds::logs).unwrap_or_default();
                 let now = Vec::from_iter(snapshot(&self.world).await?).join("\n");
                 bail!("never: {what}; there is\n{now}\n{logs}");
