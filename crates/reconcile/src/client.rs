@@ -201,9 +201,10 @@ mod tests {
         let busy = "HTTP/1.1 429 Too Many Requests\r\nRetry-After: 1\r\nContent-Length: 0\r\n\r\n";
         let (config, asked) = server(busy.to_owned()).await;
         let fence = Fence::default();
-        fence.until(Some(clock::instant() + Duration::from_millis(500)));
         let client = client(config, &Metrics::new(), &fence).unwrap();
         let maps = Api::<ConfigMap>::namespaced(client, "n");
+        // Set last, because creating a client on a busy computer can take longer than this.
+        fence.until(Some(clock::instant() + Duration::from_millis(900)));
         let error = maps.delete("a", &DeleteParams::default()).await.expect_err("it is refused twice");
         let error = format!("{:#}", anyhow::Error::new(error));
         assert!(error.contains("no longer leads"), "{error}");

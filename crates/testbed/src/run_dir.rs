@@ -122,10 +122,11 @@ mod tests {
         let running = RunDir::new("running")?;
         let ended = base()?.join(format!("ended-{}", std::process::id()));
         fs::create_dir_all(&ended)?;
-        // The file is not locked, as if its owner had been killed while its program was running.
-        File::create(ended.join("owner"))?;
         let mut child =
             Program::new("child", Path::new("sleep"), Lifetime::Independent).args(["600"]).start(&ended)?;
+        // The file is not locked, as if its owner had been killed while its program was running. It comes last, because
+        // from now on a test in any other process may remove the directory.
+        File::create(ended.join("owner"))?;
 
         let next = RunDir::new("next")?;
         assert!(!ended.exists());
