@@ -33,7 +33,7 @@ impl Program {
     pub fn new(name: &str, path: &Path, life: Lifetime) -> Self {
         // setpriv requests the signal and then executes the program in the same process. Rust could do that only
         // between fork and exec, in unsafe code.
-        let command = match life {
+        let mut command = match life {
             Lifetime::ThisProcess => {
                 let mut command = Command::new("setpriv");
                 command.args(["--pdeathsig", "KILL", "--"]).arg(path);
@@ -45,6 +45,9 @@ impl Program {
                 command
             }
         };
+        // Most of these programs are written in Go. Tests are short of CPU, not of memory, so garbage is collected less
+        // often.
+        command.env("GOGC", "300");
         Self { name: name.to_owned(), command, life }
     }
 
