@@ -27,16 +27,28 @@ pub const RESERVED_STACKS: [&str; 6] =
     ["autopilot", "api-config", "etcd-member", "helm", "bootstraprbac", "windows"];
 /// The default port of the Kubernetes API.
 pub const API_PORT: u16 = 6443;
+/// The default port at which controllers join (`spec.api.k0sApiPort`).
+pub const JOIN_PORT: u16 = 9443;
 /// The default port for konnectivity agents.
 pub const KONNECTIVITY_PORT: u16 = 8132;
 /// The namespace of join tokens, worker configurations and the ClusterConfig object.
 pub const SYSTEM_NAMESPACE: &str = "kube-system";
 /// The namespace of the Leases.
 pub const LEASE_NAMESPACE: &str = "kube-node-lease";
-/// The Lease that the leader of the controllers holds.
-pub const LEADER_LEASE: &str = "k0s-endpoint-reconciler";
-/// The Lease of a controller has this prefix, followed by the name of its node.
-pub const CONTROLLER_LEASE_PREFIX: &str = "k0s-ctrl-";
+
+/// The key pairs that all controllers of a cluster share: the suffix of their Secret, and the files of the public and
+/// the private half in the directory `pki`. k0s replaces both halves if one is missing.
+pub const KEY_PAIRS: [(&str, &str, &str); 4] = [
+    ("ca", "ca.crt", "ca.key"),
+    ("etcd", "etcd/ca.crt", "etcd/ca.key"),
+    FRONT_PROXY_KEY_PAIR,
+    ("sa", "sa.pub", "sa.key"),
+];
+/// The only one of them that a joining controller does not get from the others.
+pub const FRONT_PROXY_KEY_PAIR: (&str, &str, &str) = ("proxy", "front-proxy-ca.crt", "front-proxy-ca.key");
+/// The database of etcd in the data directory. A controller that lacks it joins a cluster or, if it has no token,
+/// initializes a new one.
+pub const ETCD_DATABASE: &str = "etcd/member/snap/db";
 
 /// The unit file of a service under systemd.
 pub fn systemd_unit(service: &str) -> String {

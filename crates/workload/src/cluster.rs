@@ -112,6 +112,11 @@ impl WorkloadCluster {
         matches!(&self.state().health, Health::Fails(failing) if failing.slow)
     }
 
+    /// Records that a watch has heard from it, which ends the pause after a failure.
+    pub(crate) fn answered(&self) {
+        self.state().health = Health::Answers;
+    }
+
     /// Records that a watch could not reach it.
     pub(crate) fn lose(&self) {
         self.state().lost = true;

@@ -6,16 +6,16 @@ use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use anyhow::Context as _;
+use k0s::Controllers;
 use k8s_openapi::ByteString;
-use k8s_openapi::api::core::v1::Secret;
-use kube::Api;
 use reconcile::{Cache, Context, Key, clock};
 use tokio::sync::mpsc::UnboundedSender;
 
 use crate::cluster::WorkloadCluster;
 use crate::connect;
-use crate::nodes::{Nodes, Watches};
+use crate::controllers::{self, Seen};
+use crate::follow::Watches;
+use crate::nodes::Nodes;
 use crate::reach::Reach;
 use crate::secrets::{SecretFact, digest, secrets};
 use crate::way::{self, Way};
@@ -34,7 +34,8 @@ struct Inner {
     secrets: Cache<SecretFact>,
     inside: bool,
     open: Mutex<Open>,
-    watches: Watches,
+    nodes: Watches<Nodes>,
+    controllers: Watches<Seen>,
 }
 
 #[derive(Default)]
@@ -55,7 +56,7 @@ impl fmt::Debug for WorkloadClusters {
             f,
             "WorkloadClusters({} open, {} watched)",
             self.open().by_cluster.len(),
-            self.0.watches.count()
+            self.0.nodes.count() + self.0.controllers.count()
         )
     }
 }
@@ -69,7 +70,8 @@ impl WorkloadClusters {
             secrets: secrets(context),
             inside,
             open: Mutex::default(),
-            watches: Watches::default(),
+            nodes: Watches::default(),
+            controllers: Watches::default(),
         }))
     }
 
@@ -90,8 +92,7 @@ impl WorkloadClusters {
         {
             return Ok(Reach::Yes(workload));
         }
-        let api: Api<Secret> = Api::namespaced(self.0.context.client().clone(), &cluster.namespace);
-        let found = api.get_opt(&name).await.with_context(|| format!("cannot read Secret {secret}"))?;
+        let found = reconcile::read_secret(self.0.context.client(), &cluster.namespace, &name).await?;
         let Some(found) = found else {
             return Ok(Reach::No(format!("Secret {secret} does not exist yet")));
         };
@@ -131,17 +132,41 @@ impl WorkloadClusters {
         who: &Key,
         wake: &UnboundedSender<Key>,
     ) -> Reach<Nodes> {
-        self.0.watches.follow(&self.0.context, workload, who, wake)
+        let cluster = workload.cluster();
+        match self.0.nodes.follow(&self.0.context, workload, who, wake) {
+            Reach::Yes(Some(nodes)) => Reach::Yes(nodes),
+            Reach::Yes(None) => Reach::No(format!("the nodes of cluster {cluster} have not been listed yet")),
+            Reach::No(why) => Reach::No(why),
+        }
+    }
+
+    /// The controllers of a workload cluster as last seen; `None` while the first lists are under way. `who` is sent to
+    /// `wake` whenever the result changes, also if a lease is no longer renewed, until [`WorkloadClusters::forget`].
+    pub fn follow_controllers(
+        &self,
+        workload: &WorkloadCluster,
+        who: &Key,
+        wake: &UnboundedSender<Key>,
+    ) -> Reach<Option<Controllers>> {
+        let seen = self.0.controllers.follow(&self.0.context, workload, who, wake);
+        seen.map(|seen| seen.map(|seen| seen.controllers))
+    }
+
+    /// The controllers of a workload cluster, by quorum reads. Whether leases are being renewed is only known while
+    /// somebody follows them.
+    pub async fn read_controllers(&self, workload: &WorkloadCluster) -> Reach<Controllers> {
+        Box::pin(controllers::read(workload, self.0.controllers.seen(workload))).await
     }
 
     /// `who` waits no longer for the Nodes of this cluster.
     pub fn leave_nodes(&self, cluster: &Key, who: &Key, wake: &UnboundedSender<Key>) {
-        self.0.watches.leave(cluster, who, wake);
+        self.0.nodes.leave(cluster, who, wake);
     }
 
     /// `who` was deleted, so it waits for no cluster any more.
     pub fn forget(&self, who: &Key, wake: &UnboundedSender<Key>) {
-        self.0.watches.forget(who, wake);
+        self.0.nodes.forget(who, wake);
+        self.0.controllers.forget(who, wake);
     }
 
     fn opened(&self, cluster: &Key, digest: &str) -> Option<WorkloadCluster> {
@@ -167,7 +192,9 @@ impl WorkloadClusters {
             let mut open = self.open();
             open.by_cluster.retain(|cluster, opened| {
                 let kept = if opened.workload.is_slow() { UNUSED_SLOW } else { UNUSED };
-                opened.workload.unused_for() < kept || self.0.watches.is_watched(cluster)
+                opened.workload.unused_for() < kept
+                    || self.0.nodes.is_watched(cluster)
+                    || self.0.controllers.is_watched(cluster)
             });
             if open.by_cluster.is_empty() {
                 open.swept = false;

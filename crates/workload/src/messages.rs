@@ -4,6 +4,9 @@ use std::error::Error;
 
 use kube::core::Status;
 
+/// Longer than any name, and than the messages of Kubernetes and k0s.
+const LONGEST_TEXT: usize = 1024;
+
 /// An error with its causes. An answer that does not come from a Kubernetes API is not quoted. Otherwise whoever writes
 /// a kubeconfig could use it to read the answers of other services that the manager can reach.
 pub(crate) fn chain(error: &(dyn Error + 'static)) -> String {
@@ -14,7 +17,7 @@ pub(crate) fn chain(error: &(dyn Error + 'static)) -> String {
         }
         cause = one.source();
     }
-    reconcile::error_chain(error)
+    shortened(&reconcile::error_chain(error))
 }
 
 /// An error that the API server returned.
@@ -23,7 +26,13 @@ pub(crate) fn refusal(status: &Status) -> String {
     if status.reason == "Failed to parse error data" {
         return format!("HTTP status {} from a server that is not a Kubernetes API", status.code);
     }
-    format!("{} ({})", status.message, status.code)
+    format!("{} ({})", shortened(&status.message), status.code)
+}
+
+/// A text from a workload cluster as one line of limited length, without characters that control a terminal.
+pub(crate) fn shortened(text: &str) -> String {
+    let end = text.floor_char_boundary(LONGEST_TEXT);
+    text[..end].replace(char::is_control, " ") + if end < text.len() { "..." } else { "" }
 }
 
 #[cfg(test)]

@@ -5,6 +5,7 @@
 
 mod body;
 mod layer;
+mod relay;
 mod request;
 
 use std::collections::BTreeMap;
@@ -18,6 +19,7 @@ use tokio::sync::watch;
 
 use crate::access::config_from_file;
 pub use layer::FaultLayer;
+pub use relay::Relay;
 pub use request::ApiRequest;
 
 /// A client for a kubeconfig file, controlled by this handle.

@@ -1,0 +1,90 @@
+//! The writes with which a controller is taken out of its cluster. Each applies only to the object with the uid that was
+//! observed, and can be repeated.
+
+use jiff::Timestamp;
+use k0s::{ControlNodeFact, LeaseFact, MemberFact};
+use kube::Client;
+use kube::api::{DeleteParams, GetParams, Patch, PatchParams, Preconditions};
+use kube::core::Request;
+use reconcile::FieldManager;
+use serde_json::{Value, json};
+
+use super::objects::{ControlNode, EtcdMember, Kind, Lease};
+use crate::cluster::WorkloadCluster;
+use crate::reach::Reach;
+
+/// On an EtcdMember: when it was asked to leave.
+const MARKED_TO_LEAVE_AT: &str = "k0smotron.io/marked-to-leave-at";
+
+impl WorkloadCluster {
+    /// Asks a member to leave etcd, or withdraws that request. A withdrawal fails once the controller was told to stop:
+    /// it would stop all the same, and nobody would remove its member.
+    pub async fn set_leave(&self, member: &MemberFact, leave: bool, now: Timestamp) -> Reach<()> {
+        let name = &member.name;
+        let annotations = json!({ MARKED_TO_LEAVE_AT: leave.then(|| format!("{now:.0}")) });
+        let mut change = json!({ "metadata": { "uid": member.uid, "annotations": annotations }, "spec": { "leave": leave } });
+        if leave {
+            let what = format!("set spec.leave in EtcdMember {name}");
+            return self.ask(&what, |client| patch::<EtcdMember>(client, name, change)).await;
+        }
+        let what = format!("reset spec.leave in EtcdMember {name}");
+        let withdrawn = self.ask(&what, |client| async move {
+            let request = Request::new(EtcdMember::PATH).get(name, &GetParams::default());
+            let live: EtcdMember = client.request(request.map_err(kube::Error::BuildRequest)?).await?;
+            change["metadata"]["resourceVersion"] = live.metadata.resource_version.0.clone().into();
+            let live = MemberFact::from(live);
+            if live.stopping || live.joined == Some(false) {
+                return Ok(false);
+            }
+            patch::<EtcdMember>(client, name, change).await.map(|()| true)
+        });
+        match withdrawn.await {
+            Reach::Yes(false) => {
+                Reach::No(format!("cannot {what} of cluster {}: it has begun to leave", self.cluster()))
+            }
+            other => other.map(drop),
+        }
+    }
+
+    /// Makes the host of a controller leave etcd when it shuts down, for versions of k0s without EtcdMembers.
+    pub async fn signal_leave(&self, node: &ControlNodeFact) -> Reach<()> {
+        let change =
+            json!({ "metadata": { "uid": node.uid, "annotations": { "k0smotron.io/leave": "true" } } });
+        let what = format!("annotate ControlNode {}", node.name);
+        self.ask(&what, |client| patch::<ControlNode>(client, &node.name, change)).await
+    }
+
+    /// Deletes an EtcdMember, unless it is gone. That does not remove the member from etcd.
+    pub async fn delete_member(&self, member: &MemberFact) -> Reach<()> {
+        let what = format!("delete EtcdMember {}", member.name);
+        self.ask(&what, |client| delete::<EtcdMember>(client, &member.name, &member.uid)).await
+    }
+
+    /// Deletes the lease of a controller, unless it is gone.
+    pub async fn delete_lease(&self, lease: &LeaseFact) -> Reach<()> {
+        let what = format!("delete lease {}", lease.name);
+        self.ask(&what, |client| delete::<Lease>(client, &lease.name, &lease.uid)).await
+    }
+
+    /// Deletes a ControlNode, unless it is gone.
+    pub async fn delete_control_node(&self, node: &ControlNodeFact) -> Reach<()> {
+        let what = format!("delete ControlNode {}", node.name);
+        self.ask(&what, |client| delete::<ControlNode>(client, &node.name, &node.uid)).await
+    }
+}
+
+async fn patch<K: Kind>(client: Client, name: &str, change: Value) -> kube::Result<()> {
+    let field_manager = Some(FieldManager::OPERATOR.name().to_owned());
+    let parameters = PatchParams { field_manager, ..PatchParams::default() };
+    let request = Request::new(K::PATH).patch(name, &parameters, &Patch::Merge(change));
+    client.request_text(request.map_err(kube::Error::BuildRequest)?).await.map(drop)
+}
+
+async fn delete<K: Kind>(client: Client, name: &str, uid: &str) -> kube::Result<()> {
+    let guard = Preconditions { uid: Some(uid.to_owned()), resource_version: None };
+    let request = Request::new(K::PATH).delete(name, &DeleteParams::default().preconditions(guard));
+    match client.request_text(request.map_err(kube::Error::BuildRequest)?).await {
+        Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
+        other => other.map(drop),
+    }
+}

@@ -1,0 +1,190 @@
+//! The fields that are read of each kind. Whoever administers a workload cluster can write anything there, so all texts
+//! are shortened (H-62).
+
+use jiff::Timestamp;
+use k0s::{ControlNodeFact, MemberFact};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Deserializer};
+
+use crate::messages::shortened;
+
+/// k0s reports two addresses of a controller.
+const MOST_ADDRESSES: usize = 8;
+
+/// A kind of the workload cluster.
+pub(super) trait Kind: Clone + DeserializeOwned + Send + 'static {
+    /// The path of its list.
+    const PATH: &str;
+
+    fn metadata(&self) -> &Metadata;
+}
+
+macro_rules! kind {
+    ($kind:ty, $path:literal) => {
+        impl Kind for $kind {
+            const PATH: &str = $path;
+
+            fn metadata(&self) -> &Metadata {
+                &self.metadata
+            }
+        }
+    };
+}
+
+kind!(EtcdMember, "/apis/etcd.k0sproject.io/v1beta1/etcdmembers");
+kind!(ControlNode, "/apis/autopilot.k0sproject.io/v1beta2/controlnodes");
+kind!(Lease, "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases");
+kind!(Crd, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions");
+
+/// A text of limited length.
+#[derive(Clone, Default)]
+pub(super) struct Text(pub(super) String);
+
+impl<'de> Deserialize<'de> for Text {
+    fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
+        Ok(Self(shortened(&String::deserialize(from)?)))
+    }
+}
+
+#[derive(Clone, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub(super) struct Metadata {
+    pub(super) name: Text,
+    pub(super) uid: Text,
+    pub(super) resource_version: Text,
+    pub(super) creation_timestamp: Option<Timestamp>,
+    #[serde(default)]
+    labels: Labels,
+    #[serde(default)]
+    annotations: Annotations,
+}
+
+#[derive(Clone, Default, Deserialize)]
+struct Labels {
+    #[serde(rename = "k0s.k0sproject.io/shutdown")]
+    shutdown: Option<Text>,
+    #[serde(rename = "k0s.k0sproject.io/controller-lease")]
+    lease: Option<Text>,
+    #[serde(rename = "k0s.k0sproject.io/shutdown-on-leave")]
+    holder: Option<Text>,
+}
+
+#[derive(Clone, Default, Deserialize)]
+struct Annotations {
+    #[serde(rename = "k0smotron.io/leave")]
+    leave: Option<Text>,
+}
+
+#[derive(Clone, Deserialize)]
+pub(super) struct EtcdMember {
+    pub(super) metadata: Metadata,
+    #[serde(default)]
+    spec: MemberSpec,
+    #[serde(default)]
+    status: MemberStatus,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+struct MemberSpec {
+    leave: bool,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+struct MemberStatus {
+    peer_address: Text,
+    message: Text,
+    conditions: Vec<Condition>,
+}
+
+#[derive(Clone, Deserialize)]
+struct Condition {
+    r#type: Text,
+    status: Text,
+}
+
+impl From<EtcdMember> for MemberFact {
+    fn from(EtcdMember { metadata, spec, status }: EtcdMember) -> Self {
+        let joined = status.conditions.iter().find(|condition| condition.r#type.0 == "Joined");
+        let value = |label: Option<Text>| label.map(|text| text.0).filter(|text| !text.is_empty());
+        Self {
+            name: metadata.name.0,
+            uid: metadata.uid.0,
+            peer_address: status.peer_address.0,
+            joined: match joined.map(|condition| condition.status.0.as_str()) {
+                Some("True") => Some(true),
+                Some("False") => Some(false),
+                _ => None,
+            },
+            leave: spec.leave,
+            stopping: metadata.labels.shutdown.is_some(),
+            lease: value(metadata.labels.lease),
+            holder: value(metadata.labels.holder),
+            message: status.message.0,
+        }
+    }
+}
+
+#[derive(Clone, Deserialize)]
+pub(super) struct ControlNode {
+    metadata: Metadata,
+    #[serde(default)]
+    status: ControlNodeStatus,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+struct ControlNodeStatus {
+    addresses: Vec<Address>,
+    k0s_version: Text,
+}
+
+#[derive(Clone, Deserialize)]
+struct Address {
+    address: Text,
+}
+
+impl From<ControlNode> for ControlNodeFact {
+    fn from(ControlNode { metadata, status }: ControlNode) -> Self {
+        Self {
+            name: metadata.name.0,
+            uid: metadata.uid.0,
+            addresses: status
+                .addresses
+                .iter()
+                .take(MOST_ADDRESSES)
+                .map(|one| one.address.0.clone())
+                .collect(),
+            version: status.k0s_version.0,
+            leave: metadata.annotations.leave.is_some_and(|value| value.0 == "true"),
+        }
+    }
+}
+
+#[derive(Clone, Deserialize)]
+pub(super) struct Lease {
+    pub(super) metadata: Metadata,
+    #[serde(default)]
+    pub(super) spec: LeaseSpec,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub(super) struct LeaseSpec {
+    pub(super) holder_identity: Text,
+    pub(super) renew_time: Option<Text>,
+}
+
+impl Lease {
+    /// Most leases in the namespace are those of kubelets.
+    pub(super) fn is_of_controller(&self) -> bool {
+        let name = &self.metadata.name.0;
+        name.starts_with(k0s::CONTROLLER_LEASE_PREFIX) || name == k0s::LEADER_LEASE
+    }
+}
+
+#[derive(Clone, Deserialize)]
+pub(super) struct Crd {
+    metadata: Metadata,
+}
