@@ -1,0 +1,202 @@
+//! One controller: a Machine with its EtcdMember, ControlNode and lease, which may all have different names.
+
+use jiff::{SignedDuration, Timestamp};
+use k0s::{
+    CONTROLLER_LEASE_PREFIX, ControlNodeFact, Controllers, LeaseFact, LeaveLevel, Liveness, MemberFact,
+};
+
+use crate::facts::{Facts, MachineFact, Record, Storage};
+use crate::step::Cause;
+
+/// How long a host may take to boot, download k0s and join. If it is deleted between its request to join and the start
+/// of its etcd, a member remains that never answers, so this is generous.
+pub const JOIN_TIMEOUT: SignedDuration = SignedDuration::from_mins(20);
+
+/// How long the host of a released Machine may take to stop. After that it is taken for destroyed.
+const SHUTDOWN: SignedDuration = SignedDuration::from_mins(10);
+
+/// The part that a controller has in its cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Role {
+    /// It has not joined. It may be a learner or a member that has not started, which no API shows.
+    Joiner,
+    /// It has joined and not left, whether it works or not.
+    Voter,
+    /// It has left, or was released without having joined.
+    Former,
+}
+
+/// A Machine, and what its cluster shows of it.
+#[derive(Clone, Copy, Debug)]
+pub struct Controller<'a> {
+    /// The Machine.
+    pub machine: &'a MachineFact,
+    /// Its role.
+    pub role: Role,
+    /// Its EtcdMember.
+    pub member: Option<&'a MemberFact>,
+    /// Its ControlNode.
+    pub control_node: Option<&'a ControlNodeFact>,
+    /// Its lease.
+    pub lease: Option<&'a LeaseFact>,
+    /// Whether its k0s runs; `None` if it has no lease.
+    pub liveness: Option<Liveness>,
+}
+
+impl<'a> Controller<'a> {
+    pub(crate) fn new(machine: &'a MachineFact, facts: &'a Facts, shown: &'a Controllers) -> Self {
+        let control_node = shown.control_nodes.iter().find(|node| node.name == machine.name);
+        let has_address = |address: &str| {
+            let mut all =
+                machine.addresses.iter().chain(control_node.iter().flat_map(|node| &node.addresses));
+            all.any(|known| known.eq_ignore_ascii_case(address))
+        };
+        let member = member_of(machine, facts, shown.members.as_deref().unwrap_or_default(), has_address);
+        let lease = lease_of(machine, member, &shown.leases, has_address);
+        let liveness = match facts.storage {
+            // The only controller has no lease, but its API server has answered.
+            Storage::Local => machine.can_join.then_some(Liveness::Fresh),
+            _ => lease.map(|lease| lease.liveness),
+        };
+        #[allow(clippy::match_same_arms, reason = "the order matters")]
+        let role = match (member, machine.record) {
+            (Some(member), _) if has_left(member, machine) => Role::Former,
+            (Some(_), _) => Role::Voter,
+            (None, _) if machine.may_join_until().is_some_and(|until| facts.now < until) => Role::Joiner,
+            (None, _) if machine.deletion.is_some() && !machine.hook => Role::Former,
+            (None, Record::Left) => Role::Former,
+            (None, Record::Joined(_)) => Role::Voter,
+            (None, _) if facts.storage != Storage::Etcd && liveness == Some(Liveness::Fresh) => Role::Voter,
+            (None, _) => Role::Joiner,
+        };
+        Self { machine, role, member, control_node, lease, liveness }
+    }
+
+    /// The name of its Machine.
+    pub fn name(&self) -> String {
+        self.machine.name.clone()
+    }
+
+    /// Whether its Machine is being deleted.
+    pub fn is_deleting(&self) -> bool {
+        self.machine.deletion.is_some()
+    }
+
+    /// Whether it votes and is known to work.
+    pub fn is_alive(&self) -> bool {
+        self.role == Role::Voter
+            && self.liveness == Some(Liveness::Fresh)
+            && self.member.is_none_or(|member| member.joined == Some(true))
+    }
+
+    /// Whether its k0s is known not to run. Its etcd may run nevertheless, and it keeps its vote.
+    pub fn is_dead(&self) -> bool {
+        self.liveness == Some(Liveness::Stale)
+    }
+
+    /// Whether it votes and was asked to leave.
+    pub fn is_leaving(&self) -> bool {
+        self.role == Role::Voter && self.member.is_some_and(|member| member.leave || member.stopping)
+    }
+
+    /// Whether it is alive and nothing is about to end that.
+    pub fn is_reliable(&self) -> bool {
+        let unprotected = self.is_deleting() && (!self.machine.hook || self.machine.skip_leave);
+        self.is_alive() && !self.is_leaving() && !unprotected
+    }
+
+    /// Why a voter is not reliable.
+    pub(crate) fn problem(&self) -> Cause {
+        match self.member {
+            Some(member) if self.is_deleting() && self.machine.skip_leave => {
+                Cause::WithoutMachine(member.name.clone())
+            }
+            _ if self.is_leaving() => Cause::Leaving(self.name()),
+            _ if self.liveness == Some(Liveness::Unknown) => Cause::Unobserved(self.name()),
+            _ => Cause::Unhealthy(self.name()),
+        }
+    }
+}
+
+impl MachineFact {
+    /// Whether a Machine that has not joined may have asked to.
+    pub(crate) fn may_have_asked(&self) -> bool {
+        self.can_join || self.record != Record::None
+    }
+
+    /// Whether it has had its time to join.
+    pub(crate) fn is_overdue(&self, now: Timestamp) -> bool {
+        matches!(self.record, Record::Joining(since) if now.duration_since(since) >= JOIN_TIMEOUT)
+    }
+
+    /// A Machine that was released without having joined goes on trying until its host is stopped.
+    pub fn may_join_until(&self) -> Option<Timestamp> {
+        let (Record::Joining(since), false) = (self.record, self.hook) else { return None };
+        self.deletion?.since.max(since.checked_add(JOIN_TIMEOUT).ok()?).checked_add(SHUTDOWN).ok()
+    }
+
+    /// What others wait for while it has not joined.
+    pub fn joining(&self, now: Timestamp) -> Cause {
+        let name = self.name.clone();
+        if !self.hook {
+            Cause::Deleting(name)
+        } else if self.is_overdue(now) {
+            Cause::NeverJoined(name)
+        } else {
+            Cause::Joining(name)
+        }
+    }
+}
+
+fn member_of<'a>(
+    machine: &MachineFact,
+    facts: &Facts,
+    members: &'a [MemberFact],
+    has_address: impl Fn(&str) -> bool,
+) -> Option<&'a MemberFact> {
+    // Hosts and addresses are used again. So a member that has left is not that of a new Machine, and one that votes is
+    // not that of a Machine that has left.
+    let fits = |member: &&MemberFact| match machine.record {
+        Record::None | Record::Joining(_) => member.joined != Some(false) && machine.hook,
+        Record::Joined(_) => true,
+        Record::Left => member.joined == Some(false),
+    };
+    members.iter().find(|member| member.name == machine.name).or_else(|| {
+        // A member that we did not name has the name of its host.
+        let of_host = |member: &&MemberFact| {
+            has_address(&member.peer_address) && (member.joined != Some(false) || has_address(&member.name))
+        };
+        let unclaimed = |member: &&MemberFact| facts.machines.iter().all(|other| other.name != member.name);
+        let candidates = members.iter().filter(of_host).filter(unclaimed).filter(fits);
+        candidates.min_by_key(|member| member.joined == Some(false))
+    })
+}
+
+fn lease_of<'a>(
+    machine: &MachineFact,
+    member: Option<&MemberFact>,
+    leases: &'a [LeaseFact],
+    has_address: impl Fn(&str) -> bool,
+) -> Option<&'a LeaseFact> {
+    if let Some(name) = member.and_then(|member| member.lease.as_ref()) {
+        return leases.iter().find(|lease| lease.name == *name);
+    }
+    let all =
+        || leases.iter().filter_map(|lease| Some((lease.name.strip_prefix(CONTROLLER_LEASE_PREFIX)?, lease)));
+    let holder = member.and_then(|member| member.holder.as_ref());
+    all()
+        .find(|(_, lease)| Some(&lease.holder) == holder)
+        .or_else(|| all().find(|(node, _)| *node == machine.name))
+        .or_else(|| all().find(|(node, _)| has_address(node)))
+        .map(|(_, lease)| lease)
+}
+
+/// Older versions look a member up by the name of its object, which is in lower case. If the name of the host is not,
+/// they report that the member has left although it is still there.
+fn has_left(member: &MemberFact, machine: &MachineFact) -> bool {
+    member.joined == Some(false)
+        && (member.name == machine.name
+            || machine.level == LeaveLevel::L3
+            || machine.record == Record::Left
+            || member.message == "Member removed from cluster")
+}

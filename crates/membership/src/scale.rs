@@ -1,0 +1,105 @@
+//! When a Machine is created or deleted, and which one. Nobody is leaving when these rules are asked.
+
+use std::cmp::{Ordering, Reverse};
+
+use jiff::SignedDuration;
+
+use crate::controller::{Controller, Role};
+use crate::facts::{Facts, Record};
+use crate::leave::is_dispensable;
+use crate::quorum::Members;
+use crate::step::{Cause, Step};
+
+/// k0s restarts konnectivity on all controllers after a join, and a load balancer needs a moment to use the new one.
+const AFTER_JOIN: SignedDuration = SignedDuration::from_mins(1);
+
+/// The next step, or what it waits for.
+pub fn next(members: &Members) -> Result<Step, Cause> {
+    let replicas = members.facts.replicas.ok_or(Cause::NoSpec)?;
+    let active = members.controllers.iter().filter(|one| !one.is_deleting()).count();
+    match active.cmp(&replicas) {
+        Ordering::Less => up(members, replicas),
+        Ordering::Greater => down(members, replicas).map(Step::Delete),
+        Ordering::Equal => {
+            members.is_complete()?;
+            none_held(members)?;
+            match members.with_role(Role::Former).min_by_key(|one| one.is_deleting()) {
+                Some(former) if former.is_deleting() => Err(Cause::Deleting(former.name())),
+                Some(former) => Err(Cause::Unhealthy(former.name())),
+                None => Ok(Step::Settled),
+            }
+        }
+    }
+}
+
+/// Continues a creation that has begun, so that a crash leaves no duplicates (I-7).
+pub fn create(facts: &Facts) -> Step {
+    Step::Create(facts.creating.as_ref().map(|creating| creating.name.clone()))
+}
+
+fn none_held(members: &Members) -> Result<(), Cause> {
+    members.with_role(Role::Voter).filter(|one| one.is_deleting()).try_for_each(|one| members.may_leave(one))
+}
+
+/// A Machine that has left does not count, because the clean-up of a destroyed host may never end.
+fn up(members: &Members, replicas: usize) -> Result<Step, Cause> {
+    members.may_add()?;
+    if members.voters() > replicas {
+        none_held(members)?;
+    }
+    if replicas == 1 {
+        // Otherwise the replacement would be of no use.
+        members.can_shrink_to_one()?;
+    }
+    Ok(create(members.facts))
+}
+
+/// The Machine to delete:
+///
+/// 1. One that is no member and is not about to become one.
+/// 2. A dead one.
+/// 3. If all are healthy and none is held: preferably one whose Node is not Ready, that a user has chosen, that is
+///    outdated, that does not lead, that is in the fullest failure domain, that is the oldest.
+fn down(members: &Members, replicas: usize) -> Result<String, Cause> {
+    let facts = members.facts;
+    let active = || members.controllers.iter().filter(|one| !one.is_deleting());
+    let useless = |one: &&Controller| match one.role {
+        Role::Former => true,
+        Role::Joiner => is_dispensable(facts, one.machine),
+        Role::Voter => one.is_dead() && members.may_leave(one).is_ok(),
+    };
+    if let Some(one) =
+        active().filter(|one| !one.machine.paused).filter(useless).min_by_key(|one| one.role == Role::Voter)
+    {
+        return Ok(one.name());
+    }
+    members.is_complete()?;
+    none_held(members)?;
+    if replicas == 1 {
+        // Not even the first steps are taken, because two members are less available than three.
+        members.can_shrink_to_one()?;
+    }
+    let leader = members.leader().ok_or(Cause::NoLeader)?;
+    let order = |one: &&Controller| {
+        let machine = one.machine;
+        let leads = one.lease.is_some_and(|lease| lease.holder == leader.holder);
+        let neighbours =
+            active().filter(|other| other.machine.failure_domain == machine.failure_domain).count();
+        let wanted = Reverse((machine.node_unready, machine.delete_first, machine.outdated));
+        // A Machine that skips its leave would take a vote with it.
+        (machine.paused || machine.skip_leave, wanted, leads, Reverse(neighbours), machine.created)
+    };
+    let victim = active().min_by_key(order).ok_or(Cause::AllLost)?;
+    if victim.machine.skip_leave {
+        return Err(Cause::SkipsLeave(victim.name()));
+    }
+    members.may_leave(victim)?;
+    let joins = members.controllers.iter().filter_map(|one| match one.machine.record {
+        Record::Joined(at) => Some((at.checked_add(AFTER_JOIN).ok()?, one)),
+        _ => None,
+    });
+    match joins.max_by_key(|(until, _)| *until) {
+        Some((until, newest)) if until > facts.now => Err(Cause::JustJoined(newest.name(), until)),
+        _ => Ok(victim.name()),
+    }
+}

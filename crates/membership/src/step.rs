@@ -1,0 +1,102 @@
+//! What a decision can be. Texts are names of Machines, unless a comment says otherwise.
+
+use jiff::Timestamp;
+
+/// What is done next.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Step {
+    /// Nothing: there are as many controllers as desired.
+    Settled,
+    /// Create a Machine, under the name that was recorded before, or else under a new one.
+    Create(Option<String>),
+    /// The Machine exists, so remove the record of its creation.
+    EndCreation,
+    /// Delete what exists of this Machine, and then the record of its creation.
+    AbandonCreation(String),
+    /// Delete the init lock, so that another Machine can found the cluster.
+    ReleaseInitLock,
+    /// Record that it can join from now on.
+    RecordJoining(String),
+    /// Record that it has joined.
+    RecordJoined(String),
+    /// Record that it has left.
+    RecordLeft(String),
+    /// Record that it may have left a member in etcd that never started.
+    RecordDangling(String),
+    /// Record that there are no such members.
+    ClearDangling,
+    /// Delete it, because there are too many.
+    Delete(String),
+    /// Ask its member to leave.
+    AskToLeave(String),
+    /// Withdraw that request, for this reason.
+    WithdrawLeave(String, Cause),
+    /// Tell its host to leave etcd when it shuts down.
+    SignalLeave(String),
+    /// Delete its EtcdMember, lease and ControlNode, and remove our hook.
+    CleanUp(String),
+    /// Only remove our hook.
+    Release(String),
+    /// Delete this ControlNode, whose Machine is gone.
+    DeleteControlNode(String),
+    /// Delete all Machines and remove our hooks.
+    DeleteAll,
+    /// Remove the finalizer of the control plane.
+    RemoveFinalizer,
+    /// Wait.
+    Wait(Cause),
+}
+
+/// Why something is not done now.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Cause {
+    /// The Cluster still has workers.
+    Workers,
+    /// Cluster API is deleting this Machine.
+    Deleting(String),
+    /// The spec cannot be followed.
+    NoSpec,
+    /// The workload cluster does not answer.
+    Unreachable,
+    /// The cluster was founded, and none of its controllers is left.
+    AllLost,
+    /// It has not joined yet.
+    Joining(String),
+    /// It has not joined in time.
+    NeverJoined(String),
+    /// etcd may have members that never started.
+    Dangling,
+    /// This Machine, or member without a Machine, is leaving.
+    Leaving(String),
+    /// Cluster API drains its Node, or waits for other hooks.
+    Draining(String),
+    /// It is paused.
+    Paused(String),
+    /// It works, and is annotated to go without leaving etcd. Only a user deletes such a Machine.
+    SkipsLeave(String),
+    /// Its lease has not been observed long enough.
+    Unobserved(String),
+    /// It votes, and is not known to work.
+    Unhealthy(String),
+    /// This member votes, and has no Machine that will stay or leave.
+    WithoutMachine(String),
+    /// It has joined, but there is no object through which it could be asked to leave.
+    CannotBeAsked(String),
+    /// Too few healthy members would remain.
+    Quorum {
+        /// How many.
+        remaining: usize,
+        /// How many are needed.
+        needed: usize,
+    },
+    /// The k0s of this Machine stops a member before it is removed, so the last one would have no quorum.
+    NeedsSurvivingQuorum(String),
+    /// A replacement has to join first.
+    Replacement,
+    /// It has the only copy of the data.
+    OnlyCopy(String),
+    /// No controller leads k0s.
+    NoLeader,
+    /// It has just joined, and no Machine is deleted before this time.
+    JustJoined(String, Timestamp),
+}

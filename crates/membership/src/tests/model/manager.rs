@@ -1,0 +1,131 @@
+//! The manager: it decides on its caches and again on live reads, and may crash between two writes.
+
+use k0s::Liveness;
+
+use super::invariants::Broken;
+use super::planted_bugs::Bug;
+use super::shown::time;
+use super::world::{Machine, Object, World};
+use crate::{Facts, Record, Step, decide};
+
+#[derive(Default)]
+pub struct Manager {
+    pub bug: Option<Bug>,
+    /// What caches show that are behind.
+    pub stale: Option<Facts>,
+    /// It crashes in its next step, after so many writes.
+    pub crash: Option<u8>,
+    /// It has just started, and has not seen any lease change.
+    pub started: bool,
+    /// The members that it has ever asked to leave. Only a planted bug looks at them.
+    pub asked: Vec<String>,
+}
+
+impl Manager {
+    fn decide(&self, mut facts: Facts) -> Step {
+        if self.started {
+            for lease in facts.workload.iter_mut().flat_map(|shown| &mut shown.leases) {
+                lease.liveness = Liveness::Unknown;
+            }
+        }
+        match self.bug {
+            Some(bug) => bug.decide(facts, self),
+            None => decide(&facts),
+        }
+    }
+
+    /// Reconciles until there is nothing to do, and returns the last decision.
+    pub fn reconcile(&mut self, world: &mut World) -> Result<Step, Broken> {
+        for _ in 0..30 {
+            let live = world.facts();
+            let informed =
+                live.workload.is_some() && !self.started && self.stale.is_none() && !world.deleting;
+            let mut step = self.decide(live);
+            if let Some(stale) = &self.stale {
+                let cached = self.decide(Facts { now: time(world.now), ..stale.clone() });
+                if cached != step && !self.bug.is_some_and(|bug| bug.trusts_caches(&cached)) {
+                    return Ok(cached);
+                }
+                step = cached;
+            }
+            if matches!(step, Step::Wait(_) | Step::Settled) {
+                self.started = false;
+                return if informed { world.has_no_unsafe_request().map(|()| step) } else { Ok(step) };
+            }
+            world.allows(&step)?;
+            let crash = self.crash.take();
+            self.carry_out(world, &step, crash.unwrap_or(u8::MAX));
+            self.started |= crash.is_some();
+            if crash.is_some() || self.stale.is_some() || world.gone {
+                return Ok(step);
+            }
+        }
+        Err(Broken::Progress)
+    }
+
+    fn carry_out(&mut self, world: &mut World, step: &Step, writes: u8) {
+        let now = world.now;
+        if let Step::AskToLeave(name) = step {
+            self.asked.push(name.clone());
+        }
+        match step {
+            _ if writes == 0 => {}
+            Step::Create(name) => {
+                let name = name.clone().unwrap_or_else(|| world.new_name());
+                world.creating = Some((name.clone(), world.generation));
+                match writes {
+                    1 => {}
+                    2 => world.parts.push(name),
+                    _ => {
+                        world.parts.retain(|part| *part != name);
+                        world.add(name, Record::None);
+                    }
+                }
+            }
+            Step::AbandonCreation(name) => {
+                world.parts.retain(|part| part != name);
+                world.creating.take_if(|_| writes > 1);
+            }
+            Step::EndCreation => world.creating = None,
+            Step::ReleaseInitLock => world.init_lock = None,
+            Step::RecordJoining(name) => machine(world, name, |it| it.record = Record::Joining(time(now))),
+            Step::RecordJoined(name) => {
+                world.initialized = true;
+                machine(world, name, |it| it.record = Record::Joined(time(now)));
+            }
+            Step::RecordLeft(name) => machine(world, name, |it| it.record = Record::Left),
+            Step::RecordDangling(name) => world.dangling.push(name.clone()),
+            Step::ClearDangling => (world.dangling, world.retry_join) = (Vec::new(), false),
+            Step::Delete(name) => machine(world, name, |it| it.deleted = Some(now)),
+            Step::AskToLeave(name) => object(world, name, |it| it.leave = true),
+            Step::WithdrawLeave(name, _) => object(world, name, |it| it.leave = false),
+            Step::CleanUp(name) => {
+                if let Some(node) = world.node(name) {
+                    node.object = None;
+                    node.renewed.take_if(|_| writes > 1);
+                }
+                machine(world, name, |it| it.hook = writes <= 2);
+            }
+            Step::Release(name) => machine(world, name, |it| it.hook = false),
+            Step::DeleteAll => {
+                for machine in
+                    world.nodes.iter_mut().filter_map(|node| node.machine.as_mut()).take(writes.into())
+                {
+                    (machine.deleted, machine.hook) = (Some(now), false);
+                }
+            }
+            Step::RemoveFinalizer => world.gone = true,
+            Step::Settled | Step::Wait(_) | Step::SignalLeave(_) | Step::DeleteControlNode(_) => {
+                unreachable!("{step:?}")
+            }
+        }
+    }
+}
+
+fn machine(world: &mut World, name: &str, change: impl FnOnce(&mut Machine)) {
+    world.node(name).and_then(|node| node.machine.as_mut()).map(change);
+}
+
+fn object(world: &mut World, name: &str, change: impl FnOnce(&mut Object)) {
+    world.node(name).and_then(|node| node.object.as_mut()).map(change);
+}

@@ -1,0 +1,163 @@
+//! Bugs that the model must find, which shows that it can find any. Each falsifies what the shipped code sees or does.
+
+use k0s::{Controllers, LeaveLevel, Liveness, MemberFact};
+
+use super::invariants::Broken;
+use super::manager::Manager;
+use crate::{Cause, Controller, Facts, Members, Record, Role, Step, decide};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Bug {
+    QuorumOfTheLiving,
+    JoinerIsNotSeen,
+    StaleLeaseMeansNoMember,
+    DeletedObjectMeansLeft,
+    UnreachableMeansNoMembers,
+    NoLiveReads,
+    NextWhenLastHasHost,
+    ReplacementBeforeDeadVoterIsGone,
+    DeletingMachinesAreNotCounted,
+    TwoLeaveTogether,
+    LevelOfDesiredVersion,
+    FailedRequestCountsAsDone,
+    ResetRequestIsNotRepeated,
+    UnsafeRequestStays,
+    NewNameForEachAttempt,
+    FoundingIsForgotten,
+    HeldMachineBlocksDeadOne,
+    EndlessCleanUpBlocksReplacement,
+    FailedStatusMeansUnhealthy,
+    CacheReleasesFinalizer,
+    SilentWatchMeansStale,
+}
+
+/// Each bug, and a promise that it must be seen to break.
+pub const BUGS: [(Bug, Broken); 21] = [
+    (Bug::QuorumOfTheLiving, Broken::Quorum),
+    (Bug::JoinerIsNotSeen, Broken::OneAtATime),
+    (Bug::StaleLeaseMeansNoMember, Broken::Hook),
+    (Bug::DeletedObjectMeansLeft, Broken::Hook),
+    (Bug::UnreachableMeansNoMembers, Broken::Hook),
+    (Bug::NoLiveReads, Broken::Duplicate),
+    (Bug::NextWhenLastHasHost, Broken::OneAtATime),
+    (Bug::ReplacementBeforeDeadVoterIsGone, Broken::JoinBesideDeadVoter),
+    (Bug::DeletingMachinesAreNotCounted, Broken::Size),
+    (Bug::TwoLeaveTogether, Broken::OneAtATime),
+    (Bug::LevelOfDesiredVersion, Broken::Quorum),
+    (Bug::FailedRequestCountsAsDone, Broken::Hook),
+    (Bug::ResetRequestIsNotRepeated, Broken::Progress),
+    (Bug::UnsafeRequestStays, Broken::Quorum),
+    (Bug::NewNameForEachAttempt, Broken::Duplicate),
+    (Bug::FoundingIsForgotten, Broken::SecondCluster),
+    (Bug::HeldMachineBlocksDeadOne, Broken::Progress),
+    (Bug::EndlessCleanUpBlocksReplacement, Broken::Progress),
+    (Bug::FailedStatusMeansUnhealthy, Broken::Progress),
+    (Bug::CacheReleasesFinalizer, Broken::Finalizer),
+    (Bug::SilentWatchMeansStale, Broken::Size),
+];
+
+impl Bug {
+    pub fn trusts_caches(self, step: &Step) -> bool {
+        self == Self::NoLiveReads || (self == Self::CacheReleasesFinalizer && *step == Step::RemoveFinalizer)
+    }
+
+    pub fn decide(self, mut facts: Facts, manager: &Manager) -> Step {
+        self.falsify(&mut facts);
+        let active = facts.machines.iter().filter(|machine| machine.deletion.is_none()).count();
+        let short = Some(active) < facts.replicas;
+        let any = |which: fn(&Controller) -> bool| !names(&facts, which).is_empty();
+        match (self, decide(&facts)) {
+            (Self::NextWhenLastHasHost, Step::Wait(Cause::Joining(_)))
+                if short && facts.machines.iter().all(|machine| machine.can_join) =>
+            {
+                Step::Create(None)
+            }
+            (Self::ReplacementBeforeDeadVoterIsGone, Step::Wait(Cause::Unhealthy(_))) if short => {
+                Step::Create(None)
+            }
+            (Self::NewNameForEachAttempt, Step::Create(_)) => Step::Create(None),
+            (Self::FailedRequestCountsAsDone, Step::AskToLeave(name)) if manager.asked.contains(&name) => {
+                Step::CleanUp(name)
+            }
+            (Self::ResetRequestIsNotRepeated, Step::AskToLeave(name)) if manager.asked.contains(&name) => {
+                Step::Wait(Cause::Leaving(name))
+            }
+            (Self::UnsafeRequestStays, Step::WithdrawLeave(name, _)) => Step::Wait(Cause::Leaving(name)),
+            (Self::TwoLeaveTogether, step @ Step::Wait(Cause::Leaving(_))) => {
+                names(&facts, |one| one.is_deleting() && one.is_reliable())
+                    .pop()
+                    .map_or(step, Step::AskToLeave)
+            }
+            (Self::HeldMachineBlocksDeadOne, Step::AskToLeave(_))
+                if any(|one| one.is_deleting() && one.is_alive())
+                    && any(|one| one.is_deleting() && one.is_dead()) =>
+            {
+                Step::Wait(Cause::Replacement)
+            }
+            (Self::EndlessCleanUpBlocksReplacement, Step::Create(_))
+                if any(|one| one.role == Role::Former) =>
+            {
+                Step::Wait(Cause::Replacement)
+            }
+            (_, step) => step,
+        }
+    }
+
+    fn falsify(self, facts: &mut Facts) {
+        match self {
+            Self::QuorumOfTheLiving => hide(facts, |one| one.role == Role::Voter && !one.is_alive()),
+            Self::JoinerIsNotSeen => hide(facts, |one| one.role == Role::Joiner && one.is_deleting()),
+            Self::StaleLeaseMeansNoMember => {
+                let dead = names(facts, |one| one.is_dead() && one.is_deleting());
+                members(facts).filter(|it| dead.contains(&it.name)).for_each(|it| it.joined = Some(false));
+            }
+            Self::DeletedObjectMeansLeft => {
+                let missing = names(facts, |one| one.role == Role::Voter && one.member.is_none());
+                let machines = facts.machines.iter_mut().filter(|it| missing.contains(&it.name));
+                machines.for_each(|it| it.record = Record::Left);
+            }
+            Self::UnreachableMeansNoMembers => {
+                facts
+                    .workload
+                    .get_or_insert(Controllers { members: Some(Vec::new()), ..Controllers::default() });
+            }
+            Self::DeletingMachinesAreNotCounted if facts.machines.iter().any(|it| it.deletion.is_some()) => {
+                facts.replicas =
+                    Some(facts.machines.iter().filter(|it| it.deletion.is_none()).count().max(1));
+            }
+            Self::LevelOfDesiredVersion => facts.machines.iter_mut().for_each(|it| it.level = LeaveLevel::L3),
+            Self::FoundingIsForgotten => {
+                let founder = facts.init_lock.as_ref();
+                if founder.is_some_and(|name| facts.machines.iter().all(|it| it.name != *name)) {
+                    facts.initialized = false;
+                    facts.machines.retain(|it| !it.can_join);
+                }
+            }
+            Self::FailedStatusMeansUnhealthy => {
+                members(facts).filter(|it| it.message.starts_with("Failed")).for_each(|it| it.joined = None);
+            }
+            // Each lease has its own watch. If all were silent, there would seem to be no quorum for any step.
+            Self::SilentWatchMeansStale => {
+                if let Some(lease) = facts.workload.as_mut().and_then(|shown| shown.leases.first_mut()) {
+                    lease.liveness = Liveness::Stale;
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+fn names(facts: &Facts, which: fn(&Controller) -> bool) -> Vec<String> {
+    let all = Members::of(facts).map(|members| members.controllers).unwrap_or_default();
+    all.iter().filter(|one| which(one)).map(Controller::name).collect()
+}
+
+fn members(facts: &mut Facts) -> impl Iterator<Item = &mut MemberFact> {
+    facts.workload.iter_mut().flat_map(|shown| shown.members.iter_mut().flatten())
+}
+
+fn hide(facts: &mut Facts, which: fn(&Controller) -> bool) {
+    let hidden = names(facts, which);
+    facts.machines.retain(|machine| !hidden.contains(&machine.name));
+    members(facts).filter(|it| hidden.contains(&it.name)).for_each(|it| it.joined = Some(false));
+}

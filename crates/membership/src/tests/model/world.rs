@@ -1,0 +1,265 @@
+//! The truth about a control plane, and what Cluster API, hosts, k0s and etcd do in it by themselves.
+
+use k0s::{LeaveLevel, quorum};
+
+use crate::Record;
+
+/// Seconds between two reconciles.
+pub const TICK: i64 = 30;
+
+/// What etcd knows of a controller.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Etcd {
+    Stranger,
+    /// It has asked to join and has not started: a learner at level 3, else a voter.
+    Requested,
+    Voter,
+    Removed,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Host {
+    /// There is no bootstrap data yet.
+    Waiting,
+    Running,
+    /// k0s was killed, and its etcd runs on.
+    OnlyEtcd,
+    Off,
+    /// It was stopped for a leave, or cleaned.
+    Stopped,
+    /// It never comes back, and its clean-up never ends.
+    Destroyed,
+}
+
+#[derive(Clone, Copy, Debug)]
+pub struct Machine {
+    pub deleted: Option<i64>,
+    pub drained: bool,
+    pub hook: bool,
+    pub skip_leave: bool,
+    pub record: Record,
+}
+
+/// An EtcdMember.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Object {
+    pub left: bool,
+    pub leave: bool,
+    pub stopping: bool,
+    /// k0s could once not list the members, and never clears that message.
+    pub failed: bool,
+}
+
+#[derive(Clone, Debug)]
+pub struct Node {
+    pub name: String,
+    pub machine: Option<Machine>,
+    pub host: Host,
+    pub etcd: Etcd,
+    pub object: Option<Object>,
+    /// When its lease was renewed last.
+    pub renewed: Option<i64>,
+    pub founder: bool,
+}
+
+impl Node {
+    pub fn serves(&self) -> bool {
+        self.etcd == Etcd::Voter && matches!(self.host, Host::Running | Host::OnlyEtcd)
+    }
+
+    pub fn is_active(&self) -> bool {
+        self.machine.is_some_and(|machine| machine.deleted.is_none())
+    }
+
+    pub fn is_asked(&self) -> bool {
+        self.etcd == Etcd::Voter && self.object.is_some_and(|object| object.leave)
+    }
+
+    pub fn is_joining(&self) -> bool {
+        matches!(self.etcd, Etcd::Stranger | Etcd::Requested) && self.machine.is_some_and(|it| it.hook)
+    }
+
+    pub fn delete(&mut self, now: i64) {
+        if let Some(machine) = &mut self.machine {
+            machine.deleted.get_or_insert(now);
+        }
+    }
+
+    pub fn remove_from_etcd(&mut self) {
+        self.etcd = Etcd::Removed;
+        if let Some(object) = &mut self.object {
+            object.left = true;
+        }
+    }
+
+    /// k0s writes its EtcdMember anew at each start. One that was interrupted while it joined cannot try again.
+    pub fn restart(&mut self) {
+        if matches!(self.host, Host::Running | Host::OnlyEtcd | Host::Off) && self.etcd != Etcd::Requested {
+            self.host = Host::Running;
+            if self.etcd == Etcd::Voter {
+                self.object = Some(Object::default());
+            }
+        }
+    }
+}
+
+#[derive(Clone, Debug)]
+pub struct World {
+    pub now: i64,
+    pub level: LeaveLevel,
+    pub replicas: usize,
+    pub generation: u32,
+    pub nodes: Vec<Node>,
+    pub initialized: bool,
+    pub init_lock: Option<String>,
+    pub creating: Option<(String, u32)>,
+    /// Infrastructure machines without a Machine.
+    pub parts: Vec<String>,
+    pub dangling: Vec<String>,
+    pub retry_join: bool,
+    pub partitioned: bool,
+    pub deleting: bool,
+    pub gone: bool,
+    names: u32,
+}
+
+impl World {
+    /// A control plane that has `settled` of its controllers.
+    pub fn new(level: LeaveLevel, replicas: usize, settled: usize) -> Self {
+        let mut world = Self {
+            now: 1000,
+            level,
+            replicas,
+            generation: 0,
+            nodes: Vec::new(),
+            initialized: settled > 0,
+            init_lock: None,
+            creating: None,
+            parts: Vec::new(),
+            dangling: Vec::new(),
+            retry_join: false,
+            partitioned: false,
+            deleting: false,
+            gone: false,
+            names: 0,
+        };
+        for _ in 0..settled {
+            let name = world.new_name();
+            world.add(name, Record::Joined(jiff::Timestamp::UNIX_EPOCH));
+        }
+        for node in &mut world.nodes {
+            (node.host, node.etcd, node.renewed) = (Host::Running, Etcd::Voter, Some(world.now));
+            node.restart();
+        }
+        world
+    }
+
+    pub fn new_name(&mut self) -> String {
+        self.names += 1;
+        format!("m{}", self.names)
+    }
+
+    pub fn add(&mut self, name: String, record: Record) {
+        let machine = Some(Machine { deleted: None, drained: false, hook: true, skip_leave: false, record });
+        let (host, etcd) = (Host::Waiting, Etcd::Stranger);
+        self.nodes.push(Node { name, machine, host, etcd, object: None, renewed: None, founder: false });
+    }
+
+    pub fn node(&mut self, name: &str) -> Option<&mut Node> {
+        self.nodes.iter_mut().find(|node| node.name == name)
+    }
+
+    pub fn count(&self, which: impl Fn(&Node) -> bool) -> usize {
+        self.nodes.iter().filter(|node| which(node)).count()
+    }
+
+    pub fn voters(&self) -> usize {
+        self.count(|node| {
+            node.etcd == Etcd::Voter || (node.etcd == Etcd::Requested && self.level != LeaveLevel::L3)
+        })
+    }
+
+    /// Whether etcd has its quorum and an API server runs.
+    pub fn works(&self) -> bool {
+        self.count(Node::serves) >= quorum(self.voters())
+            && self.count(|node| node.serves() && node.host == Host::Running) > 0
+    }
+
+    /// Everybody takes one step, except the nodes whose bit is set in `slow`.
+    pub fn tick(&mut self, slow: u8) {
+        self.now += TICK;
+        for at in (0..self.nodes.len()).filter(|at| slow >> (at % 8) & 1 == 0) {
+            self.join(at);
+            self.leave(at);
+            self.tear_down(at);
+        }
+        for node in self.nodes.iter_mut().filter(|node| node.serves() && node.host == Host::Running) {
+            node.renewed = Some(self.now);
+        }
+        self.nodes
+            .retain(|node| node.machine.is_some() || matches!(node.etcd, Etcd::Requested | Etcd::Voter));
+    }
+
+    fn join(&mut self, at: usize) {
+        let accepts = || self.works() && self.count(|node| node.etcd == Etcd::Requested) == 0;
+        // Only some versions of level 2 accept a member while a voter is not connected.
+        let tolerates =
+            || self.level == LeaveLevel::L2 && self.count(Node::serves) >= quorum(self.voters() + 1);
+        let node = &self.nodes[at];
+        match (node.host, node.etcd) {
+            (Host::Waiting, _) if node.is_active() => {
+                let founder =
+                    !self.initialized && *self.init_lock.get_or_insert(node.name.clone()) == node.name;
+                if founder || self.initialized {
+                    (self.nodes[at].host, self.nodes[at].founder) = (Host::Running, founder);
+                }
+            }
+            (Host::Running, Etcd::Stranger) if !node.founder => {
+                if (accepts() && self.count(Node::serves) == self.voters()) || tolerates() {
+                    self.nodes[at].etcd = Etcd::Requested;
+                }
+            }
+            (Host::Running, Etcd::Stranger | Etcd::Requested) => {
+                self.nodes[at].etcd = Etcd::Voter;
+                self.nodes[at].restart();
+            }
+            _ => {}
+        }
+    }
+
+    fn leave(&mut self, at: usize) {
+        if !self.nodes[at].object.is_some_and(|object| object.leave && !object.left) || !self.works() {
+            return;
+        }
+        let node = &mut self.nodes[at];
+        let silent = self.now - node.renewed.unwrap_or_default();
+        let Some(object) = &mut node.object else { return };
+        match (self.level, node.host) {
+            // A leader that removes itself loses its API server. The next one reports that, if the request still stands.
+            _ if node.etcd == Etcd::Removed => object.left = true,
+            (LeaveLevel::L0 | LeaveLevel::L1, _) => node.etcd = Etcd::Removed,
+            (_, Host::Running) if !object.stopping => object.stopping = true,
+            (LeaveLevel::L2, Host::Running) => node.host = Host::Stopped,
+            (LeaveLevel::L3, Host::Running) => {
+                node.host = Host::Stopped;
+                node.remove_from_etcd();
+            }
+            (LeaveLevel::L2, _) if silent >= 60 => node.remove_from_etcd(),
+            (LeaveLevel::L3, _) if silent >= 300 => node.remove_from_etcd(),
+            _ => {}
+        }
+    }
+
+    fn tear_down(&mut self, at: usize) {
+        let node = &mut self.nodes[at];
+        let Some(machine) = node.machine.as_mut().filter(|machine| machine.deleted.is_some()) else { return };
+        machine.drained = true;
+        if machine.hook || node.host == Host::Destroyed {
+            return;
+        }
+        (node.machine, node.host) = (None, Host::Stopped);
+        if !self.initialized {
+            node.etcd = Etcd::Removed;
+        }
+    }
+}
