@@ -1,0 +1,396 @@
+//! The kind `K0sControlPlane`.
+
+reasons! {
+    "K0sControlPlane"
+
+    condition available "Available" {
+        tells: "Whether the control plane can be used.",
+
+        AVAILABLE "Available" {
+            meaning: "The API server answers, and enough controllers work.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        NOT_AVAILABLE "NotAvailable" {
+            meaning: "No controller has joined yet, too few work, or a CA is missing.",
+            next: "The controller goes on as the condition Reconciled says.",
+            remedy: "",
+        }
+        CONNECTION_DOWN "ConnectionDown" {
+            meaning: "The API server does not answer.",
+            next: "The controller keeps trying, and neither creates nor deletes Machines.",
+            remedy: "Check the load balancer and the hosts.",
+        }
+    }
+
+    condition reconciled "Reconciled" {
+        tells: "Whether the Machines are as desired, or else which one is being handled and why.",
+
+        RECONCILED "Reconciled" {
+            meaning: "There are as many controllers as desired, and all work.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        PROGRESSING "Progressing" {
+            meaning: "The controller takes the step that the message names.",
+            next: "It goes on with the next one.",
+            remedy: "",
+        }
+        WAITING_FOR_CLUSTER "WaitingForCluster" {
+            meaning: "The Cluster does not exist, is being deleted, or lacks infrastructure or an endpoint.",
+            next: "The controller creates no Machine until then.",
+            remedy: "Create a Cluster with this control plane in spec.controlPlaneRef, and give it the \
+                     endpoint of a load balancer.",
+        }
+        WAITING_FOR_CERTIFICATES "WaitingForCertificates" {
+            meaning: "A CA cannot be used.",
+            next: "The controller creates no Machine until then.",
+            remedy: "Restore the Secret that the message names.",
+        }
+        REFERENCE_MISSING "ReferenceMissing" {
+            meaning: "A template, Secret, ConfigMap or pool that new Machines need does not exist.",
+            next: "The controller creates no Machine until then.",
+            remedy: "Create it, or correct the field that the message names.",
+        }
+        NOT_SUPPORTED_YET "NotSupportedYet" {
+            meaning: "The spec asks for a change that this release cannot make.",
+            next: "The controller leaves the existing Machines as they are.",
+            remedy: "Do what the message says, or undo the change.",
+        }
+        MIXED_MANAGEMENT "MixedManagement" {
+            meaning: "The Cluster has a control plane Machine that this control plane does not own.",
+            next: "The controller changes no Machine, because it cannot protect the quorum of etcd.",
+            remedy: "Remove that Machine, or its owner reference.",
+        }
+        CONNECTION_DOWN "ConnectionDown" {
+            meaning: "The members of etcd cannot be read.",
+            next: "The controller keeps trying, and neither creates nor releases Machines.",
+            remedy: "Check the load balancer and the hosts.",
+        }
+        ALL_CONTROLLERS_LOST "AllControllersLost" {
+            meaning: "The cluster was founded, and none of its controllers is left.",
+            next: "The controller founds no second cluster.",
+            remedy: "Delete the Cluster and create it again.",
+        }
+        WAITING_FOR_JOIN "WaitingForJoin" {
+            meaning: "A controller is joining, or has just joined.",
+            next: "The controller goes on when that has ended.",
+            remedy: "",
+        }
+        NEVER_JOINED "NeverJoined" {
+            meaning: "A controller has not joined within 20 minutes.",
+            next: "The controller waits.",
+            remedy: "Read the log of k0s on its host, correct the cause, and delete its Machine.",
+        }
+        DANGLING_MEMBER_SUSPECTED "DanglingMemberSuspected" {
+            meaning: "Failed joins may have left members in etcd that never started.",
+            next: "The controller waits for a user.",
+            remedy: "Run the commands that the message names, and give the annotation \
+                     k0smotron.io/retry-join a new value.",
+        }
+        WAITING_FOR_LEAVE "WaitingForLeave" {
+            meaning: "A controller is leaving etcd, or its Node is being drained.",
+            next: "The controller goes on when that has ended.",
+            remedy: "",
+        }
+        WAITING_FOR_REPLACEMENT "WaitingForReplacement" {
+            meaning: "A deleted Machine is needed until another one has joined.",
+            next: "The controller creates that one.",
+            remedy: "",
+        }
+        WAITING_FOR_MACHINE_DELETION "WaitingForMachineDeletion" {
+            meaning: "Cluster API is deleting a Machine.",
+            next: "The controller goes on when that has ended.",
+            remedy: "If that takes long, do what the message says.",
+        }
+        WAITING_FOR_WORKERS_DELETION "WaitingForWorkersDeletion" {
+            meaning: "The Cluster still has workers.",
+            next: "The controller goes on when that has ended.",
+            remedy: "Delete them, or the whole Cluster.",
+        }
+        WAITING_FOR_LEASE "WaitingForLease" {
+            meaning: "It is not known yet whether a controller works, or none of them leads.",
+            next: "The controller goes on when that has ended.",
+            remedy: "",
+        }
+        CONTROLLER_UNHEALTHY "ControllerUnhealthy" {
+            meaning: "A controller does not work.",
+            next: "The controller adds no member and removes no healthy one to scale down.",
+            remedy: "Repair its host, or delete its Machine.",
+        }
+        MEMBER_WITHOUT_MACHINE "MemberWithoutMachine" {
+            meaning: "A member of etcd has no Machine.",
+            next: "The controller creates no Machine until then.",
+            remedy: "Remove the member with the command that the message names.",
+        }
+        QUORUM_AT_RISK "QuorumAtRisk" {
+            meaning: "Too few healthy members would remain without a Machine.",
+            next: "The controller holds that Machine.",
+            remedy: "Repair or delete the Machines that do not work.",
+        }
+        LEAVE_NEEDS_SURVIVING_QUORUM "LeaveNeedsSurvivingQuorum" {
+            meaning: "This version of k0s would lose the quorum on its way from two controllers to one.",
+            next: "The controller keeps all Machines.",
+            remedy: "Use three replicas, or a version that the message names.",
+        }
+        MACHINE_HELD "MachineHeld" {
+            meaning: "A Machine cannot be removed safely.",
+            next: "The controller holds it.",
+            remedy: "Do what the message says.",
+        }
+    }
+
+    condition initialized "Initialized" {
+        tells: "Whether the cluster was founded.",
+
+        INITIALIZED "Initialized" {
+            meaning: "The first controller has started.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        NOT_INITIALIZED "NotInitialized" {
+            meaning: "No controller has started yet.",
+            next: "The controller goes on as the condition Reconciled says.",
+            remedy: "",
+        }
+    }
+
+    condition certificates_available "CertificatesAvailable" {
+        tells: "Whether the CAs and the key for service accounts can be used.",
+
+        CERTIFICATES_AVAILABLE "CertificatesAvailable" {
+            meaning: "They can; the message warns if one expires soon.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        NOT_CERTIFICATES_AVAILABLE "NotCertificatesAvailable" {
+            meaning: "One is missing or cannot be used.",
+            next: "The controller generates it only if the cluster is new.",
+            remedy: "Restore the Secret that the message names.",
+        }
+    }
+
+    condition etcd_cluster_healthy "EtcdClusterHealthy" {
+        tells: "Whether all members of etcd work; it is absent with other storages.",
+
+        HEALTHY "Healthy" {
+            meaning: "All members work.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        NOT_HEALTHY "NotHealthy" {
+            meaning: "A member does not work, and etcd would survive another failure.",
+            next: "The controller waits.",
+            remedy: "Repair its host, or delete its Machine.",
+        }
+        QUORUM_AT_RISK "QuorumAtRisk" {
+            meaning: "A member does not work, and etcd would not survive another failure.",
+            next: "The controller waits.",
+            remedy: "Repair its host, or delete its Machine.",
+        }
+        LEARNER_PRESENT "LearnerPresent" {
+            meaning: "All members work, and another one is joining.",
+            next: "The controller goes on when that has ended.",
+            remedy: "",
+        }
+        MEMBER_WITHOUT_MACHINE "MemberWithoutMachine" {
+            meaning: "A member has no Machine.",
+            next: "The controller creates no Machine until then.",
+            remedy: "Remove the member with the command that the message names.",
+        }
+        DANGLING_MEMBER_SUSPECTED "DanglingMemberSuspected" {
+            meaning: "A failed join may have left a member that never started, which blocks further joins.",
+            next: "The controller cannot see or remove such a member.",
+            remedy: "Run the commands that the message names.",
+        }
+        CONNECTION_DOWN "ConnectionDown" {
+            meaning: "The members cannot be read.",
+            next: "The controller keeps trying.",
+            remedy: "Check the load balancer and the hosts.",
+        }
+    }
+
+    condition control_plane_components_healthy "ControlPlaneComponentsHealthy" {
+        tells: "Whether k0s runs on all controllers that have joined.",
+
+        HEALTHY "Healthy" {
+            meaning: "It does.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        NOT_HEALTHY "NotHealthy" {
+            meaning: "A controller does not renew its lease.",
+            next: "The controller waits.",
+            remedy: "Repair its host, or delete its Machine.",
+        }
+        CONNECTION_DOWN "ConnectionDown" {
+            meaning: "The leases cannot be read.",
+            next: "The controller keeps trying.",
+            remedy: "Check the load balancer and the hosts.",
+        }
+    }
+
+    condition machines_ready "MachinesReady" {
+        tells: "Whether all Machines are ready.",
+
+        READY "Ready" {
+            meaning: "They are.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        NOT_READY "NotReady" {
+            meaning: "The Machines that the message names are not.",
+            next: "The controller waits.",
+            remedy: "Look for the cause in their conditions.",
+        }
+    }
+
+    condition machines_up_to_date "MachinesUpToDate" {
+        tells: "Whether all Machines were made from the present spec.",
+
+        UP_TO_DATE "UpToDate" {
+            meaning: "They were, or have no record of their spec.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        NOT_UP_TO_DATE "NotUpToDate" {
+            meaning: "The message names Machines and how they differ.",
+            next: "The controller leaves them as they are.",
+            remedy: "Do what the condition Reconciled says.",
+        }
+    }
+
+    condition k0s_config_synced "K0sConfigSynced" {
+        tells: "Whether the running cluster has the configuration in spec.k0sConfigSpec.k0s.",
+
+        SYNCED "Synced" {
+            meaning: "It has.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        PENDING "Pending" {
+            meaning: "It has not been sent yet.",
+            next: "The controller sends it when the spec is valid and the API server answers.",
+            remedy: "",
+        }
+        FAILED "Failed" {
+            meaning: "It cannot be applied.",
+            next: "The controller tries again.",
+            remedy: "Correct what the message names.",
+        }
+        NODE_LOCAL_DRIFT "NodeLocalDrift" {
+            meaning: "A part has changed that k0s reads only from the file on its host.",
+            next: "Only new Machines get it.",
+            remedy: "Delete the Machines one after the other.",
+        }
+    }
+
+    condition scaling_up "ScalingUp" {
+        tells: "Whether there are fewer controllers than desired.",
+
+        SCALING_UP "ScalingUp" {
+            meaning: "There are; the message tells what is waited for.",
+            next: "The controller adds one at a time.",
+            remedy: "",
+        }
+        NOT_SCALING_UP "NotScalingUp" {
+            meaning: "None is missing.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+    }
+
+    condition scaling_down "ScalingDown" {
+        tells: "Whether there are more Machines than desired.",
+
+        SCALING_DOWN "ScalingDown" {
+            meaning: "There are; the message tells what is waited for.",
+            next: "The controller removes one at a time.",
+            remedy: "",
+        }
+        NOT_SCALING_DOWN "NotScalingDown" {
+            meaning: "There are no surplus Machines.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+    }
+
+    condition rolling_out "RollingOut" {
+        tells: "Whether outdated Machines are being replaced.",
+
+        NOT_ROLLING_OUT "NotRollingOut" {
+            meaning: "No Machine is outdated.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        NOT_SUPPORTED_YET "NotSupportedYet" {
+            meaning: "Some are outdated, and this release does not replace them.",
+            next: "The controller leaves them as they are.",
+            remedy: "Do what the message says.",
+        }
+    }
+
+    condition remediating "Remediating" {
+        tells: "Whether unhealthy Machines are being replaced.",
+
+        NOT_REMEDIATING "NotRemediating" {
+            meaning: "No health check asks for that.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        NOT_SUPPORTED_YET "NotSupportedYet" {
+            meaning: "A health check asks for that, and this release does not do it.",
+            next: "The controller leaves the Machine as it is.",
+            remedy: "Delete the Machine; it is then replaced safely.",
+        }
+    }
+
+    condition deleting "Deleting" {
+        tells: "Whether the control plane is being deleted; while it is, this repeats the reason of \
+                Reconciled.",
+
+        NOT_DELETING "NotDeleting" {
+            meaning: "It is not being deleted.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+    }
+
+    events {
+        MACHINE_CREATED "MachineCreated" {
+            meaning: "The controller has created a Machine.",
+            next: "It waits until that has joined.",
+            remedy: "",
+        }
+        MACHINE_JOINED "MachineJoined" {
+            meaning: "The controller of a Machine has joined.",
+            next: "The next one may follow.",
+            remedy: "",
+        }
+        MACHINE_DELETED "MachineDeleted" {
+            meaning: "The controller has deleted Machines.",
+            next: "Cluster API drains and removes them.",
+            remedy: "",
+        }
+        LEAVE_REQUESTED "LeaveRequested" {
+            meaning: "A member was asked to leave etcd.",
+            next: "The controller waits until it has.",
+            remedy: "",
+        }
+        LEAVE_WITHDRAWN "LeaveWithdrawn" {
+            meaning: "A request to leave etcd has become unsafe and was withdrawn.",
+            next: "The controller repeats it when it is safe.",
+            remedy: "",
+        }
+        MACHINE_RELEASED "MachineReleased" {
+            meaning: "The pre-terminate hook of a Machine was removed.",
+            next: "Cluster API deletes its host.",
+            remedy: "",
+        }
+        EVEN_REPLICAS "EvenReplicas" {
+            meaning: "An even number of etcd members survives no more failures than one member less.",
+            next: "The controller follows the spec.",
+            remedy: "Use an odd number.",
+        }
+    }
+}

@@ -1,0 +1,16 @@
+//! What the controllers of K0sControlPlane and K0sControllerConfig record for each other. Annotations and objects are
+//! used for that, because `clusterctl move` drops the status.
+
+/// On a Machine: the time at which its controller was first seen healthy, and in the end [`LEFT`].
+pub const JOINED_AT: &str = "k0smotron.io/joined-at";
+/// The value of [`JOINED_AT`] once the controller has left etcd.
+pub const LEFT: &str = "left";
+/// On a Cluster whose API server has answered: `kube-system:` and the uid of that namespace.
+pub const CLUSTER_ID: &str = "k0sproject.io/cluster-id";
+/// The key in the ConfigMap [`init_lock`] whose value is the name of the Machine.
+pub const INIT_LOCK_KEY: &str = "machine";
+
+/// The name of the ConfigMap that says which Machine may found a cluster. It has the label of its Cluster.
+pub fn init_lock(cluster: &str) -> String {
+    format!("{cluster}-k0s-init")
+}

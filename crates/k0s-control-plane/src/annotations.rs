@@ -1,0 +1,55 @@
+//! Annotations that are records of this controller, and those with which users steer it. Records are not kept in the
+//! status, because `clusterctl move` drops that.
+
+use std::collections::BTreeMap;
+
+use api::records::{JOINED_AT, LEFT};
+use membership::Record;
+
+/// On the control plane: `<name>@<generation>` of the Machine that is being created.
+pub const CREATING: &str = "k0smotron.io/creating";
+/// On the control plane: `<name>=<address>,...` of Machines that were released without having joined.
+pub const DANGLING: &str = "k0smotron.io/dangling";
+/// On the control plane, by users: a new value confirms that those have left no member in etcd.
+pub const RETRY_JOIN: &str = "k0smotron.io/retry-join";
+/// On the control plane: the last value of that which was followed.
+pub const RETRIED_JOIN: &str = "k0smotron.io/retried-join";
+/// On a Machine: since when it has had bootstrap data and a host.
+pub const JOINING_SINCE: &str = "k0smotron.io/joining-since";
+/// On a Machine, by users: release it without asking its member to leave.
+pub const SKIP_LEAVE: &str = "k0smotron.io/skip-etcd-leave";
+/// On a Machine: its `k0sConfigSpec` as JSON, by which the Go implementation would take it over.
+pub const CONFIG: &str = "k0s.controlplane.cluster.x-k8s.io/k0s-config";
+/// On a Machine: the digest of what is compared of that.
+pub const CONFIG_HASH: &str = "k0s.controlplane.cluster.x-k8s.io/k0s-config-hash";
+/// On a Machine: the metadata and settings that it got from `machineTemplate`, as JSON.
+pub const TEMPLATE: &str = "k0smotron.io/machine-template";
+
+type Annotations = BTreeMap<String, String>;
+
+/// The name of the Machine that is being created, and the generation of the spec from which.
+pub fn creating(annotations: &Annotations) -> Option<(&str, Option<i64>)> {
+    let (name, generation) = annotations.get(CREATING)?.split_once('@')?;
+    // Users can edit it, and it becomes a part of URLs.
+    let is_name = name.starts_with(|first: char| first.is_ascii_alphanumeric())
+        && name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-.".contains(letter));
+    is_name.then(|| (name, generation.parse().ok()))
+}
+
+/// Names and addresses. An address that was not known is empty.
+pub fn dangling(annotations: &Annotations) -> impl Iterator<Item = (&str, &str)> {
+    let all = annotations.get(DANGLING).into_iter().flat_map(|list| list.split(','));
+    all.filter(|one| !one.is_empty()).map(|one| one.split_once('=').unwrap_or((one, "")))
+}
+
+/// What is recorded on a Machine. An unreadable time still means that it has joined.
+pub fn record(annotations: &Annotations) -> Record {
+    match annotations.get(JOINED_AT).map(String::as_str) {
+        Some(LEFT) => Record::Left,
+        Some(time) => Record::Joined(time.parse().unwrap_or_default()),
+        None => annotations
+            .get(JOINING_SINCE)
+            .and_then(|time| time.parse().ok())
+            .map_or(Record::None, Record::Joining),
+    }
+}

@@ -1,0 +1,144 @@
+//! The rules, in order. Those about Machines and members are in the crate `membership`.
+
+use api::reasons::k0s_control_plane::reconciled;
+use cluster_api::names::{ANNOTATION_CONTROL_PLANE_HOOK, ANNOTATION_UPGRADE_STEP, FINALIZER_ORPHAN};
+use cluster_api::{Cluster, Machine, Reason, ValidationError, reason};
+use kube::ResourceExt;
+use membership::{Cause, Facts};
+use workload::keys;
+
+use crate::observe::Observed;
+use crate::{FINALIZER, objects, up_to_date};
+
+/// What is done next.
+#[derive(Debug, PartialEq)]
+pub enum Step<'a> {
+    AddFinalizer,
+    /// Become the owner of this Machine, and give it our hook.
+    Adopt(&'a Machine),
+    GenerateCas,
+    Members(membership::Step),
+    Wait(Reason, String),
+}
+
+/// The next step:
+///
+/// 1. The control plane is being deleted: that needs nothing but its Machines. With `--cascade=orphan` they stay.
+/// 2. No Cluster refers to it: wait.
+/// 3. It has no finalizer: add it.
+/// 4. A Machine has another owner: change nothing. One has no owner or no hook: adopt it.
+/// 5. A new cluster has no CAs: generate them.
+/// 6. Do what the rules for members say, but create no Machine that could not work.
+pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
+    let has_finalizer = |name| observed.object.finalizers().iter().any(|one| one == name);
+    // The driver knows that only from its cache.
+    if observed.cluster.as_ref().is_some_and(Cluster::paused) {
+        return Step::Wait(reconciled::WAITING_FOR_CLUSTER, "the Cluster is paused".to_owned());
+    }
+    if observed.is_deleting() {
+        let orphans = has_finalizer(FINALIZER_ORPHAN);
+        return Step::Members(if orphans {
+            membership::Step::RemoveFinalizer
+        } else {
+            membership::decide(facts)
+        });
+    }
+    let obstacle = spec_obstacle(observed);
+    if let (None, Some((reason, message))) = (&observed.cluster, &obstacle) {
+        return Step::Wait(*reason, message.clone());
+    }
+    if !has_finalizer(FINALIZER) {
+        return Step::AddFinalizer;
+    }
+    if let Some(step) = ownership(observed) {
+        return step;
+    }
+    if obstacle.is_none() && matches!(observed.keys.action, Some(keys::Action::GenerateCas(_))) {
+        return Step::GenerateCas;
+    }
+    let step = membership::decide(facts);
+    let obstacle = match step {
+        membership::Step::Wait(Cause::NoSpec) => obstacle,
+        membership::Step::Wait(_) if !observed.errors.is_empty() => obstacle,
+        membership::Step::Create(_) => creation_obstacle(observed),
+        membership::Step::Settled => {
+            outdated(observed, facts).map(|why| (reconciled::NOT_SUPPORTED_YET, why))
+        }
+        _ => None,
+    };
+    obstacle.map_or(Step::Members(step), |(reason, message)| Step::Wait(reason, message))
+}
+
+/// Why the number of replicas is not followed.
+pub fn spec_obstacle(observed: &Observed) -> Option<(Reason, String)> {
+    if !observed.errors.is_empty() {
+        return Some((reason::INVALID_SPEC, ValidationError::join(&observed.errors)));
+    }
+    let message = match &observed.cluster {
+        None => "waiting for a Cluster that has this control plane in spec.controlPlaneRef",
+        Some(cluster) if cluster.metadata.deletion_timestamp.is_some() => "the Cluster is being deleted",
+        Some(cluster) if !cluster.infrastructure_provisioned() => {
+            "waiting for the infrastructure of the Cluster"
+        }
+        Some(cluster) if cluster.endpoint().is_none() => {
+            "waiting for spec.controlPlaneEndpoint of the Cluster; set it to the address of your load balancer unless \
+             the infrastructure provider creates one"
+        }
+        Some(_) => return None,
+    };
+    Some((reconciled::WAITING_FOR_CLUSTER, message.to_owned()))
+}
+
+/// What users can do about Machines that differ from the spec.
+pub fn outdated(observed: &Observed, facts: &Facts) -> Option<String> {
+    up_to_date::impossible_change(observed).or_else(|| {
+        let first = observed.machine(&facts.machines.iter().find(|it| it.outdated && it.deletion.is_none())?.name)?;
+        Some(format!(
+            "Machine {} is outdated ({}), and rollouts are not supported yet; delete it to get one with the new spec, \
+             or undo the change",
+            first.name(),
+            up_to_date::differences(&observed.object.spec, first).join("; ")
+        ))
+    })
+}
+
+fn ownership(observed: &Observed) -> Option<Step<'_>> {
+    if let Some((machine, owner)) =
+        observed.others.iter().find_map(|it| Some((it, objects::controller_of(it)?)))
+    {
+        let message = format!(
+            "control plane Machine {} belongs to another {} ({}); remove the Machine or its owner reference",
+            machine.name_any(),
+            owner.kind,
+            owner.name
+        );
+        return Some(Step::Wait(reconciled::MIXED_MANAGEMENT, message));
+    }
+    let mut own = observed.machines.iter();
+    let unprotected = own.find(|it| !it.object.is_deleting() && !it.has(ANNOTATION_CONTROL_PLANE_HOOK));
+    observed.others.first().or(unprotected.map(|it| &it.object)).map(|machine| Step::Adopt(machine))
+}
+
+fn creation_obstacle(observed: &Observed) -> Option<(Reason, String)> {
+    if !observed.keys.available {
+        return Some((
+            reconciled::WAITING_FOR_CERTIFICATES,
+            observed.keys.problem.clone().unwrap_or_default(),
+        ));
+    }
+    if let Some(change) = up_to_date::impossible_change(observed) {
+        return Some((reconciled::NOT_SUPPORTED_YET, change));
+    }
+    if let Some(missing) = observed.template.as_ref().err().or(observed.missing.as_ref()) {
+        return Some((reconciled::REFERENCE_MISSING, missing.clone()));
+    }
+    let (cluster, own) = (observed.cluster.as_ref()?, observed.object.spec.wanted_version());
+    let topology = cluster.topology_version()?;
+    let on_the_way = cluster.annotations().get(ANNOTATION_UPGRADE_STEP).map(String::as_str);
+    (own != Some(topology) && own != on_the_way).then(|| {
+        (
+            reconciled::WAITING_FOR_CLUSTER,
+            format!("waiting for the topology of the Cluster to set version {topology}"),
+        )
+    })
+}

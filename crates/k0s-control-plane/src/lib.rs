@@ -1,0 +1,163 @@
+//! The K0sControlPlane controller: k0s controllers on Machines.
+//!
+//! Promises: every step that creates, deletes or releases a Machine, or changes the members of etcd, is one that the
+//! crate `membership` has decided, and has decided again on live reads (I-4). Users can always read what is waited for.
+//!
+//! Does not know how a host gets k0s, which is up to K0sControllerConfig and an infrastructure provider.
+
+mod act;
+mod annotations;
+mod config;
+mod decide;
+mod messages;
+mod objects;
+mod observe;
+mod plan;
+mod status;
+mod up_to_date;
+mod upkeep;
+
+#[cfg(test)]
+mod tests;
+
+use std::sync::Arc;
+
+use api::reasons::k0s_control_plane::reconciled;
+use api::{K0sControlPlane, K0sControlPlaneStatus, K0sControllerConfig};
+use cluster_api::names::LABEL_CLUSTER_NAME;
+use cluster_api::{Cluster, Machine, MachinePool};
+use kube::api::ApiResource;
+use reconcile::{
+    Cache, Change, Context, Controller, Entry, FieldManager, Key, Plan, Reconcile, Referred, Triggers,
+};
+use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
+use workload::keys::Keys;
+use workload::{ConfigPushes, WorkloadClusters};
+
+use act::Action;
+use observe::Observed;
+use observe::kept::{self, Config, Infrastructure};
+
+const GROUP: &str = "controlplane.cluster.x-k8s.io";
+const KIND: &str = "K0sControlPlane";
+const FINALIZER: &str = "k0s.controlplane.cluster.x-k8s.io";
+
+struct ControlPlanes {
+    client: kube::Client,
+    clusters: Cache<Cluster>,
+    /// Of workers only the metadata is kept.
+    machines: Cache<Option<Arc<Machine>>>,
+    machine_pools: Cache<()>,
+    configs: Cache<Config>,
+    infrastructure: Referred<Infrastructure>,
+    /// The `spec.template` of templates for infrastructure machines.
+    templates: Referred<serde_json::Value>,
+    keys: Keys,
+    pushes: ConfigPushes,
+    workloads: WorkloadClusters,
+    wake: UnboundedSender<Key>,
+}
+
+/// Runs the controller until the context stops.
+pub async fn run(context: Context, workloads: WorkloadClusters, concurrency: usize) {
+    let primary = context.primary::<K0sControlPlane>();
+    let (wake, woken) = unbounded_channel();
+    let (keys, triggers) = Keys::new(&context, Triggers::new());
+    let controller = Arc::new(ControlPlanes {
+        client: context.client().clone(),
+        clusters: context.typed(""),
+        machines: context.cache(ApiResource::erase::<Machine>(&()), "", kept::machine),
+        machine_pools: context.cache(ApiResource::erase::<MachinePool>(&()), "", reconcile::nothing),
+        configs: context.cache(ApiResource::erase::<K0sControllerConfig>(&()), "", kept::config),
+        infrastructure: Referred::new(&context, kept::infrastructure),
+        templates: Referred::new(&context, kept::template),
+        keys,
+        pushes: ConfigPushes::default(),
+        workloads,
+        wake,
+    });
+    let (for_clusters, for_templates) = (primary.clone(), primary.clone());
+    // Of workers it matters only that they are gone.
+    let triggers = triggers
+        .by(&controller.clusters, move |change| {
+            of_cluster(&for_clusters, &change.key.namespace, &change.key.name)
+        })
+        .owned(&controller.machines)
+        .by(
+            &controller.machines,
+            by_label(&primary, |it| it.after.as_ref().is_none_or(|it| Option::is_some(&it.fact))),
+        )
+        .by(&controller.machine_pools, by_label(&primary, |change| change.after.is_none()))
+        .by(&controller.configs, by_label(&primary, |_| true))
+        .referred(&controller.infrastructure, by_label(&primary, |_| true))
+        .referred(&controller.templates, move |change| {
+            those(&for_templates, &change.key.namespace, |entry| {
+                entry
+                    .fact
+                    .spec
+                    .infrastructure_ref()
+                    .is_some_and(|(template, _)| template.name == change.key.name)
+            })
+        })
+        .signal(woken);
+    reconcile::run(context, controller, primary, triggers, concurrency).await;
+}
+
+impl Controller for ControlPlanes {
+    type Kind = K0sControlPlane;
+    type Observed = Observed;
+    type Status = K0sControlPlaneStatus;
+    type Action = Action;
+
+    const NAME: &'static str = "k0scontrolplane";
+    const FIELD_MANAGER: FieldManager = FieldManager::new("k0smotron");
+    const FINALIZER: Option<&'static str> = Some(FINALIZER);
+    const FAILURE_CONDITION: Option<&'static str> = Some(reconciled::TYPE);
+
+    async fn observe(&self, reconcile: &Reconcile<K0sControlPlane>) -> anyhow::Result<Observed> {
+        Box::pin(observe::observe(self, reconcile)).await
+    }
+
+    fn plan(&self, observed: &Observed) -> Plan<K0sControlPlaneStatus, Action> {
+        plan::plan(observed)
+    }
+
+    async fn act(
+        &self,
+        reconcile: &Reconcile<K0sControlPlane>,
+        observed: &Observed,
+        action: &Action,
+    ) -> anyhow::Result<bool> {
+        Box::pin(act::act(self, reconcile, observed, action)).await
+    }
+
+    fn forget(&self, key: &Key) {
+        self.workloads.forget(key, &self.wake);
+        self.keys.forget(key);
+        self.pushes.forget(key);
+    }
+}
+
+fn those(
+    all: &Cache<K0sControlPlane>,
+    namespace: &str,
+    which: impl Fn(&Entry<K0sControlPlane>) -> bool,
+) -> Vec<Key> {
+    all.list(namespace, &[]).iter().filter(|entry| which(entry)).map(|entry| entry.key()).collect()
+}
+
+fn of_cluster(all: &Cache<K0sControlPlane>, namespace: &str, cluster: &str) -> Vec<Key> {
+    those(all, namespace, |entry| observe::cluster_name(&entry.meta) == Some(cluster))
+}
+
+/// A change that matters triggers the control plane of the Cluster whose label the object has.
+fn by_label<F>(
+    all: &Cache<K0sControlPlane>,
+    matters: fn(&Change<F>) -> bool,
+) -> impl Fn(&Change<F>) -> Vec<Key> + use<F> {
+    let all = all.clone();
+    move |change| match change.entry().and_then(|entry| entry.label(LABEL_CLUSTER_NAME)) {
+        Some(cluster) if matters(change) => of_cluster(&all, &change.key.namespace, cluster),
+        _ => Vec::new(),
+    }
+}

@@ -1,0 +1,200 @@
+//! Everything that a decision looks at, and the reads that find it out.
+
+mod creation;
+mod facts;
+pub mod kept;
+mod machine;
+
+use std::sync::Arc;
+
+use api::K0sControlPlane;
+use cluster_api::names::LABEL_CLUSTER_NAME;
+use cluster_api::{Cluster, Machine, ValidationError};
+use jiff::Timestamp;
+use k0s::Controllers;
+use kube::ResourceExt;
+use kube::api::ObjectMeta;
+use membership::Record;
+use reconcile::{Key, Lookup, Reads, Reconcile};
+use workload::{PushState, Reach, keys};
+
+pub use creation::{InitLock, Part, Template};
+pub use machine::{OwnMachine, WORKER_ENABLED};
+
+use crate::config::Desired;
+use crate::{ControlPlanes, GROUP, KIND, objects};
+
+/// The facts of a reconcile.
+#[derive(Clone)]
+pub struct Observed {
+    pub object: Arc<K0sControlPlane>,
+    pub errors: Vec<ValidationError>,
+    pub now: Timestamp,
+    pub seed: u64,
+    /// The Cluster whose control plane this is.
+    pub cluster: Option<Cluster>,
+    /// `None` if there are errors, or the Cluster has no endpoint.
+    pub desired: Option<Desired>,
+    pub machines: Vec<OwnMachine>,
+    /// Control plane Machines of the Cluster that this control plane does not own.
+    pub others: Vec<Arc<Machine>>,
+    /// The number of worker Machines and MachinePools, counted only during a deletion.
+    pub workers: usize,
+    pub keys: keys::Verdict,
+    pub template: Result<Template, String>,
+    pub parts: Vec<Part>,
+    /// What a new Machine would lack. It is read only when one is due.
+    pub missing: Option<String>,
+    /// It is read only while it may have to be released.
+    pub init_lock: Option<InitLock>,
+    /// `None` inside while the watches begin.
+    pub workload: Reach<Option<Controllers>>,
+    pub push: PushState,
+}
+
+impl Observed {
+    /// Before anything else is read.
+    pub fn new(object: Arc<K0sControlPlane>, now: Timestamp) -> Self {
+        Self {
+            object,
+            errors: Vec::new(),
+            now,
+            seed: 0,
+            cluster: None,
+            desired: None,
+            machines: Vec::new(),
+            others: Vec::new(),
+            workers: 0,
+            keys: keys::Verdict::default(),
+            template: Err(String::new()),
+            parts: Vec::new(),
+            missing: None,
+            init_lock: None,
+            workload: Reach::No("no controller has started".to_owned()),
+            push: PushState::default(),
+        }
+    }
+
+    pub fn namespace(&self) -> &str {
+        self.object.metadata.namespace.as_deref().unwrap_or_default()
+    }
+
+    pub fn cluster_name(&self) -> &str {
+        cluster_name(&self.object.metadata).unwrap_or_default()
+    }
+
+    pub fn is_deleting(&self) -> bool {
+        self.object.metadata.deletion_timestamp.is_some()
+    }
+
+    pub fn controllers(&self) -> Option<&Controllers> {
+        self.workload.yes()?.as_ref()
+    }
+
+    pub fn machine(&self, name: &str) -> Option<&OwnMachine> {
+        self.machines.iter().find(|machine| machine.name() == name)
+    }
+
+    /// The Machines that have joined and not left.
+    pub fn joined(&self) -> impl Iterator<Item = &OwnMachine> {
+        self.machines.iter().filter(|machine| matches!(machine.record(), Record::Joined(_)))
+    }
+}
+
+/// The name of the Cluster of a control plane. The label stays when the owner reference is removed.
+pub fn cluster_name(meta: &ObjectMeta) -> Option<&str> {
+    cluster_api::cluster_owner(meta).map(|owner| owner.name).or_else(|| cluster_api::cluster_name_label(meta))
+}
+
+/// Every read of a reconcile.
+pub async fn observe(
+    controller: &ControlPlanes,
+    reconcile: &Reconcile<K0sControlPlane>,
+) -> anyhow::Result<Observed> {
+    let object = &reconcile.object;
+    let mut observed = Observed::new(object.clone(), reconcile.now);
+    (observed.errors, observed.seed) = (reconcile.errors.clone(), reconcile.seed);
+    if let Some(owner) = cluster_api::cluster_owner(&object.metadata) {
+        let cluster =
+            reconcile.get_here(&controller.clusters, owner.name).await?.map(|entry| entry.fact.clone());
+        observed.cluster = cluster.filter(|cluster| {
+            cluster.spec.control_plane_ref.as_ref().is_some_and(|it| it.is(GROUP, KIND, &reconcile.key.name))
+        });
+    }
+    read_machines(controller, reconcile, &mut observed).await?;
+    let Some(cluster) = observed.cluster.clone().filter(|_| !observed.is_deleting()) else {
+        controller.workloads.forget(&reconcile.key, &controller.wake);
+        return Ok(observed);
+    };
+    let key = Key::of(&cluster);
+    let secrets = controller.keys.observe(reconcile, &key.name).await?;
+    observed.keys = keys::check(&objects::wanted_keys(&observed, &cluster), &secrets, reconcile.now);
+    if observed.errors.is_empty() {
+        observed.desired = Desired::of(&object.spec, &cluster);
+        observed.template = creation::template(controller, reconcile).await;
+    }
+    observed.parts = creation::parts(controller, reconcile).await?;
+    let pushed = object.status.as_ref().and_then(|status| status.dynamic_config.as_ref());
+    observed.push = controller.pushes.observe(&reconcile.key, pushed.map(|pushed| pushed.digest.as_str()));
+    if observed.is_initialized() || observed.machines.iter().any(OwnMachine::can_join) {
+        observed.workload = read_workload(controller, reconcile, &key).await?;
+    } else {
+        observed.init_lock = creation::lock(&controller.client, &key.namespace, &key.name).await?;
+    }
+    if matches!(membership::decide(&observed.facts()), membership::Step::Create(_)) {
+        observed.missing = creation::missing_reference(&controller.client, &observed).await?;
+    }
+    Ok(observed)
+}
+
+async fn read_machines(
+    controller: &ControlPlanes,
+    reconcile: &Reconcile<K0sControlPlane>,
+    observed: &mut Observed,
+) -> anyhow::Result<()> {
+    let label = cluster_name(&reconcile.object.metadata).map(|name| (LABEL_CLUSTER_NAME, name));
+    let all = reconcile.list_here(&controller.machines, label.as_slice()).await?;
+    if observed.is_deleting() && label.is_some() {
+        observed.workers = all.iter().filter(|entry| entry.fact.is_none()).count()
+            + reconcile.list_here(&controller.machine_pools, label.as_slice()).await?.len();
+    }
+    let mut cached = reconcile.clone();
+    cached.reads = Reads::Cached;
+    for object in all.iter().filter_map(|entry| entry.fact.clone()) {
+        if objects::controller_of(&object).map(|owner| &owner.uid) != reconcile.object.metadata.uid.as_ref() {
+            observed.others.push(object);
+            continue;
+        }
+        let config = object.spec.bootstrap.config_ref.as_ref();
+        let config = config.and_then(|it| controller.configs.get(&Key::new(observed.namespace(), &*it.name)));
+        // Whether it has a host decides whether a Machine without a record may go. Nothing else needs a live read.
+        let is_new =
+            crate::annotations::record(object.annotations()) == Record::None && !observed.is_deleting();
+        let reads = if is_new { reconcile } else { &cached };
+        let infrastructure = match controller.infrastructure.get(reads, &object.spec.infrastructure_ref).await
+        {
+            Lookup::Found(_, entry) => Some(entry),
+            Lookup::Absent | Lookup::NoCrd(_) | Lookup::Unknown(_) => None,
+        };
+        observed.machines.push(OwnMachine { object, config, infrastructure });
+    }
+    Ok(())
+}
+
+async fn read_workload(
+    controller: &ControlPlanes,
+    reconcile: &Reconcile<K0sControlPlane>,
+    cluster: &Key,
+) -> anyhow::Result<Reach<Option<Controllers>>> {
+    let workloads = &controller.workloads;
+    let workload = match workloads.of(cluster, false).await? {
+        Reach::Yes(workload) => workload,
+        Reach::No(why) => return Ok(Reach::No(why)),
+    };
+    Ok(match workloads.follow_controllers(&workload, &reconcile.key, &controller.wake) {
+        Reach::Yes(Some(_)) if reconcile.reads == Reads::Live => {
+            workloads.read_controllers(&workload).await.map(Some)
+        }
+        watched => watched,
+    })
+}

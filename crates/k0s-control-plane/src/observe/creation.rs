@@ -1,0 +1,125 @@
+//! The reads that only the creation of a Machine needs.
+
+use anyhow::Context as _;
+use api::records::{INIT_LOCK_KEY, init_lock};
+use api::{K0sControlPlane, K0sControllerConfig, PooledRemoteMachine};
+use cluster_api::ContractVersionedObjectReference as Reference;
+use k8s_openapi::api::core::v1::ConfigMap;
+use kube::api::{ApiResource, DynamicObject, ListParams};
+use kube::{Api, ResourceExt};
+use reconcile::{Entry, Lookup, ObjectId, Reconcile};
+use serde_json::Value;
+
+use super::Observed;
+use crate::{ControlPlanes, annotations};
+
+/// The template of infrastructure machines.
+#[derive(Clone)]
+pub struct Template {
+    pub resource: ApiResource,
+    pub entry: std::sync::Arc<Entry<Value>>,
+}
+
+/// The config or the infrastructure machine with the name of the Machine that is being created.
+#[derive(Clone)]
+pub struct Part {
+    pub id: ObjectId,
+    pub uid: String,
+    /// The control plane owns it, and no Machine has taken it over.
+    pub ours: bool,
+    pub deleting: bool,
+}
+
+#[derive(Clone)]
+pub struct InitLock {
+    pub id: ObjectId,
+    pub uid: String,
+    pub machine: String,
+}
+
+/// The template, or the field that names it and what is wrong.
+pub async fn template(
+    controller: &ControlPlanes,
+    reconcile: &Reconcile<K0sControlPlane>,
+) -> Result<Template, String> {
+    let (reference, field) = reconcile.object.spec.infrastructure_ref().ok_or_else(String::new)?;
+    match controller.templates.get(reconcile, &reference).await {
+        Lookup::Found(resource, entry) => Ok(Template { resource, entry }),
+        Lookup::NoCrd(why) | Lookup::Unknown(why) => Err(format!("{field}: {why}")),
+        Lookup::Absent => Err(missing(field, &format!("{} {}", reference.kind, reference.name))),
+    }
+}
+
+pub async fn parts(
+    controller: &ControlPlanes,
+    reconcile: &Reconcile<K0sControlPlane>,
+) -> anyhow::Result<Vec<Part>> {
+    let object = &*reconcile.object;
+    let Some((name, _)) = annotations::creating(object.annotations()) else { return Ok(Vec::new()) };
+    let config = reconcile.get_here(&controller.configs, name).await?;
+    let config = config.map(|entry| part(object, ApiResource::erase::<K0sControllerConfig>(&()), &entry));
+    let mut parts = Vec::from_iter(config);
+    if let Some((template, _)) = object.spec.infrastructure_ref() {
+        let kind = template.kind.trim_end_matches("Template").to_owned();
+        let clone = Reference { kind, name: name.to_owned(), ..template };
+        match controller.infrastructure.get(reconcile, &clone).await {
+            Lookup::Found(resource, entry) => parts.push(part(object, resource, &entry)),
+            Lookup::Unknown(why) => anyhow::bail!(why),
+            Lookup::Absent | Lookup::NoCrd(_) => {}
+        }
+    }
+    Ok(parts)
+}
+
+fn part<F>(owner: &K0sControlPlane, resource: ApiResource, entry: &Entry<F>) -> Part {
+    Part {
+        id: ObjectId { resource, namespace: owner.namespace(), name: entry.name().to_owned() },
+        uid: entry.uid().to_owned(),
+        ours: matches!(entry.meta.owner_references.as_deref(), Some([only]) if Some(&only.uid) == owner.metadata.uid.as_ref()),
+        deleting: entry.deleting(),
+    }
+}
+
+pub async fn lock(client: &kube::Client, namespace: &str, cluster: &str) -> anyhow::Result<Option<InitLock>> {
+    let name = init_lock(cluster);
+    let found = Api::<ConfigMap>::namespaced(client.clone(), namespace).get_opt(&name).await;
+    Ok(found.with_context(|| format!("cannot read ConfigMap {name}"))?.map(|lock| InitLock {
+        id: ObjectId::of::<ConfigMap>(namespace, &name),
+        uid: lock.uid().unwrap_or_default(),
+        machine: lock.data.and_then(|mut data| data.remove(INIT_LOCK_KEY)).unwrap_or_default(),
+    }))
+}
+
+/// A Secret, ConfigMap or pool without which a new Machine would never start.
+pub async fn missing_reference(client: &kube::Client, observed: &Observed) -> anyhow::Result<Option<String>> {
+    let namespace = observed.namespace();
+    for (field, source) in observed.object.spec.k0s_config_spec.host().sources("spec.k0sConfigSpec") {
+        let (kind, reference) = match (&source.secret_ref, &source.config_map_ref) {
+            (Some(reference), _) => (reconcile::Holder::Secret, reference),
+            (None, Some(reference)) => (reconcile::Holder::ConfigMap, reference),
+            (None, None) => continue,
+        };
+        if let Err(what) =
+            reconcile::read_value(client, kind, namespace, &reference.name, &reference.key).await?
+        {
+            return Ok(Some(missing(&field, &what)));
+        }
+    }
+    let Some(template) =
+        observed.template.as_ref().ok().filter(|it| it.resource.kind == "RemoteMachineTemplate")
+    else {
+        return Ok(None);
+    };
+    let pool = template.entry.fact["spec"]["pool"].as_str().unwrap_or_default();
+    let resource = ApiResource::erase::<PooledRemoteMachine>(&());
+    let hosts = Api::<DynamicObject>::namespaced_with(client.clone(), namespace, &resource);
+    let hosts = hosts.list(&ListParams::default()).await.context("cannot list PooledRemoteMachines")?;
+    Ok(hosts.iter().all(|host| host.data["spec"]["pool"] != pool).then(|| {
+        let field = format!("spec.template.spec.pool of RemoteMachineTemplate {}", template.entry.name());
+        missing(&field, &format!("a PooledRemoteMachine of the pool {pool:?}"))
+    }))
+}
+
+fn missing(field: &str, what: &str) -> String {
+    format!("{field}: {what} does not exist; create it, or correct the name")
+}

@@ -1,0 +1,79 @@
+//! What caches keep of objects.
+#![allow(
+    clippy::unnecessary_wraps,
+    clippy::needless_pass_by_value,
+    reason = "the signature that a cache needs"
+)]
+
+use std::sync::Arc;
+
+use api::K0sControllerConfig;
+use api::reasons::remote_machine::bootstrap_exec_succeeded as bootstrap;
+use cluster_api::names::LABEL_CONTROL_PLANE;
+use cluster_api::{Machine, MachineAddress};
+use k0s::{ClusterConfig, Storage};
+use kube::ResourceExt;
+use kube::api::DynamicObject;
+use serde_json::Value;
+
+use crate::{KIND, annotations};
+
+/// What matters of a K0sControllerConfig.
+#[derive(Clone)]
+pub struct Config {
+    pub k0s: Option<ClusterConfig>,
+    pub storage: Storage,
+    /// Why it is not ready.
+    pub problem: Option<String>,
+}
+
+/// What matters of an infrastructure machine.
+#[derive(Clone, Default)]
+pub struct Infrastructure {
+    pub addresses: Vec<MachineAddress>,
+    /// Its status was written after the deletion of its Machine.
+    pub knows_of_deletion: bool,
+    /// Why it is not ready.
+    pub problem: Option<String>,
+}
+
+/// A Machine of a control plane; `None` for a worker.
+pub fn machine(mut object: DynamicObject) -> anyhow::Result<Option<Arc<Machine>>> {
+    let owned = object.owner_references().iter().any(|owner| owner.kind == KIND);
+    if !owned && !object.labels().contains_key(LABEL_CONTROL_PLANE) {
+        return Ok(None);
+    }
+    object.annotations_mut().remove(annotations::CONFIG);
+    Ok(Some(Arc::new(reconcile::typed(object)?)))
+}
+
+pub fn config(object: DynamicObject) -> anyhow::Result<Config> {
+    let problem = problem(&object);
+    let spec = reconcile::typed::<K0sControllerConfig>(object)?.spec.config;
+    let k0s = spec.cluster_config().ok();
+    let storage = k0s.as_ref().map(|config| Storage::of(config, &spec.args)).unwrap_or_default();
+    Ok(Config { k0s, storage, problem })
+}
+
+pub fn infrastructure(object: DynamicObject) -> anyhow::Result<Infrastructure> {
+    let addresses = serde_json::from_value(object.data["status"]["addresses"].clone()).unwrap_or_default();
+    let mut conditions = object.data["status"]["conditions"].as_array().into_iter().flatten();
+    let knows_of_deletion =
+        conditions.any(|it| it["type"] == bootstrap::TYPE && it["reason"] == bootstrap::DELETING.name);
+    Ok(Infrastructure { addresses, knows_of_deletion, problem: problem(&object) })
+}
+
+pub fn template(object: DynamicObject) -> anyhow::Result<Value> {
+    Ok(object.data["spec"]["template"].clone())
+}
+
+fn problem(object: &DynamicObject) -> Option<String> {
+    /// Several of these are quoted in one message.
+    const LONGEST: usize = 600;
+    let conditions = object.data["status"]["conditions"].as_array()?;
+    let message = |type_: &str, bad: &str| {
+        let found = conditions.iter().find(|it| it["type"] == type_ && it["status"] == bad)?;
+        found["message"].as_str().filter(|message| !message.is_empty())
+    };
+    Some(message("Deleting", "True").or_else(|| message("Ready", "False"))?.chars().take(LONGEST).collect())
+}

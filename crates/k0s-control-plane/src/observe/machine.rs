@@ -1,0 +1,83 @@
+//! A Machine of the control plane, with the objects that it refers to.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+
+use cluster_api::names::{ANNOTATION_CONTROL_PLANE_HOOK, ANNOTATION_PRE_TERMINATE_PREFIX};
+use cluster_api::{Machine, MachineAddress};
+use k0s::Version;
+use kube::ResourceExt;
+use membership::Record;
+use reconcile::Entry;
+
+use super::kept::{Config, Infrastructure};
+use crate::annotations;
+
+/// The label of a Machine whose controller also runs a kubelet.
+pub const WORKER_ENABLED: &str = "k0smotron.io/control-plane-worker-enabled";
+
+/// A Machine of the control plane. What it refers to is `None` if that is missing or cannot be read.
+#[derive(Clone)]
+pub struct OwnMachine {
+    pub object: Arc<Machine>,
+    pub config: Option<Arc<Entry<Config>>>,
+    pub infrastructure: Option<Arc<Entry<Infrastructure>>>,
+}
+
+impl OwnMachine {
+    pub fn name(&self) -> &str {
+        self.object.metadata.name.as_deref().unwrap_or_default()
+    }
+
+    pub fn has(&self, annotation: &str) -> bool {
+        self.object.annotations().contains_key(annotation)
+    }
+
+    pub fn record(&self) -> Record {
+        annotations::record(self.object.annotations())
+    }
+
+    pub fn version(&self) -> Option<Version> {
+        Some(self.object.spec.version.as_ref()?.parse::<Version>().ok()?.completed())
+    }
+
+    pub fn has_kubelet(&self) -> bool {
+        self.object.labels().get(WORKER_ENABLED).is_some_and(|value| value == "true")
+    }
+
+    /// Cluster API copies addresses to the Machine only when its host is provisioned.
+    pub fn addresses(&self) -> impl Iterator<Item = &MachineAddress> {
+        self.object.addresses().iter().chain(self.infrastructure.iter().flat_map(|it| &it.fact.addresses))
+    }
+
+    /// The address under which etcd probably knows it.
+    pub fn peer_address(&self) -> Option<IpAddr> {
+        let all =
+            self.addresses().filter_map(|it| Some((it.type_ != "InternalIP", it.address.parse().ok()?)));
+        all.min_by_key(|(external, _)| *external).map(|(_, address)| address)
+    }
+
+    /// A RemoteMachine publishes its addresses before it runs a command. Other providers promise no such thing.
+    pub fn can_join(&self) -> bool {
+        let spec = &self.object.spec;
+        let without_host = spec.infrastructure_ref.kind == "RemoteMachine"
+            && self.infrastructure.is_some()
+            && spec.provider_id.is_none()
+            && self.addresses().next().is_none();
+        self.object.data_secret_name().is_some() && !without_host
+    }
+
+    /// Its RemoteMachine has not touched the host, and will not because the Machine is deleted.
+    pub fn will_not_start(&self) -> bool {
+        let confirmed = self.infrastructure.as_ref().is_some_and(|it| it.fact.knows_of_deletion);
+        self.object.is_deleting() && !self.can_join() && confirmed
+    }
+
+    /// A pre-terminate hook of somebody else. It goes first, because it may need the controller.
+    pub fn other_hook(&self) -> Option<&String> {
+        let mut keys = self.object.annotations().keys();
+        keys.find(|key| {
+            key.starts_with(ANNOTATION_PRE_TERMINATE_PREFIX) && *key != ANNOTATION_CONTROL_PLANE_HOOK
+        })
+    }
+}

@@ -1,0 +1,166 @@
+//! What follows from the step: effects, status and events.
+
+use api::reasons::k0s_control_plane::{events, reconciled};
+use api::records::{JOINED_AT, LEFT};
+use api::{K0sControlPlane, K0sControlPlaneStatus};
+use cluster_api::names::ANNOTATION_CONTROL_PLANE_HOOK as HOOK;
+use cluster_api::{Machine, Reason};
+use kube::ResourceExt;
+use membership::{Facts, Members};
+use reconcile::{Effect, Event, Guard, ObjectId, Plan};
+use serde_json::{Value, json};
+
+use crate::act::Action;
+use crate::annotations::{CREATING, DANGLING, JOINING_SINCE, RETRIED_JOIN, RETRY_JOIN};
+use crate::decide::{Step, decide};
+use crate::observe::Observed;
+use crate::status::Report;
+use crate::{messages, objects, upkeep};
+
+type OwnPlan = Plan<K0sControlPlaneStatus, Action>;
+
+pub fn plan(observed: &Observed) -> OwnPlan {
+    let facts = observed.facts();
+    let step = decide(observed, &facts);
+    let (reason, message) = messages::of_step(observed, &step);
+    let name = if reason == reconciled::RECONCILED { "Settled" } else { reason.name };
+    let mut plan = Plan::nothing(name, &message);
+    plan.effects = match &step {
+        Step::AddFinalizer => vec![Effect::AddFinalizer],
+        Step::Adopt(machine) => vec![adopt(observed, machine)],
+        Step::GenerateCas => Vec::from_iter(observed.keys.action.clone().map(Action::Keys).map(Effect::Act)),
+        Step::Members(step) => {
+            plan.events.extend(event(step).map(|reason| Event::normal(reason, &message)));
+            effects(observed, &facts, step).unwrap_or_default()
+        }
+        Step::Wait(..) => Vec::new(),
+    };
+    // Records are decided on live reads too, because later steps rely on them.
+    let harmless = matches!(step, Step::AddFinalizer | Step::Members(membership::Step::EndCreation));
+    plan.disruptive = !plan.effects.is_empty() && !harmless;
+    plan.independent = upkeep::effects(observed, &facts);
+    plan.next = upkeep::next(observed, &facts, &step);
+
+    let report = Report { observed, facts: &facts, members: Members::of(&facts), reason, message };
+    if !report.is_premature() {
+        plan.status = Some(report.status());
+        plan.conditions = report.conditions();
+        plan.events.extend(report.events(&plan.conditions));
+        // Their messages may differ between caches and live reads, which would hold up the step.
+        if !plan.disruptive {
+            plan.independent.extend(report.machine_conditions());
+        }
+    }
+    plan
+}
+
+/// `None` if the step names something that was not observed, which the rules exclude.
+fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Option<Vec<Effect<Action>>> {
+    use membership::Step;
+    let machine = |name: &str| observed.machine(name).map(|machine| &*machine.object);
+    let now = observed.now.strftime("%FT%TZ").to_string();
+    let recorded = observed.object.annotations();
+    Some(match step {
+        Step::Settled | Step::Wait(_) => Vec::new(),
+        Step::Create(begun) => {
+            let name = begun.clone().unwrap_or_else(|| objects::new_name(observed));
+            let generation = observed.object.metadata.generation.unwrap_or_default();
+            let record = begun
+                .is_none()
+                .then(|| record(observed, &json!({ CREATING: format!("{name}@{generation}") })));
+            let missing = objects::of_machine(observed, facts, &name)?.into_iter().filter(|object| {
+                let kind = object.types.as_ref().map(|types| &types.kind);
+                observed.parts.iter().all(|part| Some(&part.id.resource.kind) != kind)
+            });
+            record.into_iter().chain(missing.map(Effect::create)).collect()
+        }
+        Step::EndCreation => vec![record(observed, &json!({ CREATING: null }))],
+        Step::AbandonCreation(_) => {
+            let parts = observed.parts.iter().filter(|part| part.ours && !part.deleting);
+            let deletions = parts.map(|part| Effect::Delete { what: part.id.clone(), uid: part.uid.clone() });
+            deletions.chain([record(observed, &json!({ CREATING: null }))]).collect()
+        }
+        Step::ReleaseInitLock => {
+            let lock = observed.init_lock.clone()?;
+            vec![Effect::Delete { what: lock.id, uid: lock.uid }]
+        }
+        Step::RecordJoining(name) => vec![annotate(machine(name)?, &json!({ JOINING_SINCE: now }))],
+        Step::RecordJoined(name) => {
+            vec![annotate(machine(name)?, &json!({ JOINED_AT: now, JOINING_SINCE: null }))]
+        }
+        Step::RecordLeft(name) => vec![annotate(machine(name)?, &json!({ JOINED_AT: LEFT }))],
+        Step::RecordDangling(name) => {
+            let address = observed.machine(name)?.peer_address();
+            let new = address.map_or_else(|| name.clone(), |address| format!("{name}={address}"));
+            let all: Vec<_> = recorded.get(DANGLING).cloned().into_iter().chain([new]).collect();
+            vec![record(observed, &json!({ DANGLING: all.join(",") }))]
+        }
+        Step::ClearDangling => {
+            vec![record(observed, &json!({ DANGLING: null, RETRIED_JOIN: recorded.get(RETRY_JOIN) }))]
+        }
+        Step::Delete(name) => vec![delete(machine(name)?)],
+        Step::AskToLeave(name) => vec![Effect::Act(Action::SetLeave(name.clone(), true))],
+        Step::WithdrawLeave(name, _) => vec![Effect::Act(Action::SetLeave(name.clone(), false))],
+        Step::SignalLeave(name) => vec![Effect::Act(Action::SignalLeave(name.clone()))],
+        Step::DeleteControlNode(name) => vec![Effect::Act(Action::DeleteControlNode(name.clone()))],
+        Step::CleanUp(name) => {
+            vec![Effect::Act(Action::CleanUp(name.clone())), annotate(machine(name)?, &json!({ HOOK: null }))]
+        }
+        // It may get its bootstrap data just now.
+        Step::Release(name) => vec![if_unchanged(machine(name)?, &json!({ "annotations": { HOOK: null } }))],
+        Step::DeleteAll => {
+            let each = observed.machines.iter().flat_map(|machine| {
+                let deletion = (!machine.object.is_deleting()).then(|| delete(&machine.object));
+                [deletion, machine.has(HOOK).then(|| annotate(&machine.object, &json!({ HOOK: null })))]
+            });
+            each.flatten().collect()
+        }
+        Step::RemoveFinalizer => vec![Effect::RemoveFinalizer],
+    })
+}
+
+fn event(step: &membership::Step) -> Option<Reason> {
+    use membership::Step;
+    match step {
+        Step::Create(_) => Some(events::MACHINE_CREATED),
+        Step::RecordJoined(_) => Some(events::MACHINE_JOINED),
+        Step::Delete(_) | Step::DeleteAll => Some(events::MACHINE_DELETED),
+        Step::AskToLeave(_) | Step::SignalLeave(_) => Some(events::LEAVE_REQUESTED),
+        Step::WithdrawLeave(..) => Some(events::LEAVE_WITHDRAWN),
+        Step::CleanUp(_) | Step::Release(_) => Some(events::MACHINE_RELEASED),
+        _ => None,
+    }
+}
+
+fn adopt(observed: &Observed, machine: &Machine) -> Effect<Action> {
+    let ours = objects::as_controller(observed);
+    let others = machine.owner_references().iter().filter(|owner| owner.uid != ours.uid);
+    let mut metadata = json!({ "ownerReferences": others.chain([&ours]).collect::<Vec<_>>() });
+    if !machine.is_deleting() {
+        metadata["annotations"] = json!({ HOOK: "" });
+    }
+    if_unchanged(machine, &metadata)
+}
+
+/// Annotates the control plane. Of two managers that try at the same time only one succeeds (I-7).
+fn record(observed: &Observed, annotations: &Value) -> Effect<Action> {
+    if_unchanged::<K0sControlPlane>(&observed.object, &json!({ "annotations": annotations }))
+}
+
+fn if_unchanged<K: ResourceExt<DynamicType = ()>>(object: &K, metadata: &Value) -> Effect<Action> {
+    let guard = Guard::Version(object.resource_version().unwrap_or_default());
+    Effect::Patch { what: id(object), guard, patch: json!({ "metadata": metadata }) }
+}
+
+fn annotate(machine: &Machine, annotations: &Value) -> Effect<Action> {
+    let guard = Guard::Uid(machine.uid().unwrap_or_default());
+    Effect::Patch { what: id(machine), guard, patch: json!({ "metadata": { "annotations": annotations } }) }
+}
+
+fn delete(machine: &Machine) -> Effect<Action> {
+    Effect::Delete { what: id(machine), uid: machine.uid().unwrap_or_default() }
+}
+
+fn id<K: ResourceExt<DynamicType = ()>>(object: &K) -> ObjectId {
+    ObjectId::of::<K>(&object.namespace().unwrap_or_default(), &object.name_any())
+}

@@ -1,0 +1,153 @@
+//! What users read: counters here, conditions in the files below.
+
+mod conditions;
+mod machines;
+
+use std::collections::BTreeMap;
+
+use api::K0sControlPlaneStatus;
+use api::hosted::{ControlPlaneInitialization, DynamicConfigStatus};
+use api::reasons::k0s_control_plane::{
+    certificates_available, events, k0s_config_synced, reconciled, remediating,
+};
+use api::shared::VersionCount;
+use cluster_api::Reason;
+use cluster_api::conditions::{AVAILABLE, READY, is_true};
+use cluster_api::names::{LABEL_CLUSTER_NAME, LABEL_CONTROL_PLANE};
+use jiff::SignedDuration;
+use k0s::Liveness;
+use membership::{Controller, Facts, Members, Record, Role};
+use reconcile::{Condition, Event, PublishWhen};
+
+use crate::observe::{Observed, OwnMachine};
+
+/// A controller without a Node counts as available when it has been a member for this long.
+pub const AVAILABLE_AFTER: SignedDuration = SignedDuration::from_mins(1);
+
+/// Reasons of Reconciled that need no user.
+const NORMAL: [Reason; 9] = [
+    reconciled::RECONCILED,
+    reconciled::PROGRESSING,
+    reconciled::WAITING_FOR_CLUSTER,
+    reconciled::WAITING_FOR_JOIN,
+    reconciled::WAITING_FOR_LEAVE,
+    reconciled::WAITING_FOR_LEASE,
+    reconciled::WAITING_FOR_REPLACEMENT,
+    reconciled::WAITING_FOR_MACHINE_DELETION,
+    reconciled::WAITING_FOR_WORKERS_DELETION,
+];
+
+/// An observation with its step in words.
+pub struct Report<'a> {
+    pub observed: &'a Observed,
+    pub facts: &'a Facts,
+    pub members: Option<Members<'a>>,
+    pub reason: Reason,
+    pub message: String,
+}
+
+/// A late lease holds up steps, but is not reported as a failure before it has expired.
+fn works(one: &Controller) -> bool {
+    one.role == Role::Voter && matches!(one.liveness, Some(Liveness::Fresh | Liveness::Late))
+}
+
+impl Report<'_> {
+    /// Whether watches have only just begun. The former status stays until they show something, so that a restart of the
+    /// manager writes nothing.
+    pub fn is_premature(&self) -> bool {
+        self.observed.workload.yes().is_some_and(Option::is_none)
+            || self.members.as_ref().is_some_and(|members| members.unobserved().is_some())
+    }
+
+    pub fn status(&self) -> K0sControlPlaneStatus {
+        let Observed { object, machines, push, .. } = self.observed;
+        let count = |which: &dyn Fn(&OwnMachine) -> bool| {
+            i32::try_from(machines.iter().filter(|it| which(it)).count()).ok()
+        };
+        let mut versions = BTreeMap::new();
+        for version in machines.iter().filter_map(OwnMachine::version) {
+            *versions.entry(version).or_default() += 1;
+        }
+        let notation = object.spec.wanted_version().unwrap_or_default();
+        let versions: Vec<_> = versions
+            .into_iter()
+            .map(|(version, replicas)| VersionCount {
+                version: k0s::in_notation(&version.to_string(), notation),
+                replicas,
+            })
+            .collect();
+        let has_kubelets = k0s::is_workerish(&object.spec.k0s_config_spec.args)
+            || machines.iter().any(OwnMachine::has_kubelet);
+        K0sControlPlaneStatus {
+            observed_generation: object.metadata.generation,
+            initialization: Some(ControlPlaneInitialization {
+                control_plane_initialized: Some(self.facts.initialized),
+            }),
+            external_managed_control_plane: Some(!has_kubelets),
+            version: versions.first().map(|oldest| oldest.version.clone()),
+            versions,
+            selector: Some(format!(
+                "{LABEL_CLUSTER_NAME}={},{LABEL_CONTROL_PLANE}",
+                self.observed.cluster_name()
+            )),
+            replicas: count(&|_| true),
+            ready_replicas: count(&|machine| self.is_ready(machine)),
+            available_replicas: count(&|machine| self.is_available(machine)),
+            up_to_date_replicas: i32::try_from(self.facts.machines.iter().filter(|it| !it.outdated).count())
+                .ok(),
+            dynamic_config: push
+                .applied
+                .clone()
+                .map(|digest| DynamicConfigStatus { digest, workload_uid: None }),
+            conditions: Vec::new(),
+        }
+    }
+
+    /// Events that repeat conditions.
+    pub fn events(&self, conditions: &[Condition]) -> Vec<Event> {
+        let keys = &self.observed.keys;
+        let repeated = conditions.iter().filter_map(|condition| match condition.type_ {
+            reconciled::TYPE if self.reason != reconciled::PROGRESSING => {
+                Some(Event::of(condition, !NORMAL.contains(&self.reason)))
+            }
+            certificates_available::TYPE if keys.problem.is_some() || keys.expiring.is_some() => {
+                Some(Event {
+                    publish: PublishWhen::MessageChanged(condition.type_),
+                    ..Event::of(condition, true)
+                })
+            }
+            k0s_config_synced::TYPE | remediating::TYPE if !condition.message.is_empty() => {
+                Some(Event::of(condition, true))
+            }
+            _ => None,
+        });
+        let object = &self.observed.object;
+        let edited = object.status.as_ref().and_then(|status| status.observed_generation)
+            != object.metadata.generation;
+        let even = object.spec.warning().filter(|_| edited).map(|warning| Event {
+            publish: PublishWhen::MessageChanged(reconciled::TYPE),
+            ..Event::warning(events::EVEN_REPLICAS, warning.to_string())
+        });
+        repeated.chain(even).collect()
+    }
+
+    fn controller(&self, machine: &OwnMachine) -> Option<&Controller<'_>> {
+        self.members.as_ref()?.named(machine.name())
+    }
+
+    /// Cluster API never calls a Machine without a Node Ready.
+    fn is_ready(&self, machine: &OwnMachine) -> bool {
+        if machine.has_kubelet() {
+            return is_true(machine.object.conditions(), READY);
+        }
+        !machine.object.is_deleting() && self.controller(machine).is_some_and(works)
+    }
+
+    fn is_available(&self, machine: &OwnMachine) -> bool {
+        if machine.has_kubelet() {
+            return is_true(machine.object.conditions(), AVAILABLE);
+        }
+        self.is_ready(machine)
+            && matches!(machine.record(), Record::Joined(at) if self.facts.now.duration_since(at) >= AVAILABLE_AFTER)
+    }
+}

@@ -1,0 +1,234 @@
+//! The conditions of the control plane.
+
+use api::reasons::k0s_control_plane::{
+    available, certificates_available as certificates, control_plane_components_healthy as components,
+    deleting, etcd_cluster_healthy as etcd, initialized, k0s_config_synced as synced,
+    machines_ready as ready, machines_up_to_date as current, reconciled, remediating, rolling_out,
+    scaling_down as down, scaling_up as up,
+};
+use cluster_api::Reason;
+use cluster_api::conditions::{HEALTH_CHECK_SUCCEEDED, is_false};
+use cluster_api::names::ANNOTATION_REMEDIATE_MACHINE;
+use membership::{Cause, Controller, Members, Role};
+use reconcile::{Condition, ConditionStatus};
+
+use super::{Report, works};
+use crate::messages::{is_slow, of_cause, why_unknown};
+use crate::observe::OwnMachine;
+use crate::{decide, up_to_date, upkeep};
+
+/// A condition that has the `usual` status and reason unless there is a message.
+fn unless(
+    type_: &'static str,
+    usual: (bool, Reason),
+    otherwise: (bool, Reason),
+    message: Option<String>,
+) -> Condition {
+    let (status, reason) = if message.is_some() { otherwise } else { usual };
+    Condition::new(type_, status, reason, message.unwrap_or_default())
+}
+
+fn failed<'a>(members: &'a Members) -> Option<&'a Controller<'a>> {
+    members.with_role(Role::Voter).find(|one| !works(one) && !one.is_leaving())
+}
+
+impl Report<'_> {
+    pub fn conditions(&self) -> Vec<Condition> {
+        let Self { observed, facts, .. } = self;
+        let step = self.step();
+        let mut all = vec![
+            self.available(),
+            Condition::new(reconciled::TYPE, self.reason == reconciled::RECONCILED, self.reason, &step),
+            unless(
+                initialized::TYPE,
+                (true, initialized::INITIALIZED),
+                (false, initialized::NOT_INITIALIZED),
+                (!facts.initialized).then(String::new),
+            ),
+        ];
+        if facts.deleting {
+            all.push(Condition::new(deleting::TYPE, true, self.reason, step));
+            return all;
+        }
+        let spec = &observed.object.spec;
+        let wanted = usize::try_from(spec.effective_replicas()).unwrap_or(1);
+        let (staying, existing) =
+            (observed.joined().filter(|it| !it.object.is_deleting()).count(), facts.machines.len());
+        let unready = self.those(|it| !self.is_ready(it)).map(|names| format!("not ready: {names}"));
+        let outdated = self.those(|it| !up_to_date::differences(spec, it).is_empty());
+        let unhealthy = self.those(|it| {
+            let asked = is_false(it.object.conditions(), HEALTH_CHECK_SUCCEEDED)
+                || it.has(ANNOTATION_REMEDIATE_MACHINE);
+            asked && !it.object.is_deleting()
+        });
+        all.push(self.certificates());
+        all.extend(facts.storage.is_etcd().then(|| self.etcd()));
+        all.extend([
+            self.components(),
+            unless(ready::TYPE, (true, ready::READY), (false, ready::NOT_READY), unready),
+            unless(
+                current::TYPE,
+                (true, current::UP_TO_DATE),
+                (false, current::NOT_UP_TO_DATE),
+                outdated.map(|names| format!("outdated: {names}")),
+            ),
+            self.synced(),
+            unless(
+                up::TYPE,
+                (false, up::NOT_SCALING_UP),
+                (true, up::SCALING_UP),
+                (staying < wanted).then(|| format!("{staying} of {wanted} controllers; {step}")),
+            ),
+            unless(
+                down::TYPE,
+                (false, down::NOT_SCALING_DOWN),
+                (true, down::SCALING_DOWN),
+                (existing > wanted).then(|| format!("{existing} Machines instead of {wanted}; {step}")),
+            ),
+            unless(
+                rolling_out::TYPE,
+                (false, rolling_out::NOT_ROLLING_OUT),
+                (false, rolling_out::NOT_SUPPORTED_YET),
+                decide::outdated(observed, facts),
+            ),
+            unless(
+                remediating::TYPE,
+                (false, remediating::NOT_REMEDIATING),
+                (false, remediating::NOT_SUPPORTED_YET),
+                unhealthy.map(|names| {
+                    format!("remediation is not supported yet; delete {names} to get a replacement")
+                }),
+            ),
+            Condition::new(deleting::TYPE, false, deleting::NOT_DELETING, ""),
+        ]);
+        all
+    }
+
+    /// The step, and the other Machines that are deleted.
+    fn step(&self) -> String {
+        let deleted = self.observed.machines.iter().filter(|it| it.object.is_deleting());
+        let others = deleted.filter_map(|machine| {
+            let name = machine.name();
+            match self.controller(machine).and_then(|one| self.held(one)) {
+                Some(why) if why != self.message => Some(format!("Machine {name} is held: {why}")),
+                _ if self.message.contains(name) => None,
+                Some(_) => Some(format!("Machine {name} is held until then")),
+                None => Some(format!("Machine {name} is being deleted")),
+            }
+        });
+        [self.message.clone()].into_iter().chain(others).collect::<Vec<_>>().join("; ")
+    }
+
+    /// The names of these Machines, if there are any.
+    fn those(&self, which: impl Fn(&OwnMachine) -> bool) -> Option<String> {
+        let names: Vec<_> =
+            self.observed.machines.iter().filter(|it| which(it)).map(OwnMachine::name).collect();
+        (!names.is_empty()).then(|| names.join(", "))
+    }
+
+    fn available(&self) -> Condition {
+        let problem = match &self.members {
+            _ if self.facts.deleting => Some("the control plane is being deleted".to_owned()),
+            _ if !self.facts.initialized => Some(self.message.clone()),
+            None => {
+                return Condition::new(
+                    available::TYPE,
+                    false,
+                    available::CONNECTION_DOWN,
+                    why_unknown(self.observed),
+                );
+            }
+            Some(members) => {
+                let (working, needed) =
+                    (members.controllers.iter().filter(|one| works(one)).count(), members.needed());
+                let few =
+                    (working < needed).then(|| format!("{working} of {} controllers work", members.voters()));
+                few.or_else(|| self.observed.keys.problem.clone())
+            }
+        };
+        unless(available::TYPE, (true, available::AVAILABLE), (false, available::NOT_AVAILABLE), problem)
+    }
+
+    fn certificates(&self) -> Condition {
+        let keys = &self.observed.keys;
+        let (reason, message) = if keys.available {
+            (certificates::CERTIFICATES_AVAILABLE, keys.expiring.as_deref().unwrap_or_default())
+        } else {
+            (
+                certificates::NOT_CERTIFICATES_AVAILABLE,
+                keys.problem.as_deref().unwrap_or("the CAs are not generated yet"),
+            )
+        };
+        Condition::new(certificates::TYPE, keys.available, reason, message)
+    }
+
+    fn etcd(&self) -> Condition {
+        let observed = self.observed;
+        let with = |healthy: bool, reason, cause| {
+            Condition::new(etcd::TYPE, healthy, reason, of_cause(observed, &cause).1)
+        };
+        let Some(members) = &self.members else {
+            return Condition::new(
+                etcd::TYPE,
+                ConditionStatus::Unknown,
+                etcd::CONNECTION_DOWN,
+                why_unknown(observed),
+            );
+        };
+        if let Some(one) = failed(members) {
+            let spare = members.controllers.iter().filter(|one| works(one)).count() > members.needed();
+            return with(
+                false,
+                if spare { etcd::NOT_HEALTHY } else { etcd::QUORUM_AT_RISK },
+                Cause::Unhealthy(one.name()),
+            );
+        }
+        if let Some(member) = members.without_machine.first() {
+            return with(false, etcd::MEMBER_WITHOUT_MACHINE, Cause::WithoutMachine(member.name.clone()));
+        }
+        if !self.facts.dangling.is_empty() {
+            return with(false, etcd::DANGLING_MEMBER_SUSPECTED, Cause::Dangling);
+        }
+        match members.with_role(Role::Joiner).map(|one| one.machine).find(|machine| machine.can_join) {
+            Some(joiner) if observed.machine(&joiner.name).is_some_and(|it| is_slow(observed, it)) => {
+                with(false, etcd::DANGLING_MEMBER_SUSPECTED, joiner.joining(observed.now))
+            }
+            Some(joiner) => with(true, etcd::LEARNER_PRESENT, joiner.joining(observed.now)),
+            None => Condition::new(etcd::TYPE, true, etcd::HEALTHY, ""),
+        }
+    }
+
+    fn components(&self) -> Condition {
+        let Some(members) = &self.members else {
+            let why = why_unknown(self.observed);
+            return Condition::new(
+                components::TYPE,
+                ConditionStatus::Unknown,
+                components::CONNECTION_DOWN,
+                why,
+            );
+        };
+        let problem = failed(members).map(|one| of_cause(self.observed, &Cause::Unhealthy(one.name())).1);
+        unless(components::TYPE, (true, components::HEALTHY), (false, components::NOT_HEALTHY), problem)
+    }
+
+    fn synced(&self) -> Condition {
+        let observed = self.observed;
+        let digest = upkeep::config_digest(observed).unwrap_or_default();
+        let failure =
+            observed.push.failure(&digest).map(|it| format!("spec.k0sConfigSpec.k0s: {}", it.message));
+        if let Some(why) = up_to_date::refused_config(observed).or(failure) {
+            return Condition::new(synced::TYPE, false, synced::FAILED, why);
+        }
+        if up_to_date::is_dynamic(observed) && !observed.push.is_applied(&digest) {
+            return Condition::new(synced::TYPE, false, synced::PENDING, "");
+        }
+        let drifted = self.those(|machine| up_to_date::has_drifted(observed, machine)).map(|names| {
+            format!(
+                "spec.k0sConfigSpec.k0s has changed in a part that k0s reads only from its file, such as api or \
+                 storage; to apply that, delete these Machines one after the other: {names}"
+            )
+        });
+        unless(synced::TYPE, (true, synced::SYNCED), (false, synced::NODE_LOCAL_DRIFT), drifted)
+    }
+}

@@ -1,0 +1,92 @@
+//! Our conditions on the Machines.
+
+use api::reasons::machine::{api_server_healthy as health, up_to_date as current};
+use cluster_api::names::{ANNOTATION_CONTROL_PLANE_HOOK, ANNOTATION_PAUSED};
+use cluster_api::{Machine, conditions};
+use kube::ResourceExt;
+use membership::{Cause, Controller, Role};
+use reconcile::{Condition, ConditionStatus, Effect, ObjectId, part_of};
+use serde_json::json;
+
+use super::{Report, works};
+use crate::act::Action;
+use crate::messages::of_cause;
+use crate::observe::OwnMachine;
+use crate::up_to_date::differences;
+
+/// k0s shows no more of a member than that it has joined and that its controller runs, so this repeats `APIServerHealthy`.
+const ETCD_MEMBER_HEALTHY: &str = "EtcdMemberHealthy";
+
+impl Report<'_> {
+    /// A Machine without our hook may be gone at any moment, and gets no more conditions.
+    pub fn machine_conditions(&self) -> impl Iterator<Item = Effect<Action>> {
+        let observed = !self.facts.deleting && self.observed.cluster.is_some();
+        let all = self.observed.machines.iter();
+        all.filter(move |it| observed && it.has(ANNOTATION_CONTROL_PLANE_HOOK) && !it.has(ANNOTATION_PAUSED))
+            .filter_map(|machine| self.apply(machine))
+    }
+
+    /// Why a deleted Machine stays a member.
+    pub(super) fn held(&self, one: &Controller) -> Option<String> {
+        if !one.is_deleting() || one.role != Role::Voter || one.is_leaving() {
+            return None;
+        }
+        let members = self.members.as_ref()?;
+        let leaver = members.controllers.iter().find(|other| other.is_leaving());
+        let cause =
+            leaver.map(|other| Cause::Leaving(other.name())).or_else(|| members.may_leave(one).err())?;
+        Some(of_cause(self.observed, &cause).1)
+    }
+
+    fn apply(&self, machine: &OwnMachine) -> Option<Effect<Action>> {
+        let lines: Vec<_> =
+            differences(&self.observed.object.spec, machine).iter().map(|it| format!("* {it}")).collect();
+        let reason = if lines.is_empty() { current::UP_TO_DATE } else { current::NOT_UP_TO_DATE };
+        let health = self.health(machine);
+        let mut wanted =
+            vec![Condition::new(current::TYPE, lines.is_empty(), reason, lines.join("\n")), health.clone()];
+        wanted.extend(
+            self.facts.storage.is_etcd().then_some(Condition { type_: ETCD_MEMBER_HEALTHY, ..health }),
+        );
+
+        let old = machine.object.conditions();
+        // Cluster API sorts the list, so the driver cannot tell whether an apply would change it.
+        let is_set = |new: &Condition| {
+            conditions::find(old, new.type_).is_some_and(|old| {
+                old.status == new.status.as_str() && old.reason == new.reason && old.message == new.message
+            })
+        };
+        if wanted.iter().all(is_set) {
+            return None;
+        }
+        let list = reconcile::stored_conditions(&wanted, &json!({ "conditions": old }), None, self.facts.now);
+        let what = ObjectId::of::<Machine>(self.observed.namespace(), machine.name());
+        let part = part_of(&what, &machine.object.uid()?, json!({ "status": { "conditions": list } }));
+        Some(Effect::ApplyStatus(Box::new(part)))
+    }
+
+    fn health(&self, machine: &OwnMachine) -> Condition {
+        let bad = |reason, message: &str| Condition::new(health::TYPE, false, reason, message);
+        let joining = || bad(health::JOINING, "the controller has not joined yet");
+        let Some(one) = self.controller(machine) else {
+            if !self.facts.initialized {
+                return joining();
+            }
+            let why = "the workload cluster does not answer";
+            return Condition::new(health::TYPE, ConditionStatus::Unknown, health::CONNECTION_DOWN, why);
+        };
+        let words = |cause| of_cause(self.observed, &cause).1;
+        let held = self.held(one).map(|why| format!("the Machine is held and stays a member: {why}"));
+        match one.role {
+            Role::Joiner => joining(),
+            Role::Former => bad(health::LEAVING, "the controller has left"),
+            Role::Voter if one.is_leaving() => bad(health::LEAVING, &words(Cause::Leaving(one.name()))),
+            Role::Voter if works(one) => {
+                Condition::new(health::TYPE, true, health::HEALTHY, held.unwrap_or_default())
+            }
+            Role::Voter => {
+                bad(health::NOT_HEALTHY, &held.unwrap_or_else(|| words(Cause::Unhealthy(one.name()))))
+            }
+        }
+    }
+}

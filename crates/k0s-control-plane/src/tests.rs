@@ -1,0 +1,247 @@
+//! An observation, and the plan that must follow from it. The rules for members are tested in their own crate.
+
+use std::sync::Arc;
+
+use api::records::JOINED_AT;
+use api::{K0sConfigSpec, K0sControlPlaneSpec};
+use cluster_api::Machine;
+use k0s::{ControlNodeFact, Controllers, LeaseFact, Liveness, MemberFact};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use kube::ResourceExt;
+use kube::api::{ApiResource, GroupVersionKind, ObjectMeta};
+use reconcile::{Effect, Entry, Owned};
+use serde_json::{Value, from_value, json};
+use workload::Reach;
+
+use crate::config::Desired;
+use crate::observe::{Observed, OwnMachine, Template, kept};
+use crate::plan::plan;
+use crate::up_to_date::config_hash;
+use crate::{FINALIZER, GROUP, KIND, objects};
+
+const INFRASTRUCTURE: &str = "infrastructure.cluster.x-k8s.io";
+
+fn entry<F>(meta: ObjectMeta, fact: F) -> Arc<Entry<F>> {
+    Arc::new(Entry { meta, owned: Owned::default(), fact })
+}
+
+fn edit(observed: &mut Observed, change: Value) {
+    let mut spec = json!(observed.object.spec);
+    k0s::merge(&mut spec, change);
+    let spec: K0sControlPlaneSpec = from_value(spec).unwrap();
+    observed.desired = Desired::of(&spec, observed.cluster.as_ref().unwrap());
+    Arc::make_mut(&mut observed.object).spec = spec;
+}
+
+fn machine(observed: &mut Observed, at: usize) -> &mut Machine {
+    Arc::make_mut(&mut observed.machines[at].object)
+}
+
+fn shown(observed: &mut Observed) -> &mut Controllers {
+    let Reach::Yes(Some(shown)) = &mut observed.workload else { unreachable!() };
+    shown
+}
+
+/// Three replicas are desired, and so many controllers m0, m1 ... have joined long ago.
+fn with_controllers(count: usize) -> Observed {
+    let object = json!({
+        "apiVersion": format!("{GROUP}/v1beta2"), "kind": KIND,
+        "metadata": {
+            "name": "cp", "namespace": "ns", "uid": "u", "generation": 1, "finalizers": [FINALIZER],
+            "labels": {"cluster.x-k8s.io/cluster-name": "c"},
+        },
+        "spec": {"replicas": 3, "version": "v1.36.3", "k0sConfigSpec": {}, "machineTemplate": {"spec": {
+            "infrastructureRef": {"apiGroup": INFRASTRUCTURE, "kind": "RemoteMachineTemplate", "name": "t"},
+        }}},
+    });
+    let mut observed =
+        Observed::new(Arc::new(from_value(object).unwrap()), "2026-03-01T12:00:00Z".parse().unwrap());
+    let domains = ["a", "b"].map(|name| json!({"name": name, "controlPlane": true}));
+    let cluster = json!({
+        "apiVersion": "cluster.x-k8s.io/v1beta2", "kind": "Cluster", "metadata": {"name": "c", "uid": "c"},
+        "spec": {"controlPlaneEndpoint": {"host": "lb", "port": 6443}},
+        "status": {"initialization": {"infrastructureProvisioned": true}, "failureDomains": domains},
+    });
+    observed.cluster = Some(from_value(cluster).unwrap());
+    observed.keys.available = true;
+    observed.template = Ok(Template {
+        resource: ApiResource::from_gvk(&GroupVersionKind::gvk(
+            INFRASTRUCTURE,
+            "v1beta2",
+            "RemoteMachineTemplate",
+        )),
+        entry: entry(
+            ObjectMeta { name: Some("t".into()), ..ObjectMeta::default() },
+            json!({"spec": {"pool": "p"}}),
+        ),
+    });
+    edit(&mut observed, json!({}));
+    let lease = |name: String| LeaseFact { name, liveness: Liveness::Fresh, ..LeaseFact::default() };
+    let mut shown = Controllers { leases: vec![lease(k0s::LEADER_LEASE.into())], ..Controllers::default() };
+    for name in (0..count).map(|at| format!("m{at}")) {
+        let [clone, config, mut machine] = objects::of_machine(&observed, &observed.facts(), &name).unwrap();
+        machine.annotations_mut().insert(JOINED_AT.into(), "2026-01-01T00:00:00Z".into());
+        observed.machines.push(OwnMachine {
+            object: kept::machine(machine).unwrap().unwrap(),
+            config: Some(entry(ObjectMeta::default(), kept::config(config).unwrap())),
+            infrastructure: Some(entry(clone.metadata, kept::Infrastructure::default())),
+        });
+        shown.leases.push(lease(format!("k0s-ctrl-{name}")));
+        shown.members.get_or_insert_default().push(MemberFact {
+            name,
+            joined: Some(true),
+            ..MemberFact::default()
+        });
+    }
+    observed.workload = Reach::Yes(Some(shown));
+    observed
+}
+
+#[test]
+fn the_name_of_a_machine_is_recorded_first_and_the_machine_is_created_last() {
+    let plan = plan(&with_controllers(1));
+    let [Effect::Patch { patch, .. }, Effect::Create(clone), Effect::Create(config), Effect::Create(machine)] =
+        &plan.effects[..]
+    else {
+        panic!("{:?}", plan.effects)
+    };
+    assert!(plan.disruptive);
+    assert_eq!(patch["metadata"]["annotations"]["k0smotron.io/creating"], "cp-bbbbb@1");
+    assert_eq!(clone.data["spec"], json!({"pool": "p"}));
+    let k0s =
+        json!({"api": {"externalAddress": "lb"}, "storage": {"etcd": {"extraArgs": {"name": "cp-bbbbb"}}}});
+    assert_eq!(config.data["spec"]["k0s"]["spec"], k0s);
+    assert_eq!(machine.data["spec"]["version"], "v1.36.3+k0s.0");
+    assert_eq!(machine.data["spec"]["failureDomain"], "b");
+}
+
+#[test]
+fn spelling_out_a_default_outdates_no_machine() {
+    let spelled = json!({
+        "args": [], "k0sInstallDir": "/usr/local/bin", "downloadURL": "https://get.k0s.sh", "useSystemHostname": false,
+        "provisioner": {"type": "cloud-config", "platform": "linux"}, "tunneling": {"mode": "tunnel"},
+    });
+    assert_eq!(config_hash(&from_value(spelled).unwrap()), config_hash(&K0sConfigSpec::default()));
+}
+
+#[test]
+fn changes_that_need_a_rollout_are_reported() {
+    assert_eq!(plan(&with_controllers(3)).step, "Settled");
+    for (change, field) in [
+        (json!({"version": "v1.36.4"}), "spec.version"),
+        (json!({"k0sConfigSpec": {"args": ["--debug"]}}), "spec.k0sConfigSpec"),
+        (json!({"machineTemplate": {"metadata": {"labels": {"a": ""}}}}), "spec.machineTemplate"),
+        (json!({"machineTemplate": {"spec": {"infrastructureRef": {"name": "other"}}}}), "infrastructureRef"),
+    ] {
+        let mut observed = with_controllers(3);
+        edit(&mut observed, change);
+        let plan = plan(&observed);
+        assert_eq!((plan.step, plan.effects.len()), ("NotSupportedYet", 0));
+        assert!(plan.message.contains(field), "{}", plan.message);
+    }
+}
+
+#[test]
+fn no_controller_is_created_that_would_not_fit_the_running_cluster() {
+    let kine = json!({"storage": {"type": "kine", "kine": {"dataSource": "postgres://db"}}});
+    for k0s in [kine, json!({"network": {"podCIDR": "10.1.0.0/16"}})] {
+        let mut observed = with_controllers(1);
+        edit(&mut observed, json!({"k0sConfigSpec": {"k0s": {"spec": k0s}}}));
+        let plan = plan(&observed);
+        assert_eq!((plan.step, plan.effects.len()), ("NotSupportedYet", 0));
+        assert!(!plan.independent.contains(&Effect::Act(crate::Action::PushConfig)));
+    }
+}
+
+#[test]
+fn the_version_that_runs_decides_how_a_member_leaves() {
+    let mut observed = with_controllers(2);
+    edit(&mut observed, json!({"replicas": 1}));
+    assert!(matches!(plan(&observed).effects[..], [Effect::Delete { .. }]));
+    let node =
+        ControlNodeFact { name: "m1".into(), version: "v1.35.2+k0s.0".into(), ..ControlNodeFact::default() };
+    shown(&mut observed).control_nodes.push(node);
+    let plan = plan(&observed);
+    assert!(plan.effects.is_empty() && plan.message.contains("v1.35.2"), "{}", plan.message);
+}
+
+#[test]
+fn a_member_leaves_after_the_hooks_of_others() {
+    let mut observed = with_controllers(3);
+    let now = observed.now;
+    let deleting = json!({
+        "type": "Deleting", "status": "True", "reason": "WaitingForPreTerminateHook", "message": "", "lastTransitionTime": now,
+    });
+    machine(&mut observed, 0).metadata.deletion_timestamp = Some(Time(now));
+    machine(&mut observed, 0).status = from_value(json!({"conditions": [deleting]})).unwrap();
+    assert_eq!(plan(&observed).effects, [Effect::Act(crate::Action::SetLeave("m0".into(), true))]);
+    let hook = "pre-terminate.delete.hook.machine.cluster.x-k8s.io/backup";
+    machine(&mut observed, 0).annotations_mut().insert(hook.into(), String::new());
+    assert_eq!(plan(&observed).effects, []);
+}
+
+#[test]
+fn a_machine_of_another_owner_stops_everything_and_one_without_is_adopted() {
+    let mut observed = with_controllers(2);
+    observed.others.push(observed.machines.remove(0).object);
+    assert_eq!(plan(&observed).step, "MixedManagement");
+    Arc::make_mut(&mut observed.others[0]).metadata.owner_references = None;
+    assert_eq!(plan(&observed).message, "adopting Machine m0");
+}
+
+#[test]
+fn machines_stay_if_the_control_plane_is_deleted_without_its_dependents() {
+    let mut observed = with_controllers(3);
+    Arc::make_mut(&mut observed.object).metadata.deletion_timestamp = Some(Time(observed.now));
+    assert_eq!(plan(&observed).effects.len(), 6);
+    Arc::make_mut(&mut observed.object).finalizers_mut().push("orphan".into());
+    assert_eq!(plan(&observed).effects, [Effect::RemoveFinalizer]);
+}
+
+fn is_available(observed: &Observed) -> bool {
+    plan(observed).conditions[0].status == true.into()
+}
+
+#[test]
+fn a_single_controller_is_available_with_a_member_and_without_a_lease() {
+    let mut observed = with_controllers(1);
+    edit(&mut observed, json!({"replicas": 1, "k0sConfigSpec": {"args": ["--single"]}}));
+    Arc::make_mut(observed.machines[0].config.as_mut().unwrap()).fact.storage = k0s::Storage::Single;
+    machine(&mut observed, 0).spec.bootstrap.data_secret_name = Some("m0".into());
+    machine(&mut observed, 0).spec.provider_id = Some("host".into());
+    shown(&mut observed).leases.clear();
+    assert!(is_available(&observed));
+}
+
+#[test]
+fn a_control_plane_stays_available_while_one_of_two_members_leaves() {
+    let mut observed = with_controllers(2);
+    shown(&mut observed).leases[1].liveness = Liveness::Stale;
+    assert!(!is_available(&observed));
+    shown(&mut observed).members.as_mut().unwrap()[0].leave = true;
+    assert!(is_available(&observed));
+}
+
+#[test]
+fn a_deleted_machine_whose_host_was_never_touched_is_released_at_once() {
+    let mut observed = with_controllers(2);
+    let now = observed.now;
+    shown(&mut observed).members.as_mut().unwrap().pop();
+    let joiner = machine(&mut observed, 1);
+    joiner.annotations_mut().remove(JOINED_AT);
+    joiner.annotations_mut().insert(crate::annotations::JOINING_SINCE.into(), now.to_string());
+    joiner.metadata.deletion_timestamp = Some(Time(now));
+    assert_eq!(plan(&observed).step, "WaitingForJoin", "the addresses may only have been lost");
+    Arc::make_mut(observed.machines[1].infrastructure.as_mut().unwrap()).fact.knows_of_deletion = true;
+    assert_eq!(plan(&observed).message, "releasing Machine m1");
+}
+
+#[test]
+fn no_configuration_is_pushed_to_a_cluster_that_reads_only_files() {
+    let pushes =
+        |observed: &Observed| plan(observed).independent.contains(&Effect::Act(crate::Action::PushConfig));
+    let mut observed = with_controllers(3);
+    assert!(pushes(&observed));
+    edit(&mut observed, json!({"k0sConfigSpec": {"args": ["--enable-dynamic-config=false"]}}));
+    assert!(!pushes(&observed));
+}

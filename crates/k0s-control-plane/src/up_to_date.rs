@@ -1,0 +1,101 @@
+//! How Machines differ from the spec. What a Machine has no record of counts as equal.
+
+use api::{K0sConfigSpec, K0sControlPlaneSpec};
+use cluster_api::names::{ANNOTATION_CLONED_FROM_GROUP_KIND, ANNOTATION_CLONED_FROM_NAME};
+use k0s::{Flag, NODE_LOCAL};
+use kube::ResourceExt;
+use serde_json::json;
+
+use crate::annotations::{CONFIG_HASH, TEMPLATE};
+use crate::observe::{Observed, OwnMachine};
+
+/// The digest of what is written to a host only once. It does not depend on whether defaults are spelled out.
+pub fn config_hash(spec: &K0sConfigSpec) -> String {
+    let host = spec.host();
+    let mut value = json!(K0sConfigSpec { k0s: None, tunneling: None, ..spec.clone() });
+    value["k0sInstallDir"] = json!(host.install_dir());
+    value["downloadURL"] = json!(host.own_download_url());
+    value["provisioner"]["type"] = json!(host.provisioner_type());
+    value["provisioner"]["platform"] = json!(host.platform());
+    format!("v1:{}", workload::digest(k0s::canonical(&value).to_string().as_bytes()))
+}
+
+/// The metadata and settings in `machineTemplate`.
+pub fn template_record(spec: &K0sControlPlaneSpec) -> String {
+    let template = &spec.machine_template;
+    let mut settings = template.spec.clone().unwrap_or_default();
+    settings.infrastructure_ref = None;
+    let metadata = template.metadata.clone().unwrap_or_default();
+    k0s::sorted(&json!({ "metadata": metadata, "spec": k0s::canonical(&json!(settings)) })).to_string()
+}
+
+/// The differences of one Machine, in the form that Cluster API expects in the condition UpToDate.
+pub fn differences(spec: &K0sControlPlaneSpec, machine: &OwnMachine) -> Vec<String> {
+    let mut all = Vec::new();
+    if let Some((is, wanted)) = machine.version().zip(spec.k0s_version())
+        && is != wanted
+    {
+        all.push(format!("Version {is}, {wanted} required"));
+    }
+    if let Some((clone, (template, field))) = machine.infrastructure.as_ref().zip(spec.infrastructure_ref()) {
+        let differs = |key, wanted: &str| clone.annotation(key).is_some_and(|is| is != wanted);
+        let kind = format!("{}.{}", template.kind, template.api_group);
+        if differs(ANNOTATION_CLONED_FROM_NAME, &template.name)
+            || differs(ANNOTATION_CLONED_FROM_GROUP_KIND, &kind)
+        {
+            all.push(format!("{field} has changed"));
+        }
+    }
+    for (key, wanted, field) in [
+        (CONFIG_HASH, config_hash(&spec.k0s_config_spec), "spec.k0sConfigSpec"),
+        (TEMPLATE, template_record(spec), "spec.machineTemplate"),
+    ] {
+        if machine.object.annotations().get(key).is_some_and(|is| *is != wanted) {
+            all.push(format!("{field} has changed"));
+        }
+    }
+    all
+}
+
+/// A change with which a new controller would not fit the running cluster, and the remedy.
+pub fn impossible_change(observed: &Observed) -> Option<String> {
+    let wanted = &observed.desired.as_ref()?.version;
+    let versions: Vec<_> = observed.joined().filter_map(OwnMachine::version).collect();
+    match versions.iter().max() {
+        Some(running) if !versions.contains(wanted) => Some(format!(
+            "spec.version: a change from {running} to {wanted} is not supported yet; set it back"
+        )),
+        _ => refused_config(observed),
+    }
+}
+
+/// The same for the k0s configuration alone.
+pub fn refused_config(observed: &Observed) -> Option<String> {
+    let wanted = &observed.desired.as_ref()?.config;
+    let running = &observed.joined().find_map(|machine| machine.config.as_ref())?.fact;
+    if running.storage != observed.object.spec.storage() {
+        return Some(
+            "spec.k0sConfigSpec: the kind of storage (k0s.spec.storage, --single) cannot change in a cluster that \
+             exists; set it back"
+                .to_owned(),
+        );
+    }
+    let refused = k0s::changes_refused(running.k0s.as_ref()?, wanted);
+    refused.first().map(|error| format!("spec.k0sConfigSpec.k0s.{error}"))
+}
+
+/// Whether the file on a host differs from the spec in a part that k0s does not take from the running cluster.
+pub fn has_drifted(observed: &Observed, machine: &OwnMachine) -> bool {
+    let dynamic = is_dynamic(observed);
+    let local =
+        |config: &k0s::ClusterConfig| if dynamic { config.cut(&NODE_LOCAL).listed } else { config.spec() };
+    let is = machine.config.as_ref().and_then(|config| config.fact.k0s.as_ref());
+    is.zip(observed.desired.as_ref())
+        .is_some_and(|(is, desired)| local(is) != local(&desired.config_of(machine.name())))
+}
+
+/// Whether k0s takes a part of its configuration from the running cluster.
+pub fn is_dynamic(observed: &Observed) -> bool {
+    let flags = k0s::flags(&observed.object.spec.k0s_config_spec.args);
+    flags.iter().rfind(|flag| flag.name == "--enable-dynamic-config").is_none_or(Flag::is_true)
+}
