@@ -1,0 +1,119 @@
+//! A manager that is killed again and again, and one whose cache is behind.
+
+use std::time::Duration;
+
+use anyhow::Result;
+use serde_json::{Value, json};
+use testbed::ControlPlaneOnly;
+use testbed::faults::{Fault, FaultHandle, Rule};
+
+use crate::actor::State::{Gone, Joining, Voting};
+use crate::world::{KIND, World, api_server};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_manager_that_is_killed_after_any_write_ends_with_the_same_objects() -> Result<()> {
+    let server = api_server().await?;
+    let (undisturbed, _) = life(&server, "undisturbed", |_| ()).await?;
+    // A manager that is killed just before its second write has also done what follows the first in the workload cluster.
+    let everyday = [("before", 2)];
+    let long = [("after", 1), ("after", 2), ("after", 3), ("after", 5), ("before", 4)];
+    for (when, n) in everyday.into_iter().chain(long.into_iter().filter(|_| testbed::is_long_run())) {
+        let kill = move |faults: &FaultHandle| {
+            faults.events_do_not_count();
+            if when == "after" { faults.cut_after_write(n) } else { faults.cut_before_write(n) }
+        };
+        let (objects, starts) = life(&server, &format!("{when}-{n}"), kill).await?;
+        assert!(starts > 30 / n, "only {starts} managers were started");
+        assert_eq!(objects, undisturbed, "killed {when} write {n}");
+    }
+    Ok(())
+}
+
+/// Creates, scales up, scales down and deletes. Returns the objects after each stage, and the number of managers.
+async fn life(
+    server: &ControlPlaneOnly,
+    namespace: &str,
+    prepare: impl Fn(&FaultHandle) + 'static,
+) -> Result<(Vec<Value>, usize)> {
+    let mut world = World::new(server, namespace, 1, "v1.36.3").await?;
+    world.prepare = Box::new(prepare);
+    let mut objects = Vec::new();
+    for (replicas, states) in [(1, &[Voting][..]), (3, &[Voting; 3]), (1, &[Voting, Gone, Gone])] {
+        world.age().await?;
+        world.edit(json!({ "replicas": replicas })).await?;
+        let control_plane = world.settles(replicas).await?;
+        assert_eq!(world.actor.states(), states, "{namespace}");
+        objects.push(comparable(&world, &control_plane["status"]));
+        for kind in [KIND, "Machine", "RemoteMachine", "K0sControllerConfig", "ClusterConfig"] {
+            objects.extend(world.objects.list(kind).await?.iter().map(|one| {
+                let kept =
+                    ["labels", "annotations", "finalizers", "ownerReferences"].map(|it| &one["metadata"][it]);
+                comparable(&world, &json!([kind, kept, one["spec"]]))
+            }));
+        }
+        objects.push(json!(world.objects.names("Secret").await?));
+    }
+    world.delete().await?;
+    world.vanishes().await?;
+    Ok((objects, world.starts))
+}
+
+/// Without what is random or depends on the time.
+fn comparable(world: &World, value: &Value) -> Value {
+    const VARYING: [&str; 4] = ["uid", "namespace", "lastTransitionTime", api::records::JOINED_AT];
+    match value {
+        Value::Object(fields) => fields
+            .iter()
+            .map(|(key, it)| {
+                (key, if VARYING.contains(&key.as_str()) { Value::Null } else { comparable(world, it) })
+            })
+            .collect(),
+        Value::Array(items) => items.iter().map(|item| comparable(world, item)).collect(),
+        Value::String(text) => world
+            .actor
+            .hosts
+            .iter()
+            .fold(text.clone(), |text, host| text.replace(&host.machine, "machine"))
+            .into(),
+        other => other.clone(),
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_cache_that_shows_no_machine_causes_no_second_one_and_does_not_release_the_finalizer() -> Result<()>
+{
+    let server = api_server().await?;
+    let mut world = World::new(&server, "behind", 1, "v1.36.3").await?;
+    world.actor.held.joins = true;
+    // The cache keeps its first list, which is empty. All others follow, so nothing else holds the manager back.
+    let silence = Rule::every(Fault::Timeout(Duration::from_hours(1))).verb("watch").resource("machines");
+    world.prepare = Box::new(move |faults| faults.fail(silence.clone()));
+    world.reaches(&[Joining]).await?;
+    looks_again(&mut world).await?;
+    if testbed::is_long_run() {
+        world.pass(Duration::from_mins(1)).await?;
+    }
+    // Without the record of the creation, only the live read is left to prevent a duplicate.
+    world
+        .objects
+        .patch(KIND, "cp", json!({"metadata": {"annotations": {"k0smotron.io/creating": null}}}))
+        .await?;
+    looks_again(&mut world).await?;
+    assert_eq!(world.objects.names("RemoteMachine").await?, [world.machine(0)]);
+
+    world.actor.held.clean_ups = true;
+    world.delete().await?;
+    looks_again(&mut world).await?;
+    assert!(world.objects.get(KIND, "cp").await?.is_object(), "the finalizer stays");
+    world.actor.held.clean_ups = false;
+    world.prepare = Box::new(|_| ());
+    world.restart().await?;
+    world.vanishes().await
+}
+
+/// Waits until the manager has asked the API server for the Machines, and has had time to act.
+async fn looks_again(world: &mut World<'_>) -> Result<()> {
+    world.faults.reset_counts();
+    world.until("a live read", |world, _| world.faults.count("list", "machines") > 0).await?;
+    world.stays(&[Joining]).await
+}
