@@ -5,11 +5,12 @@
 //! that equals the default of the schema (H-1): the API server writes that default into every object, so it does not
 //! mean that the user chose it.
 
+mod control_plane;
+mod host;
 mod hosted;
 mod join_token_request;
 mod remote_machine;
-mod worker_config;
 
+pub use host::*;
 pub use hosted::*;
 pub use remote_machine::*;
-pub use worker_config::*;

@@ -6,18 +6,21 @@
 use serde_json::{Value, json};
 
 use crate::{
+    control_plane::{K0sControlPlaneSpec, K0sControlPlaneStatus},
+    controller_config::K0sControllerConfigSpec,
     hosted::{
         HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlaneStatus,
         K0smotronControlPlaneTemplateSpec,
     },
     join_token_request::{JoinTokenRequestSpec, JoinTokenRequestStatus},
+    pooled_remote_machine::{PooledRemoteMachineSpec, PooledRemoteMachineStatus},
     reasons::control_plane::available,
     remote_cluster::{RemoteClusterSpec, RemoteClusterStatus, RemoteClusterTemplateSpec},
     remote_machine::{
         RemoteMachineSpec, RemoteMachineStatus, RemoteMachineTemplateSpec, RemoteMachineTemplateStatus,
     },
     schema,
-    worker_config::{K0sWorkerConfigSpec, K0sWorkerConfigStatus, K0sWorkerConfigTemplateSpec},
+    worker_config::{ConfigStatus, K0sWorkerConfigSpec, K0sWorkerConfigTemplateSpec},
 };
 
 /// The components file of clusterctl that contains a kind. The stand-alone installation contains the `k0smotron.io`
@@ -91,6 +94,8 @@ pub struct Kind {
     pub scale: bool,
     /// Whether it is a template. Validation rules that compare with the former object do not apply to templates.
     pub template: bool,
+    /// Whether `clusterctl move` takes its objects along although they belong to no Cluster.
+    pub always_moved: bool,
     /// Validation rules about the whole object: rule and message.
     pub rules: &'static [(&'static str, &'static str)],
     /// Its versions.
@@ -110,6 +115,12 @@ const fn wide(name: &'static str, type_: &'static str, path: &'static str) -> Co
 const AGE: Column = column("Age", "date", ".metadata.creationTimestamp");
 const CLUSTER: Column = column("Cluster", "string", CLUSTER_LABEL);
 const PAUSED: Column = wide("Paused", "string", ".status.conditions[?(@.type=='Paused')].status");
+const CONFIG_COLUMNS: &[Column] = &[
+    CLUSTER,
+    column("Ready", "boolean", ".status.initialization.dataSecretCreated"),
+    column("Data secret", "string", ".status.dataSecretName"),
+    AGE,
+];
 
 /// v1beta2, which is served and stored.
 const fn hub(spec: fn() -> Value, status: Option<fn() -> Value>, columns: &'static [Column]) -> KindVersion {
@@ -137,6 +148,7 @@ const CONTROL_PLANE: Kind = Kind {
     status: true,
     scale: false,
     template: false,
+    always_moved: false,
     rules: &[],
     versions: &[],
 };
@@ -149,18 +161,24 @@ const STANDALONE: Kind = Kind { group: "k0smotron.io", contract: false, ..CONTRO
 /// All kinds.
 pub const KINDS: &[Kind] = &[
     Kind {
+        kind: "K0sControllerConfig",
+        plural: "k0scontrollerconfigs",
+        description: "Describes how a host becomes a controller.",
+        versions: &[hub(
+            schema::structural::<K0sControllerConfigSpec>,
+            Some(schema::structural::<ConfigStatus>),
+            CONFIG_COLUMNS,
+        )],
+        ..BOOTSTRAP
+    },
+    Kind {
         kind: "K0sWorkerConfig",
         plural: "k0sworkerconfigs",
         description: "Describes how a host becomes a worker node.",
         versions: &[hub(
             schema::structural::<K0sWorkerConfigSpec>,
-            Some(schema::structural::<K0sWorkerConfigStatus>),
-            &[
-                CLUSTER,
-                column("Ready", "boolean", ".status.initialization.dataSecretCreated"),
-                column("Data secret", "string", ".status.dataSecretName"),
-                AGE,
-            ],
+            Some(schema::structural::<ConfigStatus>),
+            CONFIG_COLUMNS,
         )],
         ..BOOTSTRAP
     },
@@ -171,6 +189,34 @@ pub const KINDS: &[Kind] = &[
         template: true,
         versions: &[hub(schema::structural::<K0sWorkerConfigTemplateSpec>, None, &[AGE])],
         ..BOOTSTRAP
+    },
+    Kind {
+        kind: "K0sControlPlane",
+        plural: "k0scontrolplanes",
+        description: "The control plane of a Cluster API Cluster: k0s controllers that run on Machines.",
+        scale: true,
+        versions: &[KindVersion {
+            status_default: Some(
+                || json!({"initialization": {"controlPlaneInitialized": false}, "version": ""}),
+            ),
+            ..hub(
+                schema::structural::<K0sControlPlaneSpec>,
+                Some(schema::structural::<K0sControlPlaneStatus>),
+                &[
+                    CLUSTER,
+                    wide("Desired", "integer", ".spec.replicas"),
+                    column("Replicas", "integer", ".status.replicas"),
+                    column("Ready", "integer", ".status.readyReplicas"),
+                    column("UpToDate", "integer", ".status.upToDateReplicas"),
+                    column("Available", "integer", ".status.availableReplicas"),
+                    AGE,
+                    column("Version", "string", ".spec.version"),
+                    PAUSED,
+                    column("Message", "string", ".status.conditions[?(@.type=='Reconciled')].message"),
+                ],
+            )
+        }],
+        ..CONTROL_PLANE
     },
     Kind {
         kind: "K0smotronControlPlane",
@@ -204,6 +250,25 @@ pub const KINDS: &[Kind] = &[
         template: true,
         versions: &[hub(schema::structural::<K0smotronControlPlaneTemplateSpec>, None, &[AGE])],
         ..CONTROL_PLANE
+    },
+    Kind {
+        kind: "PooledRemoteMachine",
+        plural: "pooledremotemachines",
+        description: "An existing host in a pool, from which RemoteMachines take their hosts.",
+        always_moved: true,
+        versions: &[hub(
+            schema::structural::<PooledRemoteMachineSpec>,
+            Some(schema::structural::<PooledRemoteMachineStatus>),
+            &[
+                column("Address", "string", ".spec.machine.address"),
+                column("Reserved", "string", ".status.reserved"),
+                column("Remote Machine", "string", ".status.machineRef.name"),
+                column("Pool", "string", ".spec.pool"),
+                column("Clean", "string", ".status.conditions[?(@.type=='Clean')].status"),
+                AGE,
+            ],
+        )],
+        ..INFRASTRUCTURE
     },
     Kind {
         kind: "RemoteCluster",

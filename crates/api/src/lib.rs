@@ -7,6 +7,8 @@
 //! its conditions and events can say. This crate has no client, no clock and no controllers.
 
 mod cel;
+pub mod control_plane;
+pub mod controller_config;
 pub mod crd;
 mod decode;
 pub mod defaults;
@@ -14,7 +16,9 @@ mod free_form;
 pub mod hosted;
 pub mod join_token_request;
 pub mod kinds;
+pub mod pooled_remote_machine;
 pub mod reasons;
+pub mod records;
 pub mod remote_cluster;
 pub mod remote_machine;
 mod schema;
@@ -23,15 +27,16 @@ pub mod shared;
 mod validation;
 pub mod worker_config;
 
+pub use control_plane::{K0sControlPlane, K0sControlPlaneSpec, K0sControlPlaneStatus};
+pub use controller_config::{K0sConfigSpec, K0sControllerConfig, K0sControllerConfigSpec};
 pub use free_form::FreeForm;
 pub use hosted::{
     HostedCluster, HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlane,
     K0smotronControlPlaneStatus, K0smotronControlPlaneTemplate,
 };
 pub use join_token_request::{JoinTokenRequest, JoinTokenRequestSpec, JoinTokenRequestStatus};
+pub use pooled_remote_machine::{PooledRemoteMachine, PooledRemoteMachineSpec, PooledRemoteMachineStatus};
 pub use remote_cluster::{RemoteCluster, RemoteClusterSpec, RemoteClusterStatus, RemoteClusterTemplate};
 pub use remote_machine::{RemoteMachine, RemoteMachineSpec, RemoteMachineStatus, RemoteMachineTemplate};
 pub use sensitive::Sensitive;
-pub use worker_config::{
-    K0sWorkerConfig, K0sWorkerConfigSpec, K0sWorkerConfigStatus, K0sWorkerConfigTemplate,
-};
+pub use worker_config::{ConfigStatus, K0sWorkerConfig, K0sWorkerConfigSpec, K0sWorkerConfigTemplate};

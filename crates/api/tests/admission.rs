@@ -20,6 +20,8 @@ use testbed::ControlPlaneOnly;
 mod bad;
 #[path = "admission/changes.rs"]
 mod changes;
+#[path = "admission/control_plane.rs"]
+mod control_plane;
 #[path = "admission/good.rs"]
 mod good;
 mod losses;
@@ -31,12 +33,7 @@ fn api(client: &Client, object: &Value) -> Api<DynamicObject> {
 }
 
 fn object(kind: &str, name: &str, spec: Value) -> Value {
-    let group = match kind {
-        "Cluster" | "JoinTokenRequest" => "k0smotron.io",
-        kind if kind.starts_with("Remote") => "infrastructure.cluster.x-k8s.io",
-        kind if kind.starts_with("K0sWorker") => "bootstrap.cluster.x-k8s.io",
-        _ => "controlplane.cluster.x-k8s.io",
-    };
+    let group = api::kinds::KINDS.iter().find(|known| known.kind == kind).unwrap().group;
     json!({"apiVersion": format!("{group}/v1beta2"), "kind": kind, "metadata": {"name": name}, "spec": spec})
 }
 
@@ -72,7 +69,7 @@ async fn with_crds() -> (ControlPlaneOnly, Client) {
 async fn good_objects_pass_and_come_back_as_they_were() {
     let (_control_plane, client) = with_crds().await;
     let mut wrong = Vec::new();
-    for (index, (kind, spec)) in good::objects().into_iter().enumerate() {
+    for (index, (kind, spec)) in good::objects().into_iter().chain(control_plane::good()).enumerate() {
         let object = object(kind, &format!("good-{index}"), spec);
         match create(&client, &object, false).await {
             Ok(stored) => good::keeps(&object, &serde_json::to_value(&stored).unwrap(), &mut wrong),
@@ -86,7 +83,7 @@ async fn good_objects_pass_and_come_back_as_they_were() {
 async fn bad_objects_are_refused_with_the_field_and_the_remedy() {
     let (_control_plane, client) = with_crds().await;
     let mut wrong = Vec::new();
-    for (kind, spec, expected) in bad::objects() {
+    for (kind, spec, expected) in bad::objects().into_iter().chain(control_plane::bad()) {
         let object = object(kind, "bad", spec);
         match create(&client, &object, true).await {
             Ok(_) => wrong.push(format!("{object}\n  was accepted; expected: {expected}")),
@@ -110,6 +107,7 @@ async fn names_of_hosted_clusters_are_dns_labels() {
 #[tokio::test]
 async fn changes_that_lose_data_are_refused_and_others_are_not() {
     let (_control_plane, client) = with_crds().await;
+    control_plane::scaling_follows_the_rules(&client).await;
     let mut wrong = Vec::new();
     for (index, (kind, spec, change, refusal)) in changes::changes().into_iter().enumerate() {
         let object = object(kind, &format!("changed-{index}"), spec);
@@ -159,6 +157,11 @@ async fn what_was_stored_before_a_rule_can_still_be_labelled_edited_elsewhere_an
         object("Cluster", "old", json!({"service": {"apiPort": 70000}, "persistence": {"type": "nfs"}})),
         object("RemoteMachine", "old", json!({"port": 70000, "address": "a b", "hostKeyPolicy": "Pinned"})),
         object("JoinTokenRequest", "old", json!({"clusterName": "c", "expiry": "1d"})),
+        object(
+            "K0sControlPlane",
+            "old",
+            json!({"replicas": 3, "k0sConfigSpec": {"args": ["--single"]}, "machineTemplate": {}}),
+        ),
     ];
     for object in &stored {
         eventually(|| create(&client, object, false)).await;
@@ -181,6 +184,7 @@ async fn what_was_stored_before_a_rule_can_still_be_labelled_edited_elsewhere_an
     }
     merge(&client, &stored[0], &json!({"spec": {"serviceAccount": "x"}})).await.unwrap();
     merge(&client, &stored[1], &json!({"spec": {"replicas": 3}})).await.unwrap();
+    merge(&client, &stored[4], &json!({"spec": {"k0sConfigSpec": {"workingDir": "/k0s"}}})).await.unwrap();
     merge(&client, &stored[3], &json!({"spec": {"clusterName": "d"}})).await.unwrap();
     let refused =
         merge(&client, &stored[1], &json!({"spec": {"service": {"apiPort": 70001}}})).await.unwrap_err();

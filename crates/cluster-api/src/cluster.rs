@@ -121,6 +121,19 @@ pub struct ClusterStatus {
     /// The `metadata.generation` that Cluster API has processed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub observed_generation: Option<i64>,
+    /// The failure domains, copied from the infrastructure cluster.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub failure_domains: Vec<FailureDomain>,
+}
+
+/// A part of the infrastructure that fails independently of the others.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct FailureDomain {
+    /// Its name.
+    pub name: String,
+    /// Whether Machines of the control plane may be placed there.
+    pub control_plane: bool,
 }
 
 /// Steps of the initial provisioning of a Cluster. Once true, they stay true.
@@ -161,6 +174,17 @@ impl Cluster {
     /// Whether the Cluster is created from a ClusterClass.
     pub fn has_topology(&self) -> bool {
         self.spec.topology.is_some()
+    }
+
+    /// The version that its topology asks for.
+    pub fn topology_version(&self) -> Option<&str> {
+        self.spec.topology.as_ref()?.version.as_deref()
+    }
+
+    /// The names of the failure domains in which Machines of the control plane may be placed.
+    pub fn control_plane_failure_domains(&self) -> Vec<String> {
+        let all = self.status.iter().flat_map(|status| &status.failure_domains);
+        all.filter(|domain| domain.control_plane).map(|domain| domain.name.clone()).collect()
     }
 
     fn initialization(&self) -> Option<&ClusterInitialization> {

@@ -1,4 +1,4 @@
-//! Types of conditions that this crate or the driver of all controllers uses, and how a condition is found.
+//! Types of conditions and reasons that Cluster API defines, and how a condition is found.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 
@@ -10,6 +10,29 @@ pub const CONTROL_PLANE_INITIALIZED: &str = "ControlPlaneInitialized";
 pub const PAUSED: &str = "Paused";
 /// The controller could do its work.
 pub const RECONCILED: &str = "Reconciled";
+/// On a Machine: its bootstrap config, its infrastructure and its Node are ready.
+pub const READY: &str = "Ready";
+/// On a Machine: it has been ready for long enough.
+pub const AVAILABLE: &str = "Available";
+/// On a Machine: it matches the spec of its owner, which writes this condition.
+pub const UP_TO_DATE: &str = "UpToDate";
+/// On a Machine: its Node is ready.
+pub const NODE_READY: &str = "NodeReady";
+/// On a Machine: it has passed its MachineHealthCheck.
+pub const HEALTH_CHECK_SUCCEEDED: &str = "HealthCheckSucceeded";
+/// On a Machine: it is being deleted. The reason names the current step.
+pub const DELETING: &str = "Deleting";
+
+/// Reason of [`DELETING`]: a pre-drain hook holds the Machine.
+pub const WAITING_FOR_PRE_DRAIN_HOOK: &str = "WaitingForPreDrainHook";
+/// Reason of [`DELETING`]: the Node is being drained.
+pub const DRAINING_NODE: &str = "DrainingNode";
+/// Reason of [`DELETING`]: volumes are still attached to the Node.
+pub const WAITING_FOR_VOLUME_DETACH: &str = "WaitingForVolumeDetach";
+/// Reason of [`DELETING`]: the Node is drained, and only pre-terminate hooks hold the Machine.
+pub const WAITING_FOR_PRE_TERMINATE_HOOK: &str = "WaitingForPreTerminateHook";
+/// Reason of [`DELETING`]: the infrastructure machine is being deleted.
+pub const WAITING_FOR_INFRASTRUCTURE_DELETION: &str = "WaitingForInfrastructureDeletion";
 
 /// The condition of that type, if there is one.
 pub fn find<'a>(conditions: &'a [Condition], type_: &str) -> Option<&'a Condition> {

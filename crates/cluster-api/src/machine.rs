@@ -1,9 +1,10 @@
 //! The Machine of Cluster API.
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::{GROUP, VERSION, names, reference::ContractVersionedObjectReference};
+use crate::{GROUP, VERSION, conditions, names, reference::ContractVersionedObjectReference};
 
 crate::kind! {
     /// A Machine of Cluster API.
@@ -33,6 +34,12 @@ pub struct MachineSpec {
     /// Time limits for the deletion.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub deletion: Option<MachineDeletionSpec>,
+    /// Further conditions that count for the condition `Ready`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub readiness_gates: Vec<ReadinessGate>,
+    /// Taints that Cluster API puts on the Node.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub taints: Vec<MachineTaint>,
 }
 
 /// How a host becomes a node.
@@ -48,18 +55,52 @@ pub struct Bootstrap {
 }
 
 /// Time limits for the deletion of a Machine, in seconds; 0 or absent means no limit.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
 #[serde(rename_all = "camelCase", default)]
 pub struct MachineDeletionSpec {
     /// For draining the Node.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0))]
     pub node_drain_timeout_seconds: Option<i32>,
     /// For detaching its volumes.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0))]
     pub node_volume_detach_timeout_seconds: Option<i32>,
     /// For deleting the Node object.
     #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(range(min = 0))]
     pub node_deletion_timeout_seconds: Option<i32>,
+}
+
+/// A condition of a Machine that counts for its condition `Ready`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ReadinessGate {
+    /// The type of the condition.
+    #[schemars(length(min = 1, max = 316))]
+    pub condition_type: String,
+    /// Whether the condition must be true (`Positive`, the default) or false (`Negative`).
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(extend("enum" = ["Positive", "Negative"]))]
+    pub polarity: Option<String>,
+}
+
+/// A taint that Cluster API puts on the Node of a Machine.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize, JsonSchema)]
+pub struct MachineTaint {
+    /// The key of the taint.
+    #[schemars(length(min = 1, max = 317))]
+    pub key: String,
+    /// Its value.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 63))]
+    pub value: Option<String>,
+    /// Its effect on pods that do not tolerate it.
+    #[schemars(extend("enum" = ["NoSchedule", "PreferNoSchedule", "NoExecute"]))]
+    pub effect: String,
+    /// Whether the taint is kept on the Node (`Always`) or added only once (`OnInitialization`).
+    #[schemars(extend("enum" = ["Always", "OnInitialization"]))]
+    pub propagation: String,
 }
 
 /// Observed state of a Machine.
@@ -147,6 +188,22 @@ impl Machine {
     /// Whether the Machine belongs to a control plane: it has the label, with any value.
     pub fn is_control_plane(&self) -> bool {
         self.metadata.labels.as_ref().is_some_and(|labels| labels.contains_key(names::LABEL_CONTROL_PLANE))
+    }
+
+    /// Its conditions.
+    pub fn conditions(&self) -> &[Condition] {
+        self.status.as_ref().map_or(&[], |status| &status.conditions)
+    }
+
+    /// The addresses of its host.
+    pub fn addresses(&self) -> &[MachineAddress] {
+        self.status.as_ref().map_or(&[], |status| &status.addresses)
+    }
+
+    /// What its deletion is at, such as [`conditions::DRAINING_NODE`]; `None` before Cluster API has begun it.
+    pub fn deletion_reason(&self) -> Option<&str> {
+        let deleting = conditions::find(self.conditions(), conditions::DELETING)?;
+        (deleting.status == "True").then_some(&deleting.reason)
     }
 
     /// Whether it is being deleted.

@@ -41,6 +41,11 @@ pub const ANNOTATION_SKIP_REMEDIATION: &str = "cluster.x-k8s.io/skip-remediation
 pub const ANNOTATION_PRE_DRAIN_PREFIX: &str = "pre-drain.delete.hook.machine.cluster.x-k8s.io/";
 /// Annotation prefix on a Machine: Cluster API does not delete the infrastructure machine while there is one.
 pub const ANNOTATION_PRE_TERMINATE_PREFIX: &str = "pre-terminate.delete.hook.machine.cluster.x-k8s.io/";
+/// The pre-terminate hook with which a control plane holds a Machine until its etcd member has left.
+pub const ANNOTATION_CONTROL_PLANE_HOOK: &str =
+    "pre-terminate.delete.hook.machine.cluster.x-k8s.io/kcp-cleanup";
+/// Annotation on a Cluster with a topology: the version of the current step of an upgrade.
+pub const ANNOTATION_UPGRADE_STEP: &str = "topology.internal.cluster.x-k8s.io/upgrade-step";
 /// Annotation on a bootstrap config or a control plane Machine: when its certificates expire (RFC 3339).
 pub const ANNOTATION_CERTIFICATES_EXPIRY: &str = "machine.cluster.x-k8s.io/certificates-expiry";
 /// Annotation: `clusterctl move` waits until this annotation is removed.

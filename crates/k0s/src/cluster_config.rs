@@ -3,7 +3,7 @@
 
 use serde_json::{Map, Value, json};
 
-use crate::config_fields::type_of;
+use crate::config_fields::{respell, type_of};
 
 const API_VERSION: &str = "k0s.k0sproject.io/v1beta1";
 const KIND: &str = "ClusterConfig";
@@ -45,7 +45,7 @@ pub struct ConfigError {
 
 /// A ClusterConfig with its apiVersion and kind.
 #[derive(Clone, Debug, PartialEq)]
-pub struct ClusterConfig(Map<String, Value>);
+pub struct ClusterConfig(pub(crate) Map<String, Value>);
 
 /// The two parts of a `spec`.
 #[derive(Clone, Debug, PartialEq)]
@@ -58,7 +58,7 @@ pub struct Parts {
 
 impl ClusterConfig {
     /// From the configuration of a user, if there is one. A missing or empty `apiVersion` or `kind` is added; another
-    /// one is refused.
+    /// one is refused. Known fields get their usual letter case.
     pub fn from_user(given: Option<&Value>) -> Result<Self, ConfigError> {
         let mut object = match given {
             None | Some(Value::Null) => Map::new(),
@@ -67,6 +67,7 @@ impl ClusterConfig {
                 return Err(error("k0s configuration", format!("must be an object, not {}", type_of(other))));
             }
         };
+        respell(&mut object);
         for (key, wanted) in [("apiVersion", API_VERSION), ("kind", KIND)] {
             match object.get(key).filter(|given| **given != "") {
                 None | Some(Value::Null) => {
@@ -93,7 +94,8 @@ impl ClusterConfig {
     pub fn get(&self, path: &str) -> Option<&Value> {
         let mut here = self.0.get("spec")?;
         for key in path.split('.') {
-            here = here.get(key)?;
+            let any_case = || here.as_object()?.iter().find(|(name, _)| name.eq_ignore_ascii_case(key));
+            here = here.get(key).or_else(|| Some(any_case()?.1))?;
         }
         Some(here).filter(|value| !value.is_null())
     }
@@ -157,6 +159,11 @@ impl ClusterConfig {
             }
         }
         Parts { listed, rest }
+    }
+
+    /// The part of `spec` that a running cluster takes from its ClusterConfig object.
+    pub fn dynamic_part(&self) -> Value {
+        Value::Object(self.cut(&NODE_LOCAL).rest)
     }
 
     /// The ClusterConfig object `kube-system/k0s` of the workload cluster, without the values at `paths` (H-16).

@@ -117,6 +117,30 @@ const SPEC: &[(&str, Field)] = &[
     ("podSecurityPolicy", Any),
 ];
 
+/// Gives the known fields of a whole configuration their usual letter case. k0s reads them in any case, but our values
+/// must replace those of the user, and the ClusterConfig object in a cluster drops fields in another case.
+pub(crate) fn respell(config: &mut Map<String, Value>) {
+    respell_keys(config, &[("spec", Keys(SPEC))]);
+}
+
+fn respell_keys(found: &mut Map<String, Value>, known: &[(&str, Field)]) {
+    for (name, field) in known {
+        if !found.contains_key(*name)
+            && let Some(key) = found.keys().find(|key| key.eq_ignore_ascii_case(name)).cloned()
+            && let Some(value) = found.shift_remove(&key)
+        {
+            found.insert((*name).to_owned(), value);
+        }
+        match (field, found.get_mut(*name)) {
+            (Keys(known) | Since(_, Keys(known)), Some(Value::Object(inner))) => respell_keys(inner, known),
+            (List(known), Some(Value::Array(items))) => {
+                items.iter_mut().filter_map(Value::as_object_mut).for_each(|item| respell_keys(item, known));
+            }
+            _ => {}
+        }
+    }
+}
+
 /// An error for every field under `spec` that this version of k0s does not know. Some deeper fields, such as those of
 /// `calico` and `extensions.helm`, are not checked here, but only by k0s at its start.
 pub fn unknown_fields(spec: &Map<String, Value>, version: &Version) -> Vec<ConfigError> {
@@ -134,7 +158,13 @@ fn judge_keys(
 ) {
     for (key, value) in found {
         let path = format!("{path}.{key}");
-        match known.iter().find(|(name, _)| name == key) {
+        match known.iter().find(|(name, _)| name.eq_ignore_ascii_case(key)) {
+            Some((name, _)) if name != key && found.contains_key(*name) => {
+                errors.push(ConfigError {
+                    path,
+                    why: format!("is the same field as {name}; remove one of them"),
+                });
+            }
             Some((_, field)) => judge(&path, value, field, version, errors),
             None => errors.push(unknown(path, version, "check its spelling, or remove it")),
         }
@@ -211,14 +241,14 @@ mod tests {
     #[test]
     fn k0s7_a_misspelt_field_and_a_wrong_type_are_reported() {
         let spec = json!({
-            "netwrok": {}, "network": { "provider": "calico", "podCidr": "x", "calico": { "mtu": 1 } },
+            "netwrok": {}, "network": { "provider": "calico", "podCIDRs": "x", "calico": { "mtu": 1 } },
             "workerProfiles": [{ "name": "a", "vals": {} }, 3], "telemetry": true, "storage": null,
         });
         assert_eq!(
             errors(&spec, "v1.36.3+k0s.1"),
             [
                 "spec.netwrok",
-                "spec.network.podCidr",
+                "spec.network.podCIDRs",
                 "spec.workerProfiles[0].vals",
                 "spec.workerProfiles[1]",
                 "spec.telemetry"
@@ -229,6 +259,21 @@ mod tests {
             error.to_string(),
             "spec.netwrok: k0s v1.36.3+k0s.1 does not know this field; check its spelling, or remove it"
         );
+    }
+
+    #[test]
+    fn a_field_may_have_any_letter_case_but_must_not_be_given_twice() {
+        let mut config =
+            json!({ "spec": { "Storage": { "kine": { "datasource": "a", "extraArgs": { "X": "1" } } } } });
+        assert!(errors(&config["spec"], "v1.36.3+k0s.0").is_empty());
+        respell(config.as_object_mut().unwrap());
+        assert_eq!(
+            config["spec"],
+            json!({ "storage": { "kine": { "dataSource": "a", "extraArgs": { "X": "1" } } } })
+        );
+        config["spec"]["storage"]["kine"]["datasource"] = "b".into();
+        respell(config.as_object_mut().unwrap());
+        assert_eq!(errors(&config["spec"], "v1.36.3+k0s.0"), ["spec.storage.kine.datasource"]);
     }
 
     #[test]

@@ -6,32 +6,42 @@
 //! with these facts.
 
 mod bootstrap_secret;
+mod canonical;
 mod cluster_config;
 mod config_fields;
-mod control_node;
 mod controller_flags;
+mod controllers;
 mod download;
 mod etcd_member;
 mod features;
 mod flags;
 mod install;
 pub mod names;
+mod network;
+mod notation;
 mod posix_words;
+mod storage;
 mod token;
 mod upgrade;
 mod version;
 
 pub use bootstrap_secret::bootstrap_secret;
+pub use canonical::{canonical, digest, sorted, without_empty};
 pub use cluster_config::{ClusterConfig, ConfigError, NODE_LOCAL, Parts, STATIC, changes_refused, merge};
 pub use config_fields::unknown_fields;
-pub use control_node::{ControlNode, NodeAddress};
 pub use controller_flags::{FlagError, controller_flags, dynamic_config_enabled};
+pub use controllers::{
+    CONTROLLER_LEASE_PREFIX, ControlNodeFact, Controllers, LEADER_LEASE, LeaseFact, Liveness, MemberFact,
+};
 pub use download::{Download, DownloadError};
-pub use etcd_member::{EtcdMember, EtcdMemberCondition, EtcdMemberStatus, LeaveLevel};
+pub use etcd_member::LeaveLevel;
 pub use features::Feature;
-pub use flags::{Flag, flags, is_workerish};
+pub use flags::{Flag, data_dir, flags, is_workerish};
 pub use install::{NodeArgs, START_WORKER, install_controller, install_worker};
+pub use network::with_network;
+pub use notation::in_notation;
 pub use posix_words::{SplitError, split_words};
+pub use storage::{Storage, quorum};
 pub use token::{BootstrapToken, JoinToken, Role, TokenError};
 pub use upgrade::{Kubelet, UpgradeBlocked, UpgradeFacts, judge_upgrade};
 pub use version::{Version, VersionError, image_tag};

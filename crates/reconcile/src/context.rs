@@ -353,7 +353,7 @@ pub struct Missing {
 }
 
 impl Missing {
-    fn of(resource: &ApiResource, why: Option<String>) -> Self {
+    pub(crate) fn of(resource: &ApiResource, why: Option<String>) -> Self {
         let ApiResource { group, plural, .. } = resource;
         let resource = if group.is_empty() { plural.clone() } else { format!("{plural}.{group}") };
         Self { resource, why }

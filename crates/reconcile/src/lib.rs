@@ -5,8 +5,8 @@
 //! last one of the same object has written. A disruptive step is decided a second time on live reads. A failed
 //! reconcile is repeated with increasing delays. When the process stops, it finishes the reconciles under way (P-32).
 //!
-//! Does not know k0s or the kinds of k0smotron. Of Cluster API it knows only how an object is paused, and how one is
-//! validated.
+//! Does not know k0s or the kinds of k0smotron. Of Cluster API it knows only how an object is paused, how one is
+//! validated, and how a reference leads to one.
 
 mod cache;
 mod carry_out;
@@ -24,10 +24,12 @@ mod field_manager;
 mod health;
 mod lease;
 mod metrics;
+mod objects;
 mod owned;
 mod pause;
 mod permit;
 mod queue;
+mod referred;
 mod selector;
 mod start_up;
 mod status;
@@ -50,10 +52,13 @@ pub use field_manager::FieldManager;
 pub use health::{Ready, serve_health};
 pub use lease::{Election, LeaseOptions};
 pub use metrics::{ActiveReconcile, Metrics};
+pub use objects::{Holder, part_of, read_secret, read_value};
 pub use owned::Owned;
 pub use pause::PAUSED_ANNOTATION;
 pub use permit::{with_permit, without_permit};
+pub use referred::{Lookup, Referred};
 pub use start_up::StartUp;
+pub use status::conditions as stored_conditions;
 pub use stored::typed;
 pub use triggers::Triggers;
 pub use watching::watch_config;

@@ -7,6 +7,7 @@ use tokio_util::sync::CancellationToken;
 use crate::cache::{AnyCache, Cache, Listed};
 use crate::context::Context;
 use crate::entry::{Change, Key};
+use crate::referred::{Changed, Referred};
 
 /// The objects that must be reconciled.
 pub(crate) enum Triggered {
@@ -61,6 +62,24 @@ impl Triggers {
     ) -> Self {
         let cache = cache.clone();
         self.0.push(Box::new(move |context, _, _, sender| follow(context, &cache, sender, keys)));
+        self
+    }
+
+    /// A change of an object of any kind that was referred to triggers the objects that `keys` returns. All objects are
+    /// triggered when the CRD of a provider comes or goes, and when a kind has been listed.
+    #[must_use]
+    pub fn referred<F: Clone + Send + Sync + 'static>(
+        mut self,
+        referred: &Referred<F>,
+        keys: impl Fn(&Change<F>) -> Vec<Key> + Send + Sync + 'static,
+    ) -> Self {
+        let changes = referred.changes.clone();
+        self.0.push(Box::new(move |context, _, _, sender| {
+            pass_on(context, changes.subscribe(), sender, move |changed| match changed {
+                Changed::Object(change) => Triggered::These(keys(change)),
+                Changed::Anything => Triggered::All,
+            });
+        }));
         self
     }
 
@@ -134,16 +153,24 @@ fn follow<F: Clone + Send + Sync + 'static>(
     sender: Sender,
     keys: impl Fn(&Change<F>) -> Vec<Key> + Send + 'static,
 ) {
-    let mut changes = cache.subscribe();
+    pass_on(context, cache.subscribe(), sender, move |change| Triggered::These(keys(change)));
+}
+
+fn pass_on<T: Clone + Send + 'static>(
+    context: &Context,
+    mut changes: broadcast::Receiver<T>,
+    sender: Sender,
+    triggers: impl Fn(&T) -> Triggered + Send + 'static,
+) {
     let stop = context.stop().clone();
     context.spawn(async move {
         loop {
             let triggered = match until(&stop, changes.recv()).await {
                 None | Some(Err(broadcast::error::RecvError::Closed)) => return,
                 Some(Err(broadcast::error::RecvError::Lagged(_))) => Triggered::All,
-                Some(Ok(change)) => match keys(&change) {
-                    none if none.is_empty() => continue,
-                    keys => Triggered::These(keys),
+                Some(Ok(change)) => match triggers(&change) {
+                    Triggered::These(none) if none.is_empty() => continue,
+                    some => some,
                 },
             };
             if sender.send(triggered).is_err() {

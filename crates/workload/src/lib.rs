@@ -1,4 +1,4 @@
-//! Access to workload clusters.
+//! Access to workload clusters, and their [`keys`].
 //!
 //! Promises: two workload clusters never share a client, a TLS identity or an answer. Every request ends within ten
 //! seconds, and the size of its answer is limited. A workload cluster that does not answer does not hold up the others,
@@ -11,11 +11,17 @@ mod answers;
 mod cluster;
 mod clusters;
 mod connect;
+mod controllers;
+mod follow;
+mod join_api;
+pub mod keys;
 mod kubeconfig;
 mod messages;
 mod node_set;
 mod nodes;
+mod pushes;
 mod reach;
+mod references;
 mod secrets;
 mod tokens;
 mod way;
@@ -23,9 +29,12 @@ mod worker_config;
 
 pub use cluster::{Applied, WorkloadCluster};
 pub use clusters::WorkloadClusters;
+pub use join_api::first_join_api;
 pub use kubeconfig::KubeconfigError;
 pub use nodes::{NodeAddress, NodeFact, Nodes};
+pub use pushes::{ConfigPushes, PushFailure, PushState};
 pub use reach::Reach;
-pub use secrets::{SecretFact, digest, secrets};
+pub use references::References;
+pub use secrets::{SecretFact, data_digest, digest, secrets};
 pub use tokens::{KUBE_SYSTEM, Made, TokenSecret, new_token, token_secret_name};
 pub use way::Way;

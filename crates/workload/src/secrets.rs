@@ -1,9 +1,11 @@
-//! A watch of the Secrets of Clusters. Only digests are kept, never the values.
+//! A watch of the Secrets of Clusters. Only digests and dates are kept, never the values.
 
 use std::collections::BTreeMap;
 
+use jiff::Timestamp;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
+use kube::ResourceExt as _;
 use kube::api::{ApiResource, DynamicObject};
 use reconcile::{Cache, Context};
 use serde::{Deserialize, Serialize};
@@ -17,16 +19,58 @@ pub struct SecretFact {
     pub type_: String,
     /// The digest of each value, by key.
     pub digests: BTreeMap<String, String>,
+    /// Digest of its data.
+    pub digest: String,
+    /// Digest of the certificate or public key in `tls.crt`.
+    pub certificate: Option<String>,
+    /// From when to when that certificate is valid, or the client certificate in a kubeconfig.
+    pub validity: Option<(Timestamp, Timestamp)>,
+    /// The server in a kubeconfig.
+    pub server: Option<String>,
 }
 
 impl From<&Secret> for SecretFact {
     fn from(secret: &Secret) -> Self {
-        let data = secret.data.iter().flatten();
+        let data = || secret.data.iter().flatten().map(|(key, ByteString(bytes))| (&**key, &**bytes));
+        let value = |name: &str| data().find(|(key, _)| *key == name).map(|(_, bytes)| bytes);
+        let certificate = value("tls.crt");
+        // Bootstrap data has the same key, and is not worth parsing.
+        let kubeconfig = value("value").filter(|_| secret.name_any().ends_with("-kubeconfig"));
+        let kubeconfig = kubeconfig.and_then(|bytes| pki::Kubeconfig::parse(bytes).ok());
+        let client = kubeconfig.as_ref().and_then(|kubeconfig| match &kubeconfig.credentials {
+            pki::Credentials::Certificate { certificate, .. } => Some(&**certificate),
+            _ => None,
+        });
         Self {
             type_: secret.type_.clone().unwrap_or_default(),
-            digests: data.map(|(key, ByteString(bytes))| (key.clone(), digest(bytes))).collect(),
+            digests: data().map(|(key, bytes)| (key.to_owned(), digest(bytes))).collect(),
+            digest: data_digest(data()),
+            certificate: certificate.and_then(|pem| pki::certificates_digest(pem).ok()),
+            validity: certificate.or(client).and_then(validity),
+            server: kubeconfig.map(|kubeconfig| kubeconfig.server),
         }
     }
+}
+
+/// Digest of the data of a Secret.
+pub fn data_digest<'a>(data: impl Iterator<Item = (&'a str, &'a [u8])>) -> String {
+    let mut hash = Sha256::new();
+    for (key, bytes) in data {
+        for part in [key.as_bytes(), bytes] {
+            hash.update(part.len().to_be_bytes());
+            hash.update(part);
+        }
+    }
+    hex::encode(&hash.finalize()[..16])
+}
+
+/// From when to when the first certificate of a PEM text is valid.
+fn validity(pem: &[u8]) -> Option<(Timestamp, Timestamp)> {
+    let (_, block) = x509_parser::pem::parse_x509_pem(pem).ok()?;
+    let certificate = block.parse_x509().ok()?;
+    let validity = certificate.validity();
+    let from = Timestamp::from_second(validity.not_before.timestamp()).ok()?;
+    Some((from, Timestamp::from_second(validity.not_after.timestamp()).ok()?))
 }
 
 /// The digest of a secret value. Equal values have equal digests, and a value cannot be found from its digest.

@@ -7,15 +7,19 @@
 //! them has changed (`optionalOldSelf`). Rules that need loops over unbounded lists would exceed the cost budget of
 //! the API server; they are in [`crate::validation`].
 
+mod control_plane;
+mod host;
 mod hosted;
 mod remote_machine;
 mod token;
-mod worker;
 
+pub(crate) use control_plane::{control_plane_spec, machine_naming, machine_template};
+pub(crate) use host::{config_version, file, host_spec, provisioner, tunneling};
 pub(crate) use hosted::{etcd, hosted_spec, persistence, service};
-pub(crate) use remote_machine::{provision_job, remote_machine_spec};
+pub(crate) use remote_machine::{
+    pooled_host, pooled_remote_machine_spec, provision_job, remote_machine_spec,
+};
 pub(crate) use token::join_token_request_spec;
-pub(crate) use worker::{file, provisioner, worker_spec};
 
 use schemars::Schema;
 use serde_json::{Value, json};

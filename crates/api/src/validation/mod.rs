@@ -3,17 +3,20 @@
 //! These checks include those of the API server, because objects that were stored before a check existed reach the
 //! controllers too.
 
+mod control_plane;
+mod host;
 mod hosted;
 mod not_yet;
+mod pooled_remote_machine;
 mod remote_machine;
 mod text;
 mod token;
-mod worker;
 
 use cluster_api::{Validate, ValidationError, WithoutRules};
 
 use crate::{
-    HostedCluster, JoinTokenRequest, K0sWorkerConfig, K0smotronControlPlane, RemoteCluster, RemoteMachine,
+    HostedCluster, JoinTokenRequest, K0sControlPlane, K0sControllerConfig, K0sWorkerConfig,
+    K0smotronControlPlane, RemoteCluster, RemoteMachine,
 };
 
 /// An object of these kinds is valid if its spec is.
@@ -31,6 +34,14 @@ macro_rules! validate_spec {
     )*};
 }
 
-validate_spec!(HostedCluster, K0smotronControlPlane, K0sWorkerConfig, RemoteMachine, JoinTokenRequest);
+validate_spec!(
+    K0sControlPlane,
+    HostedCluster,
+    K0smotronControlPlane,
+    K0sControllerConfig,
+    K0sWorkerConfig,
+    RemoteMachine,
+    JoinTokenRequest
+);
 
 impl WithoutRules for RemoteCluster {}

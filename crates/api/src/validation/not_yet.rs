@@ -6,10 +6,13 @@
 use cluster_api::ValidationError;
 
 use crate::{
+    control_plane::{K0sControlPlaneSpec, Remediation},
+    controller_config::K0sConfigSpec,
+    defaults::HostSpec,
     hosted::{HostedControlPlaneSpec, StorageType},
     join_token_request::{JoinRole, JoinTokenRequestSpec},
     remote_machine::RemoteMachineSpec,
-    worker_config::{K0sWorkerConfigSpec, Platform, ProvisionerType},
+    worker_config::{Platform, ProvisionerType},
 };
 
 /// An error for each field that is in use: whether it is, its path, and what to do instead.
@@ -83,27 +86,53 @@ pub(super) fn hosted(spec: &HostedControlPlaneSpec) -> Vec<ValidationError> {
     ])
 }
 
+/// Fields of a K0sControlPlane.
+pub(super) fn control_plane(spec: &K0sControlPlaneSpec) -> Vec<ValidationError> {
+    let rollout = spec.rollout.clone().unwrap_or_default();
+    let by_hand = "remove it, and delete a Machine to have it replaced";
+    refuse([
+        (
+            spec.remediation.as_ref().is_some_and(|limits| *limits != Remediation::default()),
+            "spec.remediation",
+            by_hand,
+        ),
+        (rollout.after.is_some(), "spec.rollout.after", by_hand),
+        (rollout.before.is_some(), "spec.rollout.before", by_hand),
+        (rollout.include_node_local_config == Some(true), "spec.rollout.includeNodeLocalConfig", by_hand),
+        (rollout.include_referenced_content == Some(true), "spec.rollout.includeReferencedContent", by_hand),
+        (spec.restore.is_some(), "spec.restore", "remove it"),
+    ])
+}
+
 /// Fields of a JoinTokenRequest.
 pub(super) fn token(spec: &JoinTokenRequestSpec) -> Vec<ValidationError> {
     refuse([(spec.role == Some(JoinRole::Controller), "spec.role", "only role worker is served")])
 }
 
-/// Fields of a K0sWorkerConfig.
-pub(super) fn worker(spec: &K0sWorkerConfigSpec) -> Vec<ValidationError> {
+/// Fields of workers and controllers, whose spec is at the path `spec`.
+pub(super) fn host(spec: &str, host: HostSpec<'_>) -> Vec<ValidationError> {
     refuse([
         (
-            spec.provisioner_type() != ProvisionerType::CloudConfig,
-            "spec.provisioner.type",
+            host.provisioner_type() != ProvisionerType::CloudConfig,
+            &format!("{spec}.provisioner.type"),
             "use cloud-config",
         ),
-        (spec.platform() != Platform::Linux, "spec.provisioner.platform", "use linux"),
+        (host.platform() != Platform::Linux, &format!("{spec}.provisioner.platform"), "use linux"),
     ])
+}
+
+/// Fields that only controllers have.
+pub(super) fn controller(spec: &str, config: &K0sConfigSpec) -> Vec<ValidationError> {
+    refuse([(
+        config.tunneling.as_ref().and_then(|tunneling| tunneling.enabled) == Some(true),
+        &format!("{spec}.tunneling.enabled"),
+        "set it to false, and make the endpoint of the Cluster reachable from the management cluster",
+    )])
 }
 
 /// Fields of a RemoteMachine.
 pub(super) fn remote_machine(spec: &RemoteMachineSpec) -> Vec<ValidationError> {
     refuse([
-        (spec.wanted_pool().is_some(), "spec.pool", "set spec.address"),
         (spec.provision_job.is_some(), "spec.provisionJob", "remove it: the built-in SSH client is used"),
         (spec.jump_host.is_some(), "spec.jumpHost", "remove it: the host must be reached directly"),
     ])

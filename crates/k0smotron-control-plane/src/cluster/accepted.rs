@@ -10,13 +10,13 @@ use std::collections::BTreeMap;
 use api::hosted::StorageType;
 use api::{HostedCluster, HostedControlPlaneSpec};
 use cluster_api::{Validate as _, ValidationError};
+use k0s::sorted;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::api::DynamicObject;
 use reconcile::Reconcile;
 use serde_json::json;
 
-use super::digest::sorted;
 use super::facts::{SecretFact, Seen, SetFact, data_digest};
 use super::labels::Component;
 use super::names::Names;

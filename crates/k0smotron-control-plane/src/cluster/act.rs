@@ -6,10 +6,10 @@ use api::HostedCluster;
 use api::defaults::KineSource;
 use api::hosted::{CertificateType, DynamicConfigStatus, StorageType};
 use cluster_api::ValidationError;
-use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Secret;
-use pki::{Ca, CaKind, PemPair};
+use pki::Ca;
 use reconcile::Reconcile;
+use workload::keys::{self, Purpose};
 
 use super::certificates::{EtcdCertificate, kubeconfig_issued_for};
 use super::etcd::Connection;
@@ -84,24 +84,15 @@ impl Hosted {
         certificates: &[EtcdCertificate],
     ) -> anyhow::Result<bool> {
         let now = reconcile.now;
-        let mut generating = Vec::new();
-        for purpose in cas.iter().copied() {
-            let pair = tokio::task::spawn_blocking(move || generate(purpose, now));
-            generating.push(async move { (purpose, pair.await) });
-        }
-        let mut changed = false;
-        for (purpose, pair) in futures::future::join_all(generating).await {
-            let pair = pair.context("a key could not be generated")??;
-            // Created and not applied, so that a CA which exists by now is not replaced.
-            changed |= reconcile
-                .create(&secrets::pair(wanted, &wanted.certificate_secret(purpose), &pair, None))
-                .await?;
-        }
+        let cas = cas.iter().map(|ca| (purpose(*ca), wanted.certificate_secret(*ca))).collect();
+        let mut changed =
+            keys::create_cas(reconcile, cas, |name, pair| secrets::pair(wanted, name, pair, None)).await?;
         if certificates.is_empty() {
             return Ok(changed);
         }
         // The CA is read from its Secret, because another process may have created that first.
-        let (ca, key) = self.read_ca(wanted, CertificateType::Etcd).await?;
+        let name = wanted.certificate_secret(CertificateType::Etcd);
+        let (ca, key) = keys::read_ca(self.context.client(), &wanted.origin.namespace, &name).await?;
         let ca_digest = pki::certificates_digest(&ca)?;
         let mut issuing = Vec::new();
         for certificate in certificates.iter().copied() {
@@ -118,22 +109,6 @@ impl Hosted {
                 .await?;
         }
         Ok(changed)
-    }
-
-    /// The certificate of a CA, and its key if there is one.
-    async fn read_ca(
-        &self,
-        wanted: &Wanted<'_>,
-        purpose: CertificateType,
-    ) -> anyhow::Result<(Vec<u8>, Option<Vec<u8>>)> {
-        let name = wanted.certificate_secret(purpose);
-        let secret = self
-            .read_secret(&wanted.origin.namespace, &name)
-            .await?
-            .with_context(|| format!("Secret {name} does not exist"))?;
-        let certificate =
-            part(&secret, "tls.crt").with_context(|| format!("Secret {name} has no tls.crt"))?;
-        Ok((certificate, part(&secret, "tls.key")))
     }
 
     async fn write_config(
@@ -185,8 +160,6 @@ impl Hosted {
     ) -> anyhow::Result<bool> {
         let wanted = &situation.wanted;
         let endpoint = situation.endpoint().context("the address of the API is not known")?;
-        let (certificate, key) = self.read_ca(wanted, CertificateType::Ca).await?;
-        let ca = Ca::parse(&certificate, key.as_deref())?;
         let server = kubeconfig_server(wanted, endpoint);
         let days = u32::try_from(wanted.spec.kubeconfig_validity_days()).unwrap_or(365);
         let cluster = &wanted.origin.name;
@@ -201,8 +174,9 @@ impl Hosted {
                 days,
             ),
         };
-        let text = kubeconfig.issue(&ca, reconcile.now)?;
-        let issued_for = kubeconfig_issued_for(wanted, &server, &pki::certificates_digest(&certificate)?);
+        let ca = wanted.certificate_secret(CertificateType::Ca);
+        let (text, ca) = keys::issue_kubeconfig(self.context.client(), reconcile, &ca, &kubeconfig).await?;
+        let issued_for = kubeconfig_issued_for(wanted, &server, &ca);
         reconcile
             .apply(&secrets::kubeconfig(wanted, &wanted.names.secret("kubeconfig"), &text, &issued_for))
             .await
@@ -256,12 +230,12 @@ impl Hosted {
     }
 }
 
-fn generate(purpose: CertificateType, now: Timestamp) -> Result<PemPair, pki::PkiError> {
-    match purpose {
-        CertificateType::Sa => pki::generate_service_account(),
-        CertificateType::Proxy => pki::generate_ca(CaKind::FrontProxy, now),
-        CertificateType::Etcd => pki::generate_ca(CaKind::Etcd, now),
-        _ => pki::generate_ca(CaKind::Cluster, now),
+fn purpose(ca: CertificateType) -> Purpose {
+    match ca {
+        CertificateType::Sa => Purpose::Sa,
+        CertificateType::Proxy => Purpose::Proxy,
+        CertificateType::Etcd => Purpose::Etcd,
+        _ => Purpose::Ca,
     }
 }
 

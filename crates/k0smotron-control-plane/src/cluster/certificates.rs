@@ -3,14 +3,14 @@
 use api::hosted::CertificateType;
 use api::reasons::cluster::certificates_available as reasons;
 use cluster_api::Reason;
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
+use k0s::digest;
 use serde_json::json;
 use sha2::{Digest, Sha256};
+use workload::keys::{CaState, ISSUED_FOR, KubeconfigState, check_ca, check_expiry, issued};
 
-use super::digest::digest;
 use super::facts::{SecretFact, Seen};
 use super::labels::CLUSTER_UID;
-use super::objects::secrets::{ISSUED_FOR, issued};
 use super::wanted::Wanted;
 
 /// A certificate that the manager issues for etcd.
@@ -133,46 +133,36 @@ pub fn check(
             .spec
             .own_certificate_secret(purpose)
             .is_some_and(|_| name != wanted.names.secret(purpose.as_str()));
-        let Some(found) = secret(&name) else {
-            hash = None;
-            if own {
-                all.report(
-                    reasons::INVALID_CERTIFICATE_REF,
-                    format!(
-                        "Secret {name}, named in spec.certificateRefs for {}, does not exist; create it with the keys tls.crt and tls.key",
-                        purpose.as_str()
-                    ),
-                );
-            } else if has_run {
-                all.report(
-                    reasons::CA_LOST,
-                    format!("Secret {name} is missing; restore it, because a new CA would not be trusted"),
-                );
-            } else {
-                all.missing.push(purpose);
-            }
-            continue;
-        };
-        let Some(certificate) = &found.fact.certificate else {
-            hash = None;
-            all.report(
+        let found = secret(&name).map(|found| found.fact);
+        let state = check_ca(&name, found.as_ref(), has_run);
+        let has_key = state == CaState::Usable;
+        match state {
+            CaState::Usable => {}
+            CaState::Missing | CaState::Lost(_) if own => all.report(
                 reasons::INVALID_CERTIFICATE_REF,
-                format!("Secret {name} has no certificate or public key in tls.crt; add it"),
-            );
+                format!(
+                    "Secret {name}, named in spec.certificateRefs for {}, does not exist; create it with the keys tls.crt and tls.key",
+                    purpose.as_str()
+                ),
+            ),
+            CaState::Missing => all.missing.push(purpose),
+            CaState::Lost(message) => all.report(reasons::CA_LOST, message),
+            CaState::NoCertificate(message) => all.report(reasons::INVALID_CERTIFICATE_REF, message),
+            CaState::NoKey(message) => {
+                all.problem.get_or_insert(Problem { reason: reasons::SIGNING_KEY_MISSING, message });
+                // No pod mounts the key of the etcd CA (H-10).
+                all.unusable |= purpose != CertificateType::Etcd;
+            }
+        }
+        let Some(found @ SecretFact { certificate: Some(certificate), .. }) = &found else {
+            hash = None;
             continue;
         };
-        let has_key = found.fact.keys.iter().any(|key| key == "tls.key");
-        if !has_key {
-            let message =
-                format!("Secret {name} has no tls.key, so nothing can be signed with it; add the key");
-            all.problem.get_or_insert(Problem { reason: reasons::SIGNING_KEY_MISSING, message });
-            // No pod mounts the key of the etcd CA (H-10).
-            all.unusable |= purpose != CertificateType::Etcd;
-        }
         if let Some(hash) = &mut hash {
             hash.update(format!("{}={certificate}\n", purpose.as_str()));
         }
-        all.check_expiry(&found, now);
+        let next = check_expiry(&name, found, now, &mut all.expiring);
+        all.sooner(next);
         if purpose == CertificateType::Etcd {
             etcd = Some((certificate.clone(), has_key));
         }
@@ -199,29 +189,6 @@ pub fn check(
 }
 
 impl Certificates {
-    /// Reports a CA that expires soon (H-13).
-    fn check_expiry(&mut self, ca: &Seen<SecretFact>, now: Timestamp) {
-        const REPORTED: SignedDuration = SignedDuration::from_hours(180 * 24);
-        const WEEK: SignedDuration = SignedDuration::from_hours(7 * 24);
-        let Some((_, until)) = ca.fact.validity else { return };
-        let left = until.duration_since(now);
-        if left >= REPORTED {
-            self.sooner(until.checked_sub(REPORTED).ok());
-            return;
-        }
-        let weeks = left.as_secs().max(0) / WEEK.as_secs();
-        let message = format!(
-            "the CA in Secret {} expires on {}, in {weeks} weeks; it is not renewed automatically, so replace it before then",
-            ca.name,
-            until.strftime("%F"),
-        );
-        self.expiring =
-            Some(self.expiring.take().map_or(message.clone(), |others| format!("{others}; {message}")));
-        if left.is_positive() {
-            self.sooner(until.checked_sub(SignedDuration::from_secs(weeks * WEEK.as_secs())).ok());
-        }
-    }
-
     fn sooner(&mut self, at: Option<Timestamp>) {
         self.timer = [self.timer, at].into_iter().flatten().min();
     }
@@ -298,17 +265,6 @@ fn renewal(found: &Seen<SecretFact>, issued_for: Option<&str>) -> Option<Timesta
     until.checked_sub(third).ok()
 }
 
-/// The state of the kubeconfig (H-14).
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum KubeconfigState {
-    /// It is up to date, and must be renewed then.
-    UpToDate(Option<Timestamp>),
-    /// It must be written.
-    Due,
-    /// Somebody else has created a Secret of that name.
-    NotOurs,
-}
-
 /// A digest of what a kubeconfig is issued for. `ca` is the digest of the CA's certificate.
 pub fn kubeconfig_issued_for(wanted: &Wanted<'_>, server: &str, ca: &str) -> String {
     let spec = wanted.spec;
@@ -342,13 +298,13 @@ pub fn check_kubeconfig(
         .iter()
         .filter(|(key, _)| !ours.contains_key(*key))
         .all(|(key, value)| found.labels.get(key) == Some(value));
-    let purpose = kubeconfig_issued_for(wanted, server, ca);
-    if !labelled || found.annotation(ISSUED_FOR) != Some(&issued(&purpose, &found.fact.digest)) {
+    if !labelled {
         return KubeconfigState::Due;
     }
-    let Some((from, until)) = found.fact.validity else { return KubeconfigState::Due };
-    match until.checked_sub(until.duration_since(from) / 2) {
-        Ok(half) if half > now => KubeconfigState::UpToDate(Some(half)),
-        _ => KubeconfigState::Due,
-    }
+    KubeconfigState::of(
+        &found.fact,
+        found.annotation(ISSUED_FOR),
+        &kubeconfig_issued_for(wanted, server, ca),
+        now,
+    )
 }

@@ -30,12 +30,13 @@ use api::reasons::cluster::{
 };
 use cluster_api::Reason;
 use jiff::{SignedDuration, Timestamp};
+use k0s::quorum;
+use workload::keys::KubeconfigState;
 
-use super::certificates::KubeconfigState;
 use super::claims::former_claims;
 use super::exposure::Exposure;
 use super::facts::pod_problem;
-use super::membership::{MemberStep, Membership, quorum};
+use super::membership::{MemberStep, Membership};
 use super::objects::config::dynamic_part;
 use super::observe::{Observed, Source};
 use super::retention::{self, Keep};

@@ -2,24 +2,13 @@
 
 use api::HostedCluster;
 use api::hosted::DynamicConfigStatus;
-use jiff::{SignedDuration, Timestamp};
 use reconcile::Reconcile;
-use workload::{Applied, Reach};
+use workload::{Applied, PushFailure, Reach};
 
 use super::Hosted;
 use super::objects::config::dynamic_part;
-use super::observe::{Observed, PushFailure};
+use super::observe::Observed;
 use super::wanted::Wanted;
-
-impl PushFailure {
-    fn after(former: Option<Self>, digest: &str, refused: bool, message: String, now: Timestamp) -> Self {
-        const MAX_DELAY: u32 = 300;
-        let times = former.filter(|former| former.digest == digest).map_or(0, |former| former.times) + 1;
-        let seconds = 1_u32.checked_shl(times).unwrap_or(MAX_DELAY).min(MAX_DELAY);
-        let again = now.checked_add(SignedDuration::from_secs(seconds.into())).unwrap_or(now);
-        Self { digest: digest.to_owned(), refused, message, times, again }
-    }
-}
 
 impl Observed {
     /// Why the configuration with this digest could not be applied. Failures of other configurations do not matter.

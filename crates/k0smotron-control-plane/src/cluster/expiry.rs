@@ -2,6 +2,7 @@
 
 use std::fmt;
 
+use cluster_api::names::LABEL_CLUSTER_NAME;
 use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{DescriptorEncoder, EncodeMetric as _};
 use prometheus_client::metrics::MetricType;
@@ -9,7 +10,6 @@ use prometheus_client::metrics::gauge::ConstGauge;
 use reconcile::Cache;
 
 use super::facts::SecretFact;
-use super::labels::WATCHED_SECRETS;
 
 /// One series per Secret of a hosted control plane that holds a certificate.
 #[derive(Debug)]
@@ -24,7 +24,7 @@ impl Collector for Expiry {
             MetricType::Gauge,
         )?;
         for entry in self.0.all() {
-            let (Some((_, until)), Some(cluster)) = (entry.fact.validity, entry.label(WATCHED_SECRETS))
+            let (Some((_, until)), Some(cluster)) = (entry.fact.validity, entry.label(LABEL_CLUSTER_NAME))
             else {
                 continue;
             };

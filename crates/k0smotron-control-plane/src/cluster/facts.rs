@@ -2,7 +2,6 @@
 //! and those of Secrets would contain private keys.
 
 mod pods;
-mod secrets;
 
 use std::collections::BTreeMap;
 
@@ -16,7 +15,7 @@ use super::labels::OURS;
 use super::names::ordinal;
 
 pub use pods::{PodFact, config_secret, pod, pod_problem};
-pub use secrets::{SecretFact, data_digest, secret, secret_fact};
+pub use workload::{SecretFact, data_digest};
 
 /// A StatefulSet.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]

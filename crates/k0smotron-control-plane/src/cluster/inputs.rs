@@ -4,10 +4,10 @@
 //! is absent, empty or equal to the default is left out, so that a field which a later release adds changes no digest.
 
 use api::hosted::{CertificateType, ServiceType, StorageType};
+use k0s::{sorted, without_empty};
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 
-use super::digest::sorted;
 use super::wanted::{DataVolume, Wanted, canonical};
 
 /// The version of this list of inputs. Another one would restart the pods of all clusters.
@@ -83,19 +83,4 @@ fn unless_default<T: PartialEq>(value: T, default: T) -> Option<T> {
 fn digest(inputs: Value) -> String {
     let text = sorted(&without_empty(inputs).unwrap_or_default()).to_string();
     format!("{VERSION}:{}", hex::encode(Sha256::digest(text)))
-}
-
-/// A value without nulls and without empty strings, lists and objects; `None` if nothing is left.
-fn without_empty(value: Value) -> Option<Value> {
-    match value {
-        Value::Null => None,
-        Value::String(text) => (!text.is_empty()).then_some(Value::String(text)),
-        Value::Array(items) => (!items.is_empty()).then_some(Value::Array(items)),
-        Value::Object(members) => {
-            let members: Map<_, _> =
-                members.into_iter().filter_map(|(key, value)| Some((key, without_empty(value)?))).collect();
-            (!members.is_empty()).then_some(Value::Object(members))
-        }
-        scalar => Some(scalar),
-    }
 }

@@ -14,8 +14,6 @@ pub const CLUSTER_UID: &str = "k0smotron.io/cluster-uid";
 pub const COMPONENT: &str = "app.kubernetes.io/component";
 /// Selects every object of hosted control planes. Users cannot override this label.
 pub const WATCHED: &str = "component in (cluster,etcd)";
-/// Selects the Secrets of clusters, also of those that users bring.
-pub const WATCHED_SECRETS: &str = LABEL_CLUSTER_NAME;
 
 /// The value of [`COMPONENT`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -161,8 +161,3 @@ impl Membership {
         self.pod(name).is_some_and(|pod| pod.ready && !pod.deleting)
     }
 }
-
-/// How many voting members must agree.
-pub fn quorum(voters: usize) -> usize {
-    voters / 2 + 1
-}

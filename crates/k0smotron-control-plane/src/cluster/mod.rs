@@ -9,7 +9,6 @@ pub mod act;
 pub mod certificates;
 mod claims;
 pub mod decide;
-pub mod digest;
 mod dynamic_config;
 mod etcd;
 pub mod events;
@@ -26,7 +25,6 @@ pub mod observe;
 pub mod plan;
 pub mod quantity;
 pub mod record;
-mod references;
 mod retention;
 pub mod rollout;
 pub mod situation;
@@ -48,19 +46,18 @@ use api::reasons::cluster::{control_plane_exposed, reconciled};
 use api::{HostedCluster, JoinTokenRequest};
 use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::{ConfigMap, Node, PersistentVolumeClaim, Pod, Secret, Service};
+use k8s_openapi::api::core::v1::{ConfigMap, Node, PersistentVolumeClaim, Pod, Service};
 use kube::api::ApiResource;
 use reconcile::{
     Cache, Change, Condition, Context, Controller, Effect, Entry, FieldManager, Key, Plan, Reconcile,
     Triggers,
 };
-use workload::WorkloadClusters;
+use workload::{PushFailure, References, WorkloadClusters};
 
 use act::Action;
 use facts::{ClaimFact, ConfigMapFact, NodeFact, PodFact, SecretFact, ServiceFact, SetFact};
-use labels::{WATCHED, WATCHED_SECRETS};
-use observe::{Observed, PushFailure};
-use references::References;
+use labels::WATCHED;
+use observe::Observed;
 use trial::Trial;
 
 pub use wanted::Operator;
@@ -135,7 +132,7 @@ impl Hosted {
         let controller = Self {
             services: context.cache(kind::<Service>(), WATCHED, facts::service),
             config_maps: context.cache(kind::<ConfigMap>(), WATCHED, facts::config_map),
-            secrets: context.cache(kind::<Secret>(), WATCHED_SECRETS, facts::secret),
+            secrets: workload::secrets(context),
             sets: context.cache(kind::<StatefulSet>(), WATCHED, facts::set),
             pods: context.cache(kind::<Pod>(), WATCHED, facts::pod),
             claims: context.cache(kind::<PersistentVolumeClaim>(), WATCHED, facts::claim),

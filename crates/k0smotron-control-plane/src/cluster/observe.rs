@@ -19,7 +19,7 @@ use jiff::Timestamp;
 use kube::{Resource as _, ResourceExt as _};
 use reconcile::{Controller, Entry, Reconcile};
 use serde::{Deserialize, Serialize};
-use workload::Reach;
+use workload::{PushFailure, Reach};
 
 use super::Hosted;
 use super::etcd::MemberList;
@@ -145,22 +145,6 @@ pub struct Request {
     pub name: String,
     /// Its uid.
     pub uid: String,
-}
-
-/// A failed attempt to apply the dynamic configuration in the workload cluster.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase", default)]
-pub struct PushFailure {
-    /// Digest of the configuration.
-    pub digest: String,
-    /// The workload cluster answered that the configuration is invalid.
-    pub refused: bool,
-    /// Why it failed.
-    pub message: String,
-    /// How often it has failed.
-    pub times: u32,
-    /// When the next attempt is due.
-    pub again: Timestamp,
 }
 
 impl Observed {

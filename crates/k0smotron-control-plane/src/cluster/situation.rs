@@ -4,8 +4,9 @@ use api::hosted::CertificateType;
 use api::reasons::cluster::control_plane_exposed::WAITING_FOR_ADDRESS;
 use cluster_api::ValidationError;
 use jiff::{SignedDuration, Timestamp};
+use workload::keys::KubeconfigState;
 
-use super::certificates::{self, Certificates, KubeconfigState};
+use super::certificates::{self, Certificates};
 use super::exposure::{Endpoint, Exposure, exposure, kubeconfig_server};
 use super::facts::{PodFact, Seen, ServiceFact, config_secret};
 use super::inputs;

@@ -5,9 +5,9 @@
 
 use std::collections::BTreeMap;
 
+use k0s::digest;
 use serde_json::Value;
 
-use super::digest::digest;
 use super::facts::{Seen, SetFact};
 
 /// Annotation: digest of what the template was built from, see [`super::inputs`].

@@ -10,12 +10,10 @@
 
 mod decide;
 mod infrastructure;
-mod network;
 mod objects;
 mod observe;
 mod plan;
 mod status;
-mod versions;
 
 #[cfg(test)]
 mod tests;
@@ -28,12 +26,14 @@ use cluster_api::cluster::Cluster;
 use cluster_api::names::{LABEL_CLUSTER_NAME, LABEL_CONTROL_PLANE};
 use kube::api::{ApiResource, DynamicObject};
 use kube::core::GroupVersionKind;
-use reconcile::{Cache, Change, Context, Controller, Entry, FieldManager, Key, Plan, Reconcile, Triggers};
+use reconcile::{
+    Cache, Change, Context, Controller, Entry, FieldManager, Key, Plan, Reconcile, Referred, Triggers,
+};
 
 pub use decide::{Step, decide};
 pub use observe::Observed;
 
-use infrastructure::InfrastructureCaches;
+use infrastructure::{Infrastructure, infrastructure};
 
 const GROUP: &str = "controlplane.cluster.x-k8s.io";
 const KIND: &str = "K0smotronControlPlane";
@@ -45,19 +45,18 @@ pub struct ControlPlanes {
     /// Of each Machine: whether it belongs to a control plane.
     machines: Cache<bool>,
     machine_pools: Cache<()>,
-    infrastructure: InfrastructureCaches,
+    infrastructure: Referred<Infrastructure>,
 }
 
 /// Runs the controller until the context stops.
 pub async fn run(context: Context, concurrency: usize) {
     let primary = context.primary::<K0smotronControlPlane>();
-    let (infrastructure, changed) = InfrastructureCaches::new(&context);
     let controller = Arc::new(ControlPlanes {
         clusters: context.typed(""),
         hosted: context.typed(""),
         machines: context.cache(cluster_api_kind("Machine", "machines"), "", is_control_plane),
         machine_pools: context.cache(cluster_api_kind("MachinePool", "machinepools"), "", reconcile::nothing),
-        infrastructure,
+        infrastructure: Referred::new(&context, infrastructure),
     });
     let of_cluster = {
         let primary = primary.clone();
@@ -69,35 +68,20 @@ pub async fn run(context: Context, concurrency: usize) {
             all.iter().filter(|entry| owned(entry)).map(|entry| entry.key()).collect()
         }
     };
-    let by_kind = {
-        let (clusters, of_cluster) = (controller.clusters.clone(), of_cluster.clone());
-        move |change: &Change<Option<infrastructure::Contract>>| -> Vec<Key> {
-            if !change.differs(|crd| crd.fact.clone()) {
-                return Vec::new();
-            }
-            let refers = |cluster: &Arc<Entry<Cluster>>| {
-                let reference = cluster.fact.spec.infrastructure_ref.as_ref();
-                reference.is_some_and(|reference| infrastructure::crd_of(reference) == change.key.name)
-            };
-            let keys = clusters.all().into_iter().filter(refers).map(|cluster| cluster.key());
-            keys.flat_map(|key| of_cluster(&key.namespace, &key.name)).collect()
-        }
-    };
     let (by_cluster, by_machine, by_pool) = (of_cluster.clone(), of_cluster.clone(), of_cluster.clone());
     let by_name = of_cluster.clone();
-    let by_infrastructure = of_cluster;
-    let (trigger, triggered) = tokio::sync::mpsc::unbounded_channel();
-    context.spawn(infrastructure::forward(context.stop().clone(), changed, trigger, by_infrastructure));
     let triggers = Triggers::new()
         .by(&controller.clusters, move |change| by_cluster(&change.key.namespace, &change.key.name))
         .by(&controller.hosted, move |change| {
             // Besides the owners: a control plane waits until a Cluster of somebody else, which has its name, is gone.
             owners(change).into_iter().chain(by_name(&change.key.namespace, &change.key.name)).collect()
         })
-        .by(&controller.infrastructure.crds, by_kind)
+        .referred(&controller.infrastructure, move |change| {
+            let cluster = change.entry().and_then(|entry| entry.label(LABEL_CLUSTER_NAME));
+            cluster.map_or_else(Vec::new, |cluster| of_cluster(&change.key.namespace, cluster))
+        })
         .by(&controller.machines, move |change| of_deleted(change, &by_machine))
-        .by(&controller.machine_pools, move |change| of_deleted(change, &by_pool))
-        .signal(triggered);
+        .by(&controller.machine_pools, move |change| of_deleted(change, &by_pool));
     reconcile::run(context, controller, primary, triggers, concurrency).await;
 }
 

@@ -1,16 +1,18 @@
 //! The objects that a control plane applies, whole or in part.
 
 use anyhow::Context as _;
+use api::FreeForm;
 use api::defaults::KineSource;
 use api::hosted::{HostedCluster, StorageType};
+use api::records::CLUSTER_ID;
 use cluster_api::cluster::ApiEndpoint;
 use kube::ResourceExt;
-use kube::api::DynamicObject;
-use reconcile::ObjectId;
+use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
+use reconcile::{ObjectId, part_of};
 use serde_json::{Value, json};
 
 use super::observe::{ClusterFacts, InfrastructureFacts, Observed};
-use super::{GROUP, KIND, network};
+use super::{GROUP, KIND};
 
 /// The reason in the annotation that holds back `clusterctl move` (K-28).
 const DATA_STAYS: &str =
@@ -19,7 +21,11 @@ const DATA_STAYS: &str =
 /// The `k0smotron.io` Cluster (H-44).
 pub fn hosted(observed: &Observed, cluster: &ClusterFacts) -> anyhow::Result<DynamicObject> {
     let mut spec = observed.spec.clone();
-    spec.k0s_config = network::merged(spec.k0s_config.as_ref(), cluster.network.as_ref());
+    if let Some(network) = &cluster.network
+        && let Some(merged) = k0s::with_network(&spec.k0s_config.clone().unwrap_or_default(), network)
+    {
+        spec.k0s_config = Some(FreeForm(merged));
+    }
     let mut object = HostedCluster::new(&cluster.name, spec);
     object.metadata.namespace = Some(observed.namespace.clone());
     object.labels_mut().insert(cluster_api::names::LABEL_CLUSTER_NAME.into(), cluster.name.clone());
@@ -50,9 +56,6 @@ pub fn hosted_id(observed: &Observed, cluster: &str) -> ObjectId {
     ObjectId::of::<HostedCluster>(&observed.namespace, cluster)
 }
 
-/// Annotation on a Cluster: the identity of the workload cluster, which is the uid of its namespace `kube-system`.
-const CLUSTER_ID: &str = "k0sproject.io/cluster-id";
-
 /// Endpoint and identity of the workload cluster, for the Cluster. With the uid of the Cluster the apply fails if it
 /// was deleted, and does not create it again.
 pub fn cluster_part(
@@ -60,17 +63,13 @@ pub fn cluster_part(
     cluster: &ClusterFacts,
     endpoint: &ApiEndpoint,
     workload_cluster_uid: Option<&str>,
-) -> anyhow::Result<DynamicObject> {
-    let mut object = partial(json!({
-        "apiVersion": format!("{}/{}", cluster_api::GROUP, cluster_api::VERSION),
-        "kind": "Cluster",
-        "metadata": { "name": cluster.name, "namespace": observed.namespace, "uid": cluster.uid },
-        "spec": { "controlPlaneEndpoint": endpoint },
-    }))?;
+) -> DynamicObject {
+    let what = ObjectId::of::<cluster_api::Cluster>(&observed.namespace, &cluster.name);
+    let mut object = part_of(&what, &cluster.uid, json!({ "spec": { "controlPlaneEndpoint": endpoint } }));
     if let Some(uid) = workload_cluster_uid {
         object.annotations_mut().insert(CLUSTER_ID.into(), format!("kube-system:{uid}"));
     }
-    Ok(object)
+    object
 }
 
 /// The endpoint, for the infrastructure object.
@@ -78,7 +77,7 @@ pub fn infrastructure_endpoint(
     observed: &Observed,
     infrastructure: &InfrastructureFacts,
     endpoint: &ApiEndpoint,
-) -> anyhow::Result<DynamicObject> {
+) -> DynamicObject {
     infrastructure_part(observed, infrastructure, "spec", &json!({ "controlPlaneEndpoint": endpoint }))
 }
 
@@ -86,7 +85,7 @@ pub fn infrastructure_endpoint(
 pub fn infrastructure_provisioned(
     observed: &Observed,
     infrastructure: &InfrastructureFacts,
-) -> anyhow::Result<DynamicObject> {
+) -> DynamicObject {
     infrastructure_part(
         observed,
         infrastructure,
@@ -100,16 +99,13 @@ fn infrastructure_part(
     infrastructure: &InfrastructureFacts,
     part: &str,
     body: &Value,
-) -> anyhow::Result<DynamicObject> {
+) -> DynamicObject {
     let reference = &infrastructure.reference;
-    partial(json!({
-        "apiVersion": format!("{}/{}", reference.api_group, infrastructure.version),
-        "kind": reference.kind,
-        "metadata": { "name": reference.name, "namespace": observed.namespace, "uid": infrastructure.uid },
-        (part): body,
-    }))
-}
-
-fn partial(value: Value) -> anyhow::Result<DynamicObject> {
-    serde_json::from_value(value).context("cannot make a part of an object")
+    let kind = GroupVersionKind::gvk(&reference.api_group, &infrastructure.version, &reference.kind);
+    let what = ObjectId {
+        resource: ApiResource::from_gvk(&kind),
+        namespace: Some(observed.namespace.clone()),
+        name: reference.name.clone(),
+    };
+    part_of(&what, &infrastructure.uid, json!({ part: body }))
 }

@@ -7,7 +7,7 @@ use cluster_api::cluster::{ApiEndpoint, ClusterNetwork};
 use cluster_api::names::{ANNOTATION_MANAGED_BY, FINALIZER_ORPHAN, LABEL_CLUSTER_NAME, LABEL_WATCH_FILTER};
 use cluster_api::reference::ContractVersionedObjectReference;
 use kube::ResourceExt;
-use reconcile::{Controller, Key, Reconcile};
+use reconcile::{Controller, Key, Lookup, Reconcile};
 use serde::{Deserialize, Serialize};
 
 use super::infrastructure::Infrastructure;
@@ -180,7 +180,7 @@ async fn cluster(
     let infrastructure = match &spec.infrastructure_ref {
         // A deletion must not depend on the infrastructure provider, whose webhook may be gone.
         Some(reference) if reconcile.object.metadata.deletion_timestamp.is_none() => {
-            infrastructure(controller, reconcile, reference).await?
+            infrastructure(controller, reconcile, reference).await
         }
         _ => None,
     };
@@ -199,14 +199,15 @@ async fn infrastructure(
     controller: &ControlPlanes,
     reconcile: &Reconcile<K0smotronControlPlane>,
     reference: &ContractVersionedObjectReference,
-) -> anyhow::Result<Option<InfrastructureFacts>> {
-    let Some(cache) = controller.infrastructure.cache(reference) else { return Ok(None) };
-    let found = reconcile.get_here(&cache, &reference.name).await?;
-    Ok(found.map(|entry| InfrastructureFacts {
+) -> Option<InfrastructureFacts> {
+    let Lookup::Found(resource, entry) = controller.infrastructure.get(reconcile, reference).await else {
+        return None;
+    };
+    Some(InfrastructureFacts {
         reference: reference.clone(),
-        version: cache.resource().version.clone(),
+        version: resource.version,
         uid: entry.uid().to_owned(),
         managed_by_us: entry.annotation(ANNOTATION_MANAGED_BY) == Some("k0smotron"),
         facts: entry.fact.clone(),
-    }))
+    })
 }

@@ -96,10 +96,10 @@ fn publish_endpoint(observed: &Observed, events: &mut Vec<Event>) -> Vec<Effect>
     if let Some(infrastructure) = &cluster.infrastructure
         && infrastructure.facts.endpoint.as_ref() != Some(&endpoint)
     {
-        effects.extend(apply(objects::infrastructure_endpoint(observed, infrastructure, &endpoint), events));
+        effects.push(Effect::apply(objects::infrastructure_endpoint(observed, infrastructure, &endpoint)));
     }
     let uid = workload_cluster_uid(observed);
-    effects.extend(apply(objects::cluster_part(observed, cluster, &endpoint, uid), events));
+    effects.push(Effect::apply(objects::cluster_part(observed, cluster, &endpoint, uid)));
     if cluster.endpoint.as_ref() != Some(&endpoint) {
         let message = format!("The control plane answers at {endpoint}");
         events.push(Event::normal(events::ENDPOINT_CHANGED, message));
@@ -121,9 +121,7 @@ fn provisioned(observed: &Observed, cluster: &ClusterFacts) -> Option<Effect> {
     if !infrastructure.managed_by_us || infrastructure.facts.provisioned {
         return None;
     }
-    objects::infrastructure_provisioned(observed, infrastructure)
-        .ok()
-        .map(|object| Effect::ApplyStatus(Box::new(object)))
+    Some(Effect::ApplyStatus(Box::new(objects::infrastructure_provisioned(observed, infrastructure))))
 }
 
 fn workload_cluster_uid(observed: &Observed) -> Option<&str> {

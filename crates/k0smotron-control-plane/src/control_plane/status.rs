@@ -11,12 +11,12 @@ use api::reasons::control_plane::{
 use api::shared::VersionCount;
 use cluster_api::Reason;
 use cluster_api::conditions::{self, find};
+use k0s::in_notation;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1;
 use reconcile::{Condition, ConditionStatus};
 
 use super::decide::Step;
 use super::observe::Observed;
-use super::versions::in_notation;
 
 impl Step {
     /// The reason of the condition that reports it. Its name is also that of the step in logs and metrics.

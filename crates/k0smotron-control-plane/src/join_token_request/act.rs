@@ -8,7 +8,6 @@ use cluster_api::names::{LABEL_CLUSTER_NAME, SECRET_KEY_CERTIFICATE};
 use k0s::{BootstrapToken, JoinToken, Role, bootstrap_secret};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
-use kube::Api;
 use kube::api::DynamicObject;
 use reconcile::{Reconcile, WATCH_FILTER_LABEL};
 use serde_json::json;
@@ -92,8 +91,7 @@ async fn revoke(controller: &JoinTokens, observed: &Observed) -> anyhow::Result<
 async fn ca_certificate(controller: &JoinTokens, observed: &Observed) -> anyhow::Result<Vec<u8>> {
     let cluster = observed.cluster.as_ref().context("the Cluster does not exist any more")?;
     let name = &cluster.ca_secret;
-    let api: Api<Secret> = Api::namespaced(controller.client.clone(), &cluster.namespace);
-    let found = api.get_opt(name).await.with_context(|| format!("cannot read Secret {name}"))?;
+    let found = reconcile::read_secret(&controller.client, &cluster.namespace, name).await?;
     let certificate = found.and_then(|secret| secret.data?.remove(SECRET_KEY_CERTIFICATE));
     let ByteString(certificate) =
         certificate.with_context(|| format!("Secret {name} has no certificate any more"))?;

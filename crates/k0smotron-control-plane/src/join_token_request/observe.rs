@@ -2,15 +2,12 @@
 
 use std::sync::Arc;
 
-use anyhow::Context as _;
 use api::{HostedCluster, JoinTokenRequest, JoinTokenRequestStatus};
 use cluster_api::ValidationError;
 use cluster_api::names::SECRET_KEY_CERTIFICATE;
 use jiff::Timestamp;
 use k0s::{BootstrapToken, JoinToken};
 use k8s_openapi::ByteString;
-use k8s_openapi::api::core::v1::Secret;
-use kube::Api;
 use reconcile::{Entry, Key, Reconcile};
 use serde::{Deserialize, Serialize};
 use workload::{Reach, SecretFact, TokenSecret};
@@ -142,9 +139,7 @@ impl JoinTokens {
 
     async fn token_in_secret(&self, request: &RequestFacts) -> anyhow::Result<Option<BootstrapToken>> {
         let RequestFacts { namespace, name, .. } = request;
-        let api: Api<Secret> = Api::namespaced(self.client.clone(), namespace);
-        let found = api.get_opt(name).await;
-        let found = found.with_context(|| format!("cannot read Secret {namespace}/{name}"))?;
+        let found = reconcile::read_secret(&self.client, namespace, name).await?;
         let token = found.and_then(|secret| secret.data?.remove("token"));
         Ok(token.and_then(|ByteString(text)| JoinToken::decode(&text).ok()).map(|join| join.token))
     }

@@ -5,6 +5,7 @@ mod created_again;
 mod forbidden;
 mod outage;
 mod outside;
+mod referred;
 mod shared;
 mod toy;
 mod unreadable;

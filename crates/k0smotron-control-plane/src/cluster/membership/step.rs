@@ -1,8 +1,10 @@
 //! The next step about the members of etcd.
 
+use k0s::quorum;
+
 use std::fmt;
 
-use super::{CATCH_UP, Membership, quorum};
+use super::{CATCH_UP, Membership};
 use crate::cluster::etcd::{Member, MemberList};
 use crate::cluster::names::ordinal;
 use crate::cluster::record::{Phase, Record, RecordedLearner};

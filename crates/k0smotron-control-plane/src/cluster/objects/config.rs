@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use api::defaults::{KINE_PLACEHOLDER, KineSource};
 use api::hosted::{ServiceType, StorageType};
+use k0s::{digest, sorted};
 use kube::api::DynamicObject;
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 
-use crate::cluster::digest::{digest, sorted};
 use crate::cluster::exposure::Endpoint;
 use crate::cluster::labels::Component;
 use crate::cluster::wanted::Wanted;
@@ -112,7 +112,7 @@ fn static_part(config: &Value) -> Map<String, Value> {
 /// It contains the port of konnectivity, although the server of konnectivity reads that from the file: the agents take
 /// it from the object in the workload cluster, whether k0s or this controller has created that.
 pub fn dynamic_part(wanted: &Wanted<'_>) -> (Value, String) {
-    let mut part = Value::Object(wanted.config.cut(&k0s::NODE_LOCAL).rest);
+    let mut part = wanted.config.dynamic_part();
     part["konnectivity"]["agentPort"] = wanted.spec.konnectivity_port().into();
     let part = sorted(&part);
     let digest = digest(&part);

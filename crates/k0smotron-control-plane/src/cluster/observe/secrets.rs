@@ -3,12 +3,12 @@
 use api::defaults::KineSource;
 use api::hosted::{CertificateType, StorageType};
 use k8s_openapi::api::core::v1::Secret;
-use kube::{Api, ResourceExt as _};
+use kube::ResourceExt as _;
 use reconcile::Key;
 
 use super::{Observed, Source};
 use crate::cluster::Hosted;
-use crate::cluster::facts::{SecretFact, Seen, hosted_cluster, secret_fact};
+use crate::cluster::facts::{SecretFact, Seen, hosted_cluster};
 use crate::cluster::names::Names;
 
 /// The key with the address of the SQL database in the Secret of the user.
@@ -21,8 +21,7 @@ impl Hosted {
         namespace: &str,
         name: &str,
     ) -> anyhow::Result<Option<Secret>> {
-        let api: Api<Secret> = Api::namespaced(self.context.client().clone(), namespace);
-        Ok(api.get_opt(name).await?)
+        reconcile::read_secret(self.context.client(), namespace, name).await
     }
 
     /// Reads the Secrets of CAs, certificates, the kubeconfig and the SQL database that the cache lacks. From then on
@@ -98,6 +97,6 @@ fn seen_secret(name: String, secret: &Secret) -> Seen<SecretFact> {
         controller: controller.map(|owner| owner.uid.clone()),
         controller_name: controller.map(|owner| format!("{} {}", owner.kind, owner.name)),
         cluster: controller.and_then(hosted_cluster),
-        fact: secret_fact(secret),
+        fact: secret.into(),
     }
 }

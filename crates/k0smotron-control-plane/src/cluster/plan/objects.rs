@@ -1,12 +1,13 @@
 //! The set of objects that a cluster needs, in the order in which they are sent.
 
-use kube::api::{DynamicObject, TypeMeta};
-use reconcile::Effect;
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use kube::api::DynamicObject;
+use reconcile::{Effect, ObjectId, part_of};
 use serde_json::json;
+use workload::keys::KubeconfigState;
 
 use super::{ClusterPlan, prune::prune};
 use crate::cluster::act::Action;
-use crate::cluster::certificates::KubeconfigState;
 use crate::cluster::facts::{ClaimFact, Seen};
 use crate::cluster::labels::CLUSTER_UID;
 use crate::cluster::membership::MemberStep;
@@ -104,15 +105,8 @@ fn for_etcd(situation: &Situation<'_>, members: Option<&MemberStep>) -> Vec<Effe
 
 /// Labels a PVC with the uid of the cluster.
 fn label(seen: &Observed, claim: &Seen<ClaimFact>) -> DynamicObject {
-    let metadata = json!({
-        "name": claim.name,
-        "namespace": seen.origin.namespace,
-        "uid": claim.uid,
-        "labels": {CLUSTER_UID: seen.origin.uid},
-    });
-    DynamicObject {
-        types: Some(TypeMeta { api_version: "v1".to_owned(), kind: "PersistentVolumeClaim".to_owned() }),
-        metadata: serde_json::from_value(metadata).unwrap_or_default(),
-        data: json!({}),
-    }
+    let what = ObjectId::of::<PersistentVolumeClaim>(&seen.origin.namespace, &claim.name);
+    let mut object = part_of(&what, &claim.uid, json!({}));
+    object.metadata.labels = Some([(CLUSTER_UID.to_owned(), seen.origin.uid.clone())].into());
+    object
 }

@@ -10,13 +10,14 @@ use api::reasons::cluster::{
     kubeconfig_secret_available as kubeconfig, reconciled,
 };
 use cluster_api::ValidationError;
+use k0s::quorum;
 use reconcile::{Condition, ConditionStatus};
+use workload::keys::KubeconfigState;
 
-use crate::cluster::certificates::KubeconfigState;
 use crate::cluster::decide::Step;
 use crate::cluster::exposure::Exposure;
 use crate::cluster::facts::pod_problem;
-use crate::cluster::membership::{MemberStep, Membership, quorum};
+use crate::cluster::membership::{MemberStep, Membership};
 use crate::cluster::objects::config::dynamic_part;
 use crate::cluster::observe::{Observed, Source, count};
 use crate::cluster::record::{Phase, Record};

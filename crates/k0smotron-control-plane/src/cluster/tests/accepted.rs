@@ -6,7 +6,7 @@ use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::Secret;
 use reconcile::ConditionStatus;
 
-use super::plans::{condition, settled};
+use super::settled::{condition, settled};
 use super::world::{effects, with_spec};
 use crate::cluster::accepted;
 use crate::cluster::observe::Observed;
@@ -93,5 +93,5 @@ fn a_recorded_spec_is_read_back_unchanged() {
     let wanted = Wanted::of(seen.origin.clone(), &seen.spec, &Running::default(), &seen.operator).unwrap();
     let secret: Secret = reconcile::typed(accepted::record(&wanted)).unwrap();
     assert_eq!(accepted::read(&secret).as_ref(), Some(&seen.spec));
-    assert_eq!(crate::cluster::facts::secret_fact(&secret).digest, accepted::digest(&seen.spec));
+    assert_eq!(workload::SecretFact::from(&secret).digest, accepted::digest(&seen.spec));
 }

@@ -4,7 +4,7 @@ use jiff::SignedDuration;
 use reconcile::{ConditionStatus, Effect, Event, Next, PublishWhen};
 use workload::Reach;
 
-use super::plans::{condition, settled, three_members};
+use super::settled::{condition, settled, three_members};
 use super::world::effects;
 use crate::cluster::observe::Observed;
 use crate::cluster::plan::{ClusterPlan, plan};

@@ -3,7 +3,7 @@
 use jiff::SignedDuration;
 use reconcile::ConditionStatus;
 
-use super::plans::{condition, settled};
+use super::settled::{condition, settled};
 use super::world::effects;
 use crate::cluster::observe::{Observed, former};
 use crate::cluster::plan::plan;

@@ -4,7 +4,7 @@ use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 use workload::Reach;
 
-use super::plans::{condition, settled, three_members};
+use super::settled::{condition, settled, three_members};
 use super::world::{after, effects, exposed, running, with_keys, with_spec};
 use crate::cluster::etcd::{Member, MemberList};
 use crate::cluster::membership::Membership;

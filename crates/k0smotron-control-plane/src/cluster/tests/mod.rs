@@ -2,6 +2,9 @@
 
 mod accepted;
 mod addresses;
+mod certificates;
+mod claims;
+mod configuration;
 mod events;
 mod former;
 mod golden;
@@ -11,5 +14,6 @@ mod plans;
 mod pruning;
 mod retention;
 mod rollouts;
+mod settled;
 mod volumes;
 mod world;

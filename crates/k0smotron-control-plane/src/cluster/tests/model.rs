@@ -5,11 +5,12 @@
 use std::collections::BTreeSet;
 
 use jiff::{SignedDuration, Timestamp};
+use k0s::quorum;
 use proptest::prelude::*;
 
 use super::world::noon;
 use crate::cluster::etcd::{Member, MemberList};
-use crate::cluster::membership::{Claim, MemberStep, Membership, Pod, quorum};
+use crate::cluster::membership::{Claim, MemberStep, Membership, Pod};
 use crate::cluster::record::{Phase, Record};
 
 const SET: &str = "e";

@@ -5,7 +5,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use reconcile::{Effect, Guard, Next};
 use serde_json::{Value, json};
 
-use super::plans::settled;
+use super::settled::settled;
 use super::world::{effects, with_spec};
 use crate::cluster::observe::Observed;
 use crate::cluster::plan::{ClusterPlan, plan};

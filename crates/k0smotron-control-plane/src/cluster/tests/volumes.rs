@@ -3,7 +3,7 @@
 use reconcile::{ConditionStatus, Effect};
 use serde_json::Value;
 
-use super::plans::{condition, settled};
+use super::settled::{condition, settled};
 use super::world::{effects, kind, with_spec};
 use crate::cluster::plan::{ClusterPlan, plan};
 

@@ -3,22 +3,22 @@
 use api::HostedCluster;
 use cluster_api::Validate as _;
 use jiff::Timestamp;
+use k0s::digest;
 use kube::ResourceExt;
 use kube::api::DynamicObject;
 use reconcile::Effect;
 use serde_json::json;
+use workload::keys::{ISSUED_FOR, issued};
 
 use crate::cluster::accepted;
 use crate::cluster::act::Action;
 use crate::cluster::certificates::{ETCD_CERTIFICATES, cas, kubeconfig_issued_for};
-use crate::cluster::digest::digest;
 use crate::cluster::exposure::{Endpoint, kubeconfig_server};
 use crate::cluster::facts::{
     ClaimFact, ConfigMapFact, PodFact, SecretFact, Seen, ServiceFact, SetFact, config_secret,
 };
 use crate::cluster::labels::{CLUSTER_UID, Origin};
 use crate::cluster::names::Names;
-use crate::cluster::objects::secrets::{ISSUED_FOR, issued};
 use crate::cluster::observe::Observed;
 use crate::cluster::plan::{ClusterPlan, plan};
 use crate::cluster::wanted::{Operator, Running, Wanted};
@@ -95,7 +95,7 @@ pub fn with_keys(mut seen: Observed) -> Observed {
     for purpose in cas(&wanted) {
         let name = wanted.certificate_secret(purpose);
         let fact = SecretFact {
-            keys: vec!["tls.crt".into(), "tls.key".into()],
+            digests: ["tls.crt", "tls.key"].map(|key| (key.into(), String::new())).into(),
             certificate: Some(format!("digest of {name}")),
             validity,
             ..SecretFact::default()

@@ -1,6 +1,6 @@
 //! Cluster API compares versions as texts, so they are written in the notation of `spec.version` (K-18).
 
-use k0s::Version;
+use crate::Version;
 
 /// `running` in the notation of `wanted`: the text of `wanted` itself if both are the same version, otherwise the
 /// numbers of `running` with the same kind of suffix (`+k0s.N`, `-k0s.N`, `+k0s` or none).

@@ -16,9 +16,10 @@ use reconcile::{Context, Key};
 use tokio::sync::mpsc;
 
 /// Which cluster refers to which Secrets.
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 pub struct References(Arc<Inner>);
 
+#[derive(Debug)]
 struct Inner {
     context: Context,
     /// The clusters that refer to a Secret.

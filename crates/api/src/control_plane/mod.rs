@@ -1,0 +1,170 @@
+//! K0sControlPlane: a control plane whose controllers are Machines.
+
+mod machines;
+
+pub use machines::*;
+
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use crate::{
+    cel,
+    controller_config::K0sConfigSpec,
+    hosted::{ControlPlaneInitialization, DynamicConfigStatus},
+    shared::{LabelsAndAnnotations, VersionCount},
+};
+
+cluster_api::kind! {
+    /// The control plane of a Cluster API Cluster: k0s controllers that run on Machines.
+    K0sControlPlane { group: "controlplane.cluster.x-k8s.io", version: "v1beta2", kind: "K0sControlPlane", plural: "k0scontrolplanes", spec: K0sControlPlaneSpec, status: K0sControlPlaneStatus }
+}
+
+/// Desired state of a control plane on Machines.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(transform = cel::control_plane_spec)]
+pub struct K0sControlPlaneSpec {
+    /// Number of controllers. Default 1. With etcd, use an odd number: an even one survives no more failures than the
+    /// odd one below it.
+    #[schemars(extend("default" = 1))]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replicas: Option<i32>,
+    /// Version of k0s, e.g. `v1.36.3+k0s.0`. Required. Without a suffix, `+k0s.0` is used.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub version: Option<String>,
+    /// How k0s is installed and configured on each host.
+    pub k0s_config_spec: K0sConfigSpec,
+    /// What the Machines are created from.
+    pub machine_template: MachineTemplate,
+    /// How the Machines are named.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub machine_naming: Option<MachineNaming>,
+    /// How existing controllers are updated. Default `InPlace`. Updates are not supported yet; a condition reports a
+    /// change that needs one.
+    #[schemars(extend("default" = "InPlace"))]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub update_strategy: Option<UpdateStrategy>,
+    /// Labels and annotations of the Secret with the kubeconfig.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub kubeconfig_secret_metadata: Option<LabelsAndAnnotations>,
+    /// Limits for the replacement of unhealthy Machines. Not supported yet.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub remediation: Option<Remediation>,
+    /// Further causes for replacing Machines. Not supported yet.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rollout: Option<MachineRollout>,
+    /// A backup from which the first controller starts. Not supported yet.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub restore: Option<Restore>,
+}
+
+/// How existing controllers are updated.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub enum UpdateStrategy {
+    /// k0s is updated on the same hosts.
+    #[default]
+    #[serde(alias = "")]
+    InPlace,
+    /// A new Machine joins, and then an old one is deleted.
+    Recreate,
+    /// An old Machine is deleted, and then a new one joins.
+    RecreateDeleteFirst,
+}
+
+/// Limits for the replacement of unhealthy Machines.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Remediation {
+    /// How often a replacement that fails is replaced in turn. Default: no limit.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub max_retry: Option<i32>,
+    /// Seconds between such retries. Default 0.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub retry_period_seconds: Option<i32>,
+    /// Seconds after which the failure of a replacement no longer counts as a retry. Default 3600.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub min_healthy_period_seconds: Option<i32>,
+    /// Seconds after which an unhealthy controller is replaced without a MachineHealthCheck. Default: never.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub lost_node_timeout_seconds: Option<i32>,
+}
+
+/// Further causes for replacing Machines.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct MachineRollout {
+    /// Machines that are older than this time are replaced once it has passed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub after: Option<Time>,
+    /// Machines are replaced before something expires.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub before: Option<RolloutBefore>,
+    /// Whether a change of the part of the k0s configuration that k0s reads at its start replaces Machines. Default
+    /// false.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub include_node_local_config: Option<bool>,
+    /// Whether a change of a Secret or ConfigMap in `contentFrom` replaces Machines. Default false.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub include_referenced_content: Option<bool>,
+}
+
+/// When Machines are replaced before something expires.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RolloutBefore {
+    /// So many days before their certificates expire.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub certificates_expiry_days: Option<i32>,
+}
+
+/// A backup from which the first controller starts.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Restore {
+    /// The snapshot that is restored.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub snapshot: Option<String>,
+}
+
+/// Observed state of a K0sControlPlane.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct K0sControlPlaneStatus {
+    /// The `metadata.generation` of the spec that this status is based on.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub observed_generation: Option<i64>,
+    /// Steps of the initial provisioning that are complete.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub initialization: Option<ControlPlaneInitialization>,
+    /// Whether the controllers run without a kubelet, so that their Machines have no Nodes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub external_managed_control_plane: Option<bool>,
+    /// Lowest version of the Machines, in the notation of `spec.version`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub version: Option<String>,
+    /// Versions of the Machines, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub versions: Vec<VersionCount>,
+    /// Label selector of the Machines, as a string.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub selector: Option<String>,
+    /// Number of Machines, including those that are being deleted.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub replicas: Option<i32>,
+    /// Number of Machines that are Ready.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub ready_replicas: Option<i32>,
+    /// Number of Machines that match the spec.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub up_to_date_replicas: Option<i32>,
+    /// Number of Machines that are Available.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub available_replicas: Option<i32>,
+    /// The part of the k0s configuration that was applied in the running cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub dynamic_config: Option<DynamicConfigStatus>,
+    /// Conditions of the control plane.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub conditions: Vec<Condition>,
+}

@@ -1,0 +1,88 @@
+//! Effective values of the spec of a K0sControlPlane.
+
+use cluster_api::ContractVersionedObjectReference;
+use k0s::{Storage, Version};
+
+use crate::control_plane::K0sControlPlaneSpec;
+
+const NAMING: &str = "{{ .k0sControlPlane.name }}-{{ .random }}";
+/// The name of a Machine is the value of a label on its Node.
+const LONGEST_NAME: usize = 63;
+
+impl K0sControlPlaneSpec {
+    /// Number of controllers. It is at least 1, even in an invalid spec.
+    pub fn effective_replicas(&self) -> i32 {
+        self.replicas.unwrap_or(1).max(1)
+    }
+
+    /// The version as the user wrote it.
+    pub fn wanted_version(&self) -> Option<&str> {
+        self.version.as_deref().filter(|version| !version.is_empty())
+    }
+
+    /// The version with its suffix; `None` if it is missing or malformed.
+    pub fn k0s_version(&self) -> Option<Version> {
+        Some(self.wanted_version()?.parse::<Version>().ok()?.completed())
+    }
+
+    /// Where the controllers keep their data. If the configuration cannot be read, it is the storage with the strictest
+    /// rules for removing a controller, their own etcd.
+    pub fn storage(&self) -> Storage {
+        let spec = &self.k0s_config_spec;
+        spec.cluster_config().map_or(Storage::OwnEtcd, |config| Storage::of(&config, &spec.args))
+    }
+
+    /// The template of the infrastructure machines, and the path of the field that names it.
+    pub fn infrastructure_ref(&self) -> Option<(ContractVersionedObjectReference, &'static str)> {
+        let template = &self.machine_template;
+        if let Some(new) = template.spec.as_ref().and_then(|spec| spec.infrastructure_ref.clone()) {
+            let reference =
+                ContractVersionedObjectReference { api_group: new.api_group, kind: new.kind, name: new.name };
+            return Some((reference, "spec.machineTemplate.spec.infrastructureRef"));
+        }
+        let old = template.infrastructure_ref.clone()?;
+        let of_version = || Some(old.api_version?.split_once('/')?.0.to_owned());
+        let reference = ContractVersionedObjectReference {
+            api_group: old
+                .api_group
+                .filter(|group| !group.is_empty())
+                .or_else(of_version)
+                .unwrap_or_default(),
+            kind: old.kind.unwrap_or_default(),
+            name: old.name.unwrap_or_default(),
+        };
+        Some((reference, "spec.machineTemplate.infrastructureRef"))
+    }
+
+    pub(crate) fn naming_template(&self) -> &str {
+        let own = self.machine_naming.as_ref().and_then(|naming| naming.template.as_deref());
+        own.filter(|template| !template.is_empty()).unwrap_or(NAMING)
+    }
+
+    /// The naming template with its variables replaced. Unknown ones stay, and so make the name invalid.
+    pub(crate) fn uncut_machine_name(&self, control_plane: &str, cluster: &str, random: &str) -> String {
+        let (mut name, mut rest) = (String::new(), self.naming_template());
+        while let Some((before, (variable, after))) =
+            rest.split_once("{{").and_then(|(before, after)| Some((before, after.split_once("}}")?)))
+        {
+            let value = match variable.trim() {
+                ".k0sControlPlane.name" => control_plane,
+                ".cluster.name" => cluster,
+                ".random" => random,
+                _ => break,
+            };
+            name.extend([before, value]);
+            rest = after;
+        }
+        name + rest
+    }
+
+    /// The name of a new Machine. `random` is five letters or digits.
+    pub fn machine_name(&self, control_plane: &str, cluster: &str, random: &str) -> String {
+        let name = self.uncut_machine_name(control_plane, cluster, random);
+        if name.len() <= LONGEST_NAME {
+            return name;
+        }
+        name.chars().take(LONGEST_NAME.saturating_sub(random.len())).chain(random.chars()).collect()
+    }
+}

@@ -1,0 +1,109 @@
+//! Validation of the spec of a K0sControlPlane.
+
+use cluster_api::{Validate, ValidationError};
+use k0s::Storage;
+
+use crate::control_plane::{K0sControlPlaneSpec, UpdateStrategy};
+
+use super::{not_yet, text};
+
+impl Validate for K0sControlPlaneSpec {
+    fn errors(&self) -> Vec<ValidationError> {
+        let own = [replicas(self), version(self), strategy(self), infrastructure(self), naming(self)];
+        let config = self.k0s_config_spec.errors("spec.k0sConfigSpec", self.wanted_version());
+        own.into_iter().flatten().chain(config).chain(not_yet::control_plane(self)).collect()
+    }
+
+    /// Whether a change is possible depends on the Machines that exist, so the controller compares the spec with those.
+    fn errors_of_change(&self, _former: &Self) -> Vec<ValidationError> {
+        Vec::new()
+    }
+}
+
+impl K0sControlPlaneSpec {
+    /// What is allowed but unwise.
+    pub fn warning(&self) -> Option<ValidationError> {
+        let replicas = self.effective_replicas();
+        (replicas % 2 == 0 && self.storage() == Storage::OwnEtcd).then(|| {
+            let remedy = format!(
+                "an even number of etcd members survives no more failures than {}; use an odd number",
+                replicas - 1
+            );
+            ValidationError::new("spec.replicas", replicas, remedy)
+        })
+    }
+}
+
+fn replicas(spec: &K0sControlPlaneSpec) -> Option<ValidationError> {
+    let replicas = spec.replicas?;
+    let remedy = match (replicas, spec.storage()) {
+        (..=0, _) => "must be at least 1; to remove the control plane, delete the Cluster",
+        (2.., Storage::Single) => {
+            "must be 1 with --single, because no other controller can join; use --enable-worker --no-taints instead"
+        }
+        (2.., Storage::Local) => {
+            "must be 1 with kine on sqlite or embedded NATS, because each controller would have its own database; use \
+             etcd, or name a shared database in spec.k0sConfigSpec.k0s.spec.storage.kine.dataSource"
+        }
+        _ => return None,
+    };
+    Some(ValidationError::new("spec.replicas", replicas, remedy))
+}
+
+fn version(spec: &K0sControlPlaneSpec) -> Option<ValidationError> {
+    let version = spec.wanted_version().unwrap_or_default();
+    let remedy = match spec.k0s_version().and(text::numbers(version)) {
+        None if version.is_empty() => "is required; set it to a version of k0s such as v1.34.1+k0s.0",
+        None => "must look like v1.34.1+k0s.0",
+        Some([1, 31, 1]) => "this release of k0s is not supported; use v1.31.2 or later",
+        Some(_) => return None,
+    };
+    Some(ValidationError::new("spec.version", version, remedy))
+}
+
+fn strategy(spec: &K0sControlPlaneSpec) -> Option<ValidationError> {
+    let strategy = spec.update_strategy.unwrap_or_default();
+    (strategy != UpdateStrategy::InPlace && spec.storage() == Storage::Single).then(|| {
+        let remedy = "must be InPlace with --single, because no other controller can take over the data";
+        ValidationError::new("spec.updateStrategy", format!("{strategy:?}"), remedy)
+    })
+}
+
+fn infrastructure(spec: &K0sControlPlaneSpec) -> Option<ValidationError> {
+    let Some((reference, path)) = spec.infrastructure_ref() else {
+        let remedy =
+            "is required; name a template of infrastructure machines, such as a RemoteMachineTemplate";
+        return Some(ValidationError::new("spec.machineTemplate.spec.infrastructureRef", "", remedy));
+    };
+    let (field, value, remedy) = if reference.api_group.is_empty() || reference.api_group.contains('/') {
+        ("apiGroup", reference.api_group, "must be an API group such as infrastructure.cluster.x-k8s.io")
+    } else if !reference.kind.ends_with("Template") {
+        ("kind", reference.kind, "must be the kind of a template, such as RemoteMachineTemplate")
+    } else if !is_name(&reference.name) {
+        ("name", reference.name, "must be the name of a template in this namespace")
+    } else {
+        return None;
+    };
+    Some(ValidationError::new(format!("{path}.{field}"), value, remedy))
+}
+
+fn naming(spec: &K0sControlPlaneSpec) -> Option<ValidationError> {
+    let name = |random| spec.uncut_machine_name("a", "a", random);
+    let remedy = if !is_name(&name("b")) {
+        "must give a DNS name; use lower-case letters, digits, '-', {{ .random }}, {{ .cluster.name }} and \
+         {{ .k0sControlPlane.name }}"
+    } else if name("b") == name("c") {
+        "must contain {{ .random }}, so that each Machine gets a name of its own"
+    } else {
+        return None;
+    };
+    Some(ValidationError::new("spec.machineNaming.template", spec.naming_template(), remedy))
+}
+
+/// Whether an object can have this name, apart from its length.
+fn is_name(name: &str) -> bool {
+    name.split('.').all(|label| {
+        let allowed = label.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'));
+        allowed && !label.is_empty() && label.trim_matches('-') == label
+    })
+}

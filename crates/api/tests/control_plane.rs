@@ -1,0 +1,98 @@
+//! Errors and effective values of the spec of a K0sControlPlane.
+
+#![allow(clippy::unwrap_used, reason = "a test that cannot continue has failed")]
+
+use api::K0sControlPlaneSpec;
+use cluster_api::Validate as _;
+use serde_json::{Value, json};
+
+/// A valid spec in which these fields are replaced.
+fn spec(fields: &Value) -> K0sControlPlaneSpec {
+    let template = json!({"apiVersion": "infrastructure.cluster.x-k8s.io/v1beta1", "kind": "RemoteMachineTemplate", "name": "t", "namespace": "default"});
+    let mut spec = json!({"version": "v1.36.3", "k0sConfigSpec": {}, "machineTemplate": {"infrastructureRef": template}});
+    spec.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+    serde_json::from_value(spec).unwrap()
+}
+
+fn kine(source: &str) -> Value {
+    json!({"k0s": {"spec": {"storage": {"type": "kine", "kine": {"datasource": source}}}}})
+}
+
+#[test]
+fn each_error_names_field_value_and_remedy() {
+    let single = json!({"args": ["--single=true"]});
+    let machine = json!({"infrastructureRef": {"apiGroup": "g.io", "kind": "RemoteMachine", "name": "t"}});
+    for (fields, begins) in [
+        (json!({"replicas": 0}), r#"spec.replicas: "0": must be at least 1"#),
+        (json!({"replicas": 3, "k0sConfigSpec": single}), r#"spec.replicas: "3": must be 1 with --single"#),
+        (
+            json!({"replicas": 2, "k0sConfigSpec": kine("")}),
+            r#"spec.replicas: "2": must be 1 with kine on sqlite"#,
+        ),
+        (
+            json!({"updateStrategy": "Recreate", "k0sConfigSpec": single}),
+            r#"spec.updateStrategy: "Recreate": must be InPlace"#,
+        ),
+        (json!({"version": null}), "spec.version: is required"),
+        (json!({"version": "v1.36"}), r#"spec.version: "v1.36": must look like"#),
+        (json!({"version": "v1.31.1"}), r#"spec.version: "v1.31.1": this release"#),
+        (
+            json!({"k0sConfigSpec": {"k0s": {"spec": {"netwrok": {}}}}}),
+            "spec.k0sConfigSpec.k0s.spec.netwrok: k0s v1.36.3+k0s.0 does not know",
+        ),
+        (
+            json!({"k0sConfigSpec": {"provisioner": {"platform": "windows"}}}),
+            "spec.k0sConfigSpec.provisioner.platform: ",
+        ),
+        (json!({"machineTemplate": {}}), "spec.machineTemplate.spec.infrastructureRef: is required"),
+        (
+            json!({"machineTemplate": machine}),
+            r#"spec.machineTemplate.infrastructureRef.kind: "RemoteMachine": must be"#,
+        ),
+        (json!({"machineNaming": {"template": "a"}}), r#"spec.machineNaming.template: "a": must contain"#),
+        (
+            json!({"machineNaming": {"template": "{{.random}}{{.x}}"}}),
+            r#"spec.machineNaming.template: "{{.random}}{{.x}}": must give a DNS name"#,
+        ),
+        (json!({"remediation": {"maxRetry": 1}}), "spec.remediation: has no effect in this release yet"),
+        (json!({"rollout": {"after": "2026-01-01T00:00:00Z"}}), "spec.rollout.after: has no effect"),
+        (json!({"restore": {}}), "spec.restore: has no effect"),
+    ] {
+        let errors = spec(&fields).errors();
+        assert!(errors.len() == 1 && errors[0].to_string().starts_with(begins), "{fields}: {errors:?}");
+    }
+}
+
+#[test]
+fn an_even_number_of_replicas_is_valid_and_gets_a_warning_with_etcd() {
+    for (fields, warned) in [
+        (json!({"replicas": 2}), true),
+        (json!({"replicas": 3}), false),
+        (json!({"replicas": 2, "k0sConfigSpec": kine("postgres://db")}), false),
+    ] {
+        let spec = spec(&fields);
+        assert_eq!((spec.errors(), spec.warning().is_some()), (Vec::new(), warned), "{fields}");
+    }
+}
+
+#[test]
+fn the_template_is_found_in_either_place_and_the_newer_one_wins() {
+    let mut spec = spec(&json!({}));
+    assert!(spec.infrastructure_ref().unwrap().0.is(
+        "infrastructure.cluster.x-k8s.io",
+        "RemoteMachineTemplate",
+        "t"
+    ));
+    let newer = json!({"infrastructureRef": {"apiGroup": "g.io", "kind": "ATemplate", "name": "a"}});
+    spec.machine_template.spec = serde_json::from_value(newer).unwrap();
+    assert!(spec.infrastructure_ref().unwrap().0.is("g.io", "ATemplate", "a"));
+}
+
+#[test]
+fn names_of_machines_follow_the_template_and_keep_their_random_part_when_they_are_cut() {
+    let plain = spec(&json!({}));
+    assert_eq!(plain.machine_name("cp", "c", "bcdfg"), "cp-bcdfg");
+    assert_eq!(plain.machine_name(&"n".repeat(70), "c", "bcdfg"), "n".repeat(58) + "bcdfg");
+    let own = spec(&json!({"machineNaming": {"template": "{{ .cluster.name }}-{{.random}}-x"}}));
+    assert_eq!(own.machine_name("cp", "c", "bcdfg"), "c-bcdfg-x");
+}

@@ -1,0 +1,81 @@
+//! Data that exists already: PVCs and the record of etcd's members.
+
+use reconcile::ConditionStatus;
+
+use super::settled::{ETCD, condition, settled};
+use super::world::{after, effects, with_spec};
+use crate::cluster::observe::Observed;
+use crate::cluster::plan::plan;
+
+/// H-36.
+#[test]
+fn volumes_of_a_former_cluster_are_not_used_unless_the_user_says_so() {
+    let mut seen = settled(ETCD);
+    seen.etcd = None;
+    for claim in &mut seen.claims {
+        claim.labels.insert("k0smotron.io/cluster-uid".into(), "former".into());
+    }
+    assert_eq!(condition(&plan(&seen), "Reconciled").reason, "VolumesOfFormerCluster");
+    seen.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
+    assert_eq!(condition(&plan(&seen), "Reconciled").status, ConditionStatus::True);
+    // The CAs were deleted with the former cluster.
+    let mut new = with_spec(ETCD);
+    (new.claims, new.origin.annotations) = (seen.claims, seen.origin.annotations);
+    assert!(effects(&plan(&new)).iter().any(|effect| effect.starts_with("MakeKeys")));
+    new.claims[0].labels.insert("k0smotron.io/cluster-uid".into(), new.origin.uid.clone());
+    assert_eq!(condition(&plan(&new), "CertificatesAvailable").reason, "CALost");
+}
+
+/// H-36: PVCs get their label when they have a volume. If the StatefulSet is deleted before, they stay without one.
+#[test]
+fn a_pvc_that_never_had_a_volume_does_not_count_as_one_of_a_former_cluster() {
+    let mut seen = settled(ETCD);
+    seen.etcd = None;
+    for claim in &mut seen.claims {
+        claim.labels.clear();
+        claim.fact.phase = "Pending".into();
+        claim.fact.volume.clear();
+    }
+    assert_eq!(condition(&plan(&seen), "Reconciled").status, ConditionStatus::True);
+    seen.claims[0].fact.volume = "promised".into();
+    assert_eq!(condition(&plan(&seen), "Reconciled").reason, "VolumesOfFormerCluster");
+}
+
+/// Another write between two of the scheduler would send the pod back to its queue, which takes seconds.
+#[test]
+fn a_pvc_is_not_labelled_before_it_has_its_volume() {
+    let mut seen = settled(ETCD);
+    let claim = seen.claims[0].name.clone();
+    seen.claims[0].labels.clear();
+    let labelled = |seen: &Observed| {
+        effects(&plan(seen)).iter().any(|effect| effect.contains(&format!("PersistentVolumeClaim {claim}")))
+    };
+    assert!(labelled(&seen));
+    seen.claims[0].fact.phase = "Pending".into();
+    assert!(labelled(&seen), "its pod is Ready");
+    seen.etcd_pods[0].fact.ready_since = None;
+    assert!(!labelled(&seen));
+}
+
+/// H-30.
+#[test]
+fn a_deleted_etcd_statefulset_comes_back_at_its_recorded_size() {
+    let mut seen = settled(ETCD);
+    seen.etcd = None;
+    seen.spec.replicas = Some(1);
+    let next = plan(&seen);
+    assert_eq!(after(seen, &next).etcd.unwrap().fact.replicas, 3);
+}
+
+/// H-30.
+#[test]
+fn without_a_record_data_is_never_started_as_a_new_cluster() {
+    let mut seen = settled(ETCD);
+    seen.config_maps.clear();
+    seen.etcd = None;
+    seen.etcd_pods.clear();
+    let next = plan(&seen);
+    assert_eq!(condition(&next, "EtcdHealthy").reason, "MembershipUnknown");
+    assert!(!effects(&next).iter().any(|effect| effect.contains("etcd-members")));
+    assert_eq!(after(seen, &next).etcd.unwrap().fact.replicas, 3, "members with data start by themselves");
+}

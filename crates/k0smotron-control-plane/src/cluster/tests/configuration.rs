@@ -1,0 +1,123 @@
+//! The k0s configuration, and errors in a spec.
+
+use std::time::Duration;
+
+use cluster_api::ValidationError;
+use jiff::SignedDuration;
+use reconcile::{Effect, Next};
+use workload::PushFailure;
+use workload::Reach;
+
+use super::settled::{SQLITE, condition, settled};
+use super::world::{after, effects, exposed, with_keys, with_spec};
+use crate::cluster::act::Action;
+use crate::cluster::observe::{Observed, Source, WorkloadFacts};
+use crate::cluster::plan::plan;
+use crate::cluster::template::NETWORK;
+
+#[test]
+fn a_version_may_be_written_without_v() {
+    let image = |spec| settled(spec).control_plane.unwrap().fact.image().unwrap();
+    assert!(image("version: 1.36.3\nstorage: {type: kine}").ends_with("k0s:v1.36.3-k0s.0"));
+    let own = "version: 1.36.3\nimage: registry.local/mine\nstorage: {type: kine}";
+    assert_eq!(image(own), "registry.local/mine:1.36.3-k0s.0");
+}
+
+/// H-34.
+#[test]
+fn a_missing_data_source_is_named_and_the_pods_stay() {
+    let mut seen = with_spec("storage: {type: kine, kine: {dataSourceSecretName: db}}");
+    seen.source = Source::Missing("Secret db does not exist".into());
+    let plan = plan(&exposed(with_keys(seen)));
+    assert_eq!(condition(&plan, "Reconciled").reason, "DataSourceMissing");
+    assert!(!effects(&plan).iter().any(|effect| effect.contains("StatefulSet")));
+}
+
+/// H-16.
+#[test]
+fn a_dynamic_change_is_applied_in_the_workload_cluster_and_restarts_nothing() {
+    let mut seen = settled(SQLITE);
+    let template = seen.control_plane.clone().unwrap().fact.template;
+    seen.spec.k0s_config =
+        serde_json::from_value(serde_json::json!({"spec": {"network": {"kuberouter": {"mtu": 1400}}}}))
+            .unwrap();
+    seen.workload = Some(Reach::Yes(WorkloadFacts { uid: "workload".into(), kubelets: Vec::new() }));
+    let next = plan(&seen);
+    assert!(matches!(next.effects.last(), Some(Effect::Act(Action::PushConfig(_)))), "{:?}", effects(&next));
+    // The last valid spec, which is followed instead, may be older than what the workload cluster has.
+    let refused = Observed { refused: vec![ValidationError::new("spec", "", "refused")], ..seen.clone() };
+    assert!(!effects(&plan(&refused)).iter().any(|effect| effect.starts_with("PushConfig")));
+    assert_eq!(after(seen, &next).control_plane.unwrap().fact.template, template);
+}
+
+#[test]
+fn a_refused_dynamic_configuration_is_tried_again_later_and_forgotten_when_it_is_reverted() {
+    let mut seen = settled(SQLITE);
+    let applied = seen.spec.k0s_config.clone();
+    let other = serde_json::json!({"spec": {"network": {"kuberouter": {"mtu": 1400}}}});
+    seen.spec.k0s_config = serde_json::from_value(other).unwrap();
+    seen.workload = Some(Reach::Yes(WorkloadFacts { uid: "workload".into(), kubelets: Vec::new() }));
+    let next = plan(&seen);
+    let Some(Effect::Act(Action::PushConfig(config))) = next.effects.last() else {
+        panic!("{:?}", effects(&next));
+    };
+    seen.push_failed = Some(PushFailure {
+        digest: config.digest.clone(),
+        refused: true,
+        message: "no".into(),
+        times: 1,
+        again: seen.now.checked_add(SignedDuration::from_secs(2)).unwrap(),
+    });
+    let pushes = |seen: &Observed| effects(&plan(seen)).iter().any(|effect| effect.starts_with("PushConfig"));
+    assert!(!pushes(&seen));
+    assert_eq!(condition(&plan(&seen), "ConfigApplied").reason, "Rejected");
+    assert!(matches!(plan(&seen).next, Next::In(soon) if soon <= Duration::from_secs(2)));
+    let later = Observed { now: seen.push_failed.as_ref().unwrap().again, ..seen.clone() };
+    assert!(pushes(&later));
+    seen.spec.k0s_config = applied;
+    assert_eq!(condition(&plan(&seen), "ConfigApplied").reason, "Applied");
+}
+
+/// If k0s does not start with a dynamic setting, the workload cluster is not there to receive a correction.
+#[test]
+fn a_restart_that_the_user_asks_for_brings_the_current_configuration() {
+    let mut seen = settled(SQLITE);
+    assert!(!effects(&plan(&seen)).iter().any(|effect| effect.starts_with("WriteConfig")));
+    seen.origin.annotations.insert("k0smotron.io/restart-at".into(), "now".into());
+    let next = effects(&plan(&seen));
+    assert!(next.iter().any(|effect| effect.starts_with("WriteConfig")), "{next:?}");
+}
+
+#[test]
+fn an_invalid_field_is_named_with_its_path_and_nothing_is_written() {
+    let plan = plan(&with_spec("version: nonsense\nstorage: {type: kine}"));
+    let reconciled = condition(&plan, "Reconciled");
+    assert_eq!((reconciled.reason.as_str(), plan.effects.len()), ("InvalidSpec", 0));
+    assert!(reconciled.message.contains("spec.version"), "{}", reconciled.message);
+}
+
+/// K0S-7.
+#[test]
+fn an_unknown_field_of_the_k0s_configuration_is_named() {
+    let plan = plan(&with_spec(&format!("{SQLITE}\nk0sConfig: {{spec: {{netwrok: {{}}}}}}")));
+    let reconciled = condition(&plan, "Reconciled");
+    assert_eq!(reconciled.reason, "InvalidSpec");
+    assert!(reconciled.message.contains("netwrok"), "{}", reconciled.message);
+}
+
+#[test]
+fn a_change_of_the_network_of_a_cluster_that_exists_is_refused() {
+    let config = "\nk0sConfig: {spec: {network: {podCIDR: 10.1.0.0/16}}}";
+    let mut seen = settled(SQLITE);
+    assert!(seen.control_plane.as_ref().unwrap().annotation(NETWORK).unwrap().contains("10.244.0.0/16"));
+    seen.spec = with_spec(&format!("{SQLITE}{config}")).spec;
+    let refused = plan(&seen);
+    let reconciled = condition(&refused, "Reconciled");
+    assert_eq!(reconciled.reason, "InvalidSpec");
+    let beginning = "spec.k0sConfig.spec.network.podCIDR: cannot change from \"10.244.0.0/16\"";
+    assert!(reconciled.message.starts_with(beginning), "{}", reconciled.message);
+    assert!(refused.all_effects().next().is_none(), "{:?}", effects(&refused));
+    // An older release did not record the network.
+    seen.control_plane.as_mut().unwrap().annotations.remove(NETWORK);
+    assert_ne!(condition(&plan(&seen), "Reconciled").reason, "InvalidSpec");
+}

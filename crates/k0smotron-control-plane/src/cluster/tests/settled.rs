@@ -1,0 +1,47 @@
+//! Settled clusters, in which tests change one fact.
+
+use workload::Reach;
+
+use super::world::{after, serving};
+use crate::cluster::etcd::{Member, MemberList};
+use crate::cluster::objects::config::dynamic_part;
+use crate::cluster::observe::Observed;
+use crate::cluster::plan::{ClusterPlan, plan};
+use crate::cluster::wanted::{Running, Wanted};
+
+pub const SQLITE: &str = "version: v1.36.3+k0s.2\nstorage: {type: kine}";
+pub const ETCD: &str = "version: v1.36.3+k0s.2\nreplicas: 3";
+
+pub fn condition<'a>(plan: &'a ClusterPlan, type_: &str) -> &'a reconcile::Condition {
+    plan.conditions.iter().find(|condition| condition.type_ == type_).unwrap()
+}
+
+/// A cluster with this spec for which nothing is to do.
+pub fn settled(spec: &str) -> Observed {
+    let mut seen = serving(spec);
+    let wanted = Wanted::of(seen.origin.clone(), &seen.spec, &Running::default(), &seen.operator).unwrap();
+    let (_, digest) = dynamic_part(&wanted);
+    seen.pushed = Some(api::hosted::DynamicConfigStatus { digest, workload_uid: Some("workload".into()) });
+    seen.status.ready_replicas = Some(1);
+    if seen.etcd.is_some() {
+        seen.members = Some(Reach::Yes(three_members()));
+        for _ in 0..2 {
+            let next = plan(&seen);
+            seen = after(seen, &next);
+        }
+        seen.members = None;
+    }
+    seen
+}
+
+/// The answer of etcd if all three members have started.
+pub fn three_members() -> MemberList {
+    let member = |n: i32| Member {
+        name: format!("kmc-one-etcd-{n}"),
+        id: n.to_string(),
+        started: true,
+        leader: n == 2,
+        learner: false,
+    };
+    MemberList { cluster: "c".into(), members: (0..3).map(member).collect() }
+}

@@ -1,0 +1,60 @@
+//! Objects that belong to somebody else: applying a part of one, and reading Secrets and ConfigMaps.
+
+use anyhow::Context as _;
+use k8s_openapi::api::core::v1::{ConfigMap, Secret};
+use kube::api::DynamicObject;
+use kube::{Api, Client};
+use serde_json::Value;
+
+use crate::effect::ObjectId;
+
+/// A part of an existing object, for a server-side apply. `body` has the fields beside `metadata`, such as `spec`.
+/// Because of the uid, the apply does not bring back an object that has just been deleted.
+pub fn part_of(what: &ObjectId, uid: &str, body: Value) -> DynamicObject {
+    let mut object = DynamicObject::new(&what.name, &what.resource).data(body);
+    object.metadata.namespace.clone_from(&what.namespace);
+    object.metadata.uid = Some(uid.to_owned());
+    object
+}
+
+/// A Secret with its data, which no cache keeps; `None` if it does not exist.
+pub async fn read_secret(client: &Client, namespace: &str, name: &str) -> anyhow::Result<Option<Secret>> {
+    let found = Api::namespaced(client.clone(), namespace).get_opt(name).await;
+    found.with_context(|| format!("cannot read Secret {namespace}/{name}"))
+}
+
+/// A kind that holds values by key.
+#[derive(Clone, Copy, Debug)]
+pub enum Holder {
+    /// A Secret.
+    Secret,
+    /// A ConfigMap, with `data` and `binaryData`.
+    ConfigMap,
+}
+
+/// One value, or the object or key that does not exist, for a message.
+pub async fn read_value(
+    client: &Client,
+    kind: Holder,
+    namespace: &str,
+    name: &str,
+    key: &str,
+) -> anyhow::Result<Result<Vec<u8>, String>> {
+    let object = format!("{kind:?} {namespace}/{name}");
+    let found = match kind {
+        Holder::Secret => {
+            read_secret(client, namespace, name).await?.map(|secret| Some(secret.data?.remove(key)?.0))
+        }
+        Holder::ConfigMap => {
+            let found = Api::<ConfigMap>::namespaced(client.clone(), namespace).get_opt(name).await;
+            found.with_context(|| format!("cannot read {object}"))?.map(|map| {
+                let text = map.data.and_then(|mut data| data.remove(key));
+                text.map(String::into_bytes).or_else(|| Some(map.binary_data?.remove(key)?.0))
+            })
+        }
+    };
+    Ok(match found {
+        Some(value) => value.ok_or_else(|| format!("key {key:?} of {object}")),
+        None => Err(object),
+    })
+}

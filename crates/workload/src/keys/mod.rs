@@ -1,0 +1,114 @@
+//! The keys of a cluster: three CAs, the key pair for service accounts, and the kubeconfig of its administrator.
+//!
+//! Promises: a CA that may be trusted is never generated again (H-9). Secrets of users are used as they are, with or
+//! without labels. A kubeconfig of ours is renewed and repaired.
+//!
+//! A control plane on machines calls [`Keys::observe`], [`check`] and [`Keys::act`]. Hosted control planes have more
+//! Secrets and let users name them, so they call the functions for single Secrets of which these consist.
+
+mod issue;
+mod rules;
+#[cfg(test)]
+mod tests;
+mod verdict;
+mod wanted;
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use anyhow::Context as _;
+use cluster_api::names::kubeconfig_secret;
+use reconcile::{Cache, Context, Key, Reads, Reconcile, Triggers};
+
+use crate::{References, SecretFact};
+
+pub use issue::{create_cas, issue_kubeconfig, pair_data, read_ca, secret_body};
+pub use rules::{CaState, ISSUED_FOR, KubeconfigState, Purpose, check_ca, check_expiry, issued};
+pub use verdict::{Action, KeyFacts, Verdict, check};
+pub use wanted::Wanted;
+
+/// Reads and writes the Secrets for the control planes of one controller.
+#[derive(Clone, Debug)]
+pub struct Keys {
+    context: Context,
+    secrets: Cache<SecretFact>,
+    unlabelled: References,
+    /// The names of the Secrets of each control plane.
+    followed: Arc<Mutex<HashMap<Key, Vec<String>>>>,
+}
+
+impl Keys {
+    /// Adds to `triggers` that a control plane is reconciled when a Secret that it has observed changes.
+    pub fn new(context: &Context, triggers: Triggers) -> (Self, Triggers) {
+        let (unlabelled, changed) = References::new(context);
+        let keys = Self {
+            context: context.clone(),
+            secrets: crate::secrets(context),
+            unlabelled,
+            followed: Arc::default(),
+        };
+        let shared = keys.clone();
+        let triggers = triggers.signal(changed).by(&keys.secrets, move |change| {
+            let (followed, Key { namespace, name }) = (shared.followed(), &change.key);
+            let concerned =
+                followed.iter().filter(|(who, names)| who.namespace == *namespace && names.contains(name));
+            concerned.map(|(who, _)| who.clone()).collect()
+        });
+        (keys, triggers)
+    }
+
+    /// The Secrets of the Cluster of this name. Only those that the cache lacks cost a request.
+    pub async fn observe<K>(&self, reconcile: &Reconcile<K>, cluster: &str) -> anyhow::Result<KeyFacts> {
+        let mut names = Purpose::ALL.map(|purpose| purpose.secret(cluster)).to_vec();
+        names.push(kubeconfig_secret(cluster));
+        self.followed().insert(reconcile.key.clone(), names.clone());
+        let (mut facts, mut unlabelled) = (KeyFacts::default(), Vec::new());
+        for name in names {
+            let key = Key::new(&*reconcile.key.namespace, &*name);
+            let found = match self.secrets.get(&key) {
+                Some(cached) if reconcile.reads == Reads::Cached => Some(cached),
+                _ => self.secrets.get_live(&key).await?,
+            };
+            let Some(found) = found else { continue };
+            if cluster_api::cluster_name_label(&found.meta).is_none() {
+                unlabelled.push(name.clone());
+            }
+            facts.0.insert(name, (found.meta.clone(), found.fact.clone()));
+        }
+        self.unlabelled.follow(&reconcile.key, unlabelled);
+        Ok(facts)
+    }
+
+    /// Carries out the action of a verdict; `true` if that changed something.
+    pub async fn act<K>(
+        &self,
+        reconcile: &Reconcile<K>,
+        wanted: &Wanted,
+        action: &Action,
+    ) -> anyhow::Result<bool> {
+        let namespace = &reconcile.key.namespace;
+        match action {
+            Action::GenerateCas(purposes) => {
+                let cas =
+                    purposes.iter().map(|purpose| (*purpose, purpose.secret(&wanted.cluster))).collect();
+                create_cas(reconcile, cas, |name, pair| wanted.ca_secret(name, pair).within(namespace)).await
+            }
+            Action::WriteKubeconfig => {
+                let kubeconfig = wanted.kubeconfig().context("the Cluster has no endpoint")?;
+                let ca = Purpose::Ca.secret(&wanted.cluster);
+                let (text, ca) = issue_kubeconfig(self.context.client(), reconcile, &ca, &kubeconfig).await?;
+                reconcile.apply(&wanted.kubeconfig_secret(&text, &ca).within(namespace)).await
+            }
+        }
+    }
+
+    /// The control plane is gone.
+    pub fn forget(&self, who: &Key) {
+        self.followed().remove(who);
+        self.unlabelled.forget(who);
+    }
+
+    fn followed(&self) -> MutexGuard<'_, HashMap<Key, Vec<String>>> {
+        self.followed.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}

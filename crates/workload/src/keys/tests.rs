@@ -1,0 +1,115 @@
+//! Verdicts about the Secrets that the actions write.
+
+use std::sync::LazyLock;
+
+use cluster_api::ApiEndpoint;
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::Secret;
+use kube::ResourceExt as _;
+use kube::api::ObjectMeta;
+
+use super::*;
+
+const NOW: Timestamp = Timestamp::constant(1_800_000_000, 0);
+static CA: LazyLock<pki::PemPair> = LazyLock::new(|| pki::generate_ca(pki::CaKind::Cluster, NOW).unwrap());
+
+fn after(days: i64) -> Timestamp {
+    NOW + SignedDuration::from_hours(24 * days)
+}
+
+fn settled() -> (Wanted, KeyFacts) {
+    let wanted = Wanted {
+        cluster: "c".into(),
+        cluster_uid: "1".into(),
+        in_use: true,
+        endpoint: Some(ApiEndpoint { host: "fd00::1".into(), port: 6443 }),
+        labels: [("team".into(), "a".into()), ("cluster.x-k8s.io/cluster-name".into(), "other".into())]
+            .into(),
+        annotations: [("note".into(), "b".into())].into(),
+        ..Wanted::default()
+    };
+    let certificate = CA.certificate.as_bytes();
+    let ca = pki::Ca::parse(certificate, Some(CA.key.expose())).unwrap();
+    let text = wanted.kubeconfig().unwrap().issue(&ca, NOW).unwrap();
+    let mut objects = Purpose::ALL.map(|purpose| wanted.ca_secret(&purpose.secret("c"), &CA)).to_vec();
+    objects.push(wanted.kubeconfig_secret(&text, &pki::certificates_digest(certificate).unwrap()));
+    let secrets = objects.into_iter().map(|object| object.try_parse::<Secret>().unwrap());
+    let facts =
+        secrets.map(|secret| (secret.name_any(), (secret.metadata.clone(), SecretFact::from(&secret))));
+    (wanted, KeyFacts(facts.collect()))
+}
+
+/// The action after a change of what is wanted, or of the Secret of the kubeconfig.
+fn action(now: Timestamp, change: fn(&mut Wanted, &mut ObjectMeta, &mut SecretFact)) -> Option<Action> {
+    let (mut wanted, mut facts) = settled();
+    let (meta, fact) = facts.0.get_mut("c-kubeconfig").unwrap();
+    change(&mut wanted, meta, fact);
+    check(&wanted, &facts, now).action
+}
+
+#[test]
+fn nothing_is_due_until_half_of_the_kubeconfigs_year_has_passed() {
+    let (wanted, facts) = settled();
+    let (meta, kubeconfig) = &facts.0["c-kubeconfig"];
+    assert_eq!(cluster_api::cluster_name_label(meta), Some("c"));
+    assert_eq!(kubeconfig.server.as_deref(), Some("https://[fd00::1]:6443"));
+    let verdict = check(&wanted, &facts, NOW);
+    let timer = verdict.timer.unwrap();
+    assert_eq!(verdict, Verdict { available: true, timer: Some(timer), ..Verdict::default() });
+    assert!((after(182)..after(183)).contains(&timer));
+    assert_eq!(check(&wanted, &facts, timer).action, Some(Action::WriteKubeconfig));
+}
+
+#[test]
+fn h9_a_missing_ca_is_generated_only_before_the_cas_are_in_use() {
+    let (mut wanted, mut facts) = settled();
+    facts.0.remove("c-etcd");
+    let lost = check(&wanted, &facts, NOW);
+    assert_eq!((lost.available, lost.action), (false, None));
+    assert!(lost.problem.unwrap().starts_with("Secret c-etcd is missing; restore it"));
+    assert_eq!(check(&wanted, &facts, after(200)).action, Some(Action::WriteKubeconfig));
+    wanted.in_use = false;
+    let new = check(&wanted, &facts, NOW);
+    assert_eq!((new.available, new.action), (false, Some(Action::GenerateCas(vec![Purpose::Etcd]))));
+}
+
+#[test]
+fn a_ca_of_the_user_needs_no_label_but_its_key() {
+    let (mut wanted, mut facts) = settled();
+    wanted.in_use = false;
+    facts.0.get_mut("c-ca").unwrap().0 = ObjectMeta::default();
+    assert!(check(&wanted, &facts, NOW).available);
+    facts.0.get_mut("c-ca").unwrap().1.digests.remove("tls.key");
+    let verdict = check(&wanted, &facts, after(200));
+    assert_eq!((verdict.available, verdict.action), (false, None));
+}
+
+#[test]
+fn a_new_cluster_does_not_use_the_cas_of_a_deleted_control_plane() {
+    let (mut wanted, facts) = settled();
+    (wanted.in_use, wanted.owner.uid) = (false, "new".into());
+    let verdict = check(&wanted, &facts, NOW);
+    assert_eq!((verdict.available, verdict.action), (false, None));
+}
+
+#[test]
+fn the_kubeconfig_follows_endpoint_and_metadata_and_is_repaired() {
+    let due = Some(Action::WriteKubeconfig);
+    assert_eq!(action(NOW, |wanted, _, _| wanted.endpoint.as_mut().unwrap().port = 443), due);
+    assert_eq!(action(NOW, |wanted, _, _| wanted.labels.clear()), due);
+    assert_eq!(action(NOW, |wanted, _, _| wanted.annotations.clear()), due);
+    assert_eq!(action(NOW, |_, meta, _| meta.labels = None), due);
+    assert_eq!(action(NOW, |_, _, fact| (fact.digest, fact.validity) = ("edited".into(), None)), due);
+    assert_eq!(action(NOW, |wanted, _, _| wanted.endpoint = None), None);
+}
+
+#[test]
+fn a_foreign_kubeconfig_is_never_written_and_that_of_the_go_implementation_only_for_renewal() {
+    assert_eq!(action(after(400), |_, meta, _| meta.owner_references = None), None);
+    assert_eq!(action(after(400), |_, _, fact| fact.type_ = "Opaque".into()), None);
+    for (days, due) in [(0, false), (200, true)] {
+        let action =
+            action(after(days), |_, meta, _| drop(meta.annotations.as_mut().unwrap().remove(ISSUED_FOR)));
+        assert_eq!(action.is_some(), due);
+    }
+}

@@ -1,0 +1,124 @@
+//! What follows from the Secrets of a control plane on machines.
+
+use std::collections::BTreeMap;
+
+use cluster_api::names::{SECRET_TYPE, kubeconfig_secret};
+use jiff::{SignedDuration, Timestamp};
+use kube::api::ObjectMeta;
+use serde::{Deserialize, Serialize};
+
+use super::rules::{CaState, ISSUED_FOR, KubeconfigState, Purpose, check_ca, check_expiry};
+use super::wanted::Wanted;
+use crate::SecretFact;
+
+/// The Secrets that exist, by name.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct KeyFacts(pub(super) BTreeMap<String, (ObjectMeta, SecretFact)>);
+
+/// What [`super::Keys::act`] does.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Action {
+    /// Generate these CAs.
+    GenerateCas(Vec<Purpose>),
+    /// Issue the kubeconfig.
+    WriteKubeconfig,
+}
+
+/// The state of CAs and kubeconfig.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Verdict {
+    /// All CAs can be used, so machines may be created.
+    pub available: bool,
+    /// What is wrong with the first CA that cannot be used, with the remedy.
+    pub problem: Option<String>,
+    /// A message about CAs that expire within months. It changes once a week.
+    pub expiring: Option<String>,
+    /// What must be done now.
+    pub action: Option<Action>,
+    /// When to check again although nothing has changed.
+    pub timer: Option<Timestamp>,
+}
+
+impl Verdict {
+    fn sooner(&mut self, at: Option<Timestamp>) {
+        self.timer = [self.timer, at].into_iter().flatten().min();
+    }
+}
+
+/// Checks the Secrets. A problem with another CA does not keep the kubeconfig from being renewed.
+pub fn check(wanted: &Wanted, facts: &KeyFacts, now: Timestamp) -> Verdict {
+    let mut verdict = Verdict::default();
+    let (mut missing, mut cluster_ca) = (Vec::new(), None);
+    for purpose in Purpose::ALL {
+        let name = purpose.secret(&wanted.cluster);
+        let (meta, fact) = facts.0.get(&name).map(|(meta, fact)| (meta, fact)).unzip();
+        if !wanted.in_use && meta.is_some_and(|meta| is_left_over(wanted, meta)) {
+            let message =
+                format!("Secret {name} is about to be deleted; a new one is generated when it is gone");
+            verdict.problem.get_or_insert(message);
+            continue;
+        }
+        match check_ca(&name, fact, wanted.in_use) {
+            CaState::Usable if purpose == Purpose::Ca => {
+                cluster_ca = fact.and_then(|ca| ca.certificate.as_deref());
+            }
+            CaState::Usable => {}
+            CaState::Missing => missing.push(purpose),
+            CaState::Lost(message) | CaState::NoCertificate(message) | CaState::NoKey(message) => {
+                verdict.problem.get_or_insert(message);
+            }
+        }
+        let next = fact.and_then(|fact| check_expiry(&name, fact, now, &mut verdict.expiring));
+        verdict.sooner(next);
+    }
+    if verdict.problem.is_some() {
+        // A Secret that the user restores may lack the label by which Secrets are watched.
+        verdict.sooner(now.checked_add(SignedDuration::from_mins(1)).ok());
+    }
+    verdict.available = missing.is_empty() && verdict.problem.is_none();
+    if !missing.is_empty() {
+        verdict.action = Some(Action::GenerateCas(missing));
+    } else if let Some(ca) = cluster_ca.filter(|_| wanted.endpoint.is_some()) {
+        match kubeconfig(wanted, facts, ca, now) {
+            KubeconfigState::Due => verdict.action = Some(Action::WriteKubeconfig),
+            KubeconfigState::UpToDate(renewal) => verdict.sooner(renewal),
+            KubeconfigState::NotOurs => {}
+        }
+    }
+    verdict
+}
+
+/// Whether a Secret is being deleted, or belongs to a deleted control plane of the same name. A new cluster that used it
+/// would lose its CA to garbage collection.
+fn is_left_over(wanted: &Wanted, meta: &ObjectMeta) -> bool {
+    let ours = &wanted.owner;
+    meta.deletion_timestamp.is_some()
+        || matches!(meta.owner_references.as_deref(), Some([owner])
+            if owner.kind == ours.kind && owner.name == ours.name && owner.uid != ours.uid)
+}
+
+fn kubeconfig(wanted: &Wanted, facts: &KeyFacts, ca: &str, now: Timestamp) -> KubeconfigState {
+    let Some((meta, found)) = facts.0.get(&kubeconfig_secret(&wanted.cluster)) else {
+        return KubeconfigState::Due;
+    };
+    let annotation = meta.annotations.as_ref().and_then(|all| all.get(ISSUED_FOR)).map(String::as_str);
+    let owned = cluster_api::cluster_owner(meta).is_some_and(|owner| owner.uid == wanted.cluster_uid);
+    if !owned || found.type_ != SECRET_TYPE || (annotation.is_none() && found.validity.is_none()) {
+        return KubeconfigState::NotOurs;
+    }
+    let has = |found: Option<&BTreeMap<String, String>>, wanted: &BTreeMap<String, String>| {
+        wanted
+            .iter()
+            .all(|(key, value)| key == ISSUED_FOR || found.and_then(|all| all.get(key)) == Some(value))
+    };
+    if !has(meta.labels.as_ref(), &wanted.kubeconfig_labels())
+        || !has(meta.annotations.as_ref(), &wanted.annotations)
+    {
+        return KubeconfigState::Due;
+    }
+    // The Go implementation writes no annotation, and its kubeconfig stays while it works.
+    if annotation.is_none() && found.server == wanted.server() {
+        return KubeconfigState::by_age(found, now);
+    }
+    KubeconfigState::of(found, annotation, &wanted.issued_for(ca), now)
+}

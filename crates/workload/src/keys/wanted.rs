@@ -1,0 +1,95 @@
+//! The Secrets that a control plane on machines wants.
+
+use std::collections::BTreeMap;
+
+use cluster_api::ApiEndpoint;
+use cluster_api::names::{LABEL_CLUSTER_NAME, LABEL_WATCH_FILTER, SECRET_KEY_VALUE, kubeconfig_secret};
+use k8s_openapi::api::core::v1::Secret;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use kube::api::{ApiResource, DynamicObject};
+use pki::{ClientKubeconfig, PemPair, SecretBytes};
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::issue::{pair_data, secret_body};
+
+/// Everything that the Secrets of a cluster depend on.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Wanted {
+    /// The name of the Cluster.
+    pub cluster: String,
+    /// Its uid. It owns the kubeconfig.
+    pub cluster_uid: String,
+    /// The control plane, as the controller of generated CAs.
+    pub owner: OwnerReference,
+    /// The value of the control plane's watch-filter label.
+    pub watch_filter: Option<String>,
+    /// A host may have the CAs already, so none is generated any more.
+    pub in_use: bool,
+    /// The endpoint of the Cluster. There is no kubeconfig without it.
+    pub endpoint: Option<ApiEndpoint>,
+    /// The user's labels for the Secret of the kubeconfig.
+    pub labels: BTreeMap<String, String>,
+    /// The user's annotations for it.
+    pub annotations: BTreeMap<String, String>,
+}
+
+impl Wanted {
+    pub(super) fn server(&self) -> Option<String> {
+        self.endpoint.as_ref().map(|endpoint| format!("https://{endpoint}"))
+    }
+
+    pub(super) fn kubeconfig(&self) -> Option<ClientKubeconfig> {
+        Some(ClientKubeconfig {
+            cluster: self.cluster.clone(),
+            user: format!("{}-admin", self.cluster),
+            server: self.server()?,
+            proxy_url: None,
+            certificate: pki::cluster_admin("kubernetes-admin", &["system:masters".to_owned()], 365),
+        })
+    }
+
+    /// A digest of what the kubeconfig is issued for. It covers the metadata, so that a removed label is noticed.
+    pub(super) fn issued_for(&self, ca: &str) -> String {
+        k0s::digest(&json!([self.server(), ca, self.kubeconfig_labels(), self.annotations]))
+    }
+
+    pub(super) fn kubeconfig_labels(&self) -> BTreeMap<String, String> {
+        self.labels.clone().into_iter().chain(self.own_labels()).collect()
+    }
+
+    fn own_labels(&self) -> BTreeMap<String, String> {
+        let filter = self.watch_filter.clone().map(|value| (LABEL_WATCH_FILTER.to_owned(), value));
+        filter.into_iter().chain([(LABEL_CLUSTER_NAME.to_owned(), self.cluster.clone())]).collect()
+    }
+
+    pub(super) fn ca_secret(&self, name: &str, pair: &PemPair) -> DynamicObject {
+        let body = secret_body(&pair_data(pair), None, &mut BTreeMap::new());
+        secret(name, self.own_labels(), self.owner.clone(), body)
+    }
+
+    /// `ca` is the digest of the certificate of the CA that has issued `text`.
+    pub(super) fn kubeconfig_secret(&self, text: &SecretBytes, ca: &str) -> DynamicObject {
+        let owner = OwnerReference {
+            api_version: format!("{}/{}", cluster_api::GROUP, cluster_api::VERSION),
+            kind: "Cluster".to_owned(),
+            name: self.cluster.clone(),
+            uid: self.cluster_uid.clone(),
+            ..OwnerReference::default()
+        };
+        let mut annotations = self.annotations.clone();
+        let body =
+            secret_body(&[(SECRET_KEY_VALUE, text.expose())], Some(&self.issued_for(ca)), &mut annotations);
+        let mut object = secret(&kubeconfig_secret(&self.cluster), self.kubeconfig_labels(), owner, body);
+        object.metadata.annotations = Some(annotations);
+        object
+    }
+}
+
+fn secret(name: &str, labels: BTreeMap<String, String>, owner: OwnerReference, body: Value) -> DynamicObject {
+    let mut object = DynamicObject::new(name, &ApiResource::erase::<Secret>(&())).data(body);
+    object.metadata.labels = Some(labels);
+    object.metadata.owner_references = Some(vec![owner]);
+    object
+}
