@@ -23,6 +23,10 @@ const GRACE: Duration = Duration::from_secs(3);
 const GRACE_FAILURES: u32 = 2;
 /// The shortest time from the beginning of one round to the next, whatever a cluster does.
 const SHORTEST_ROUND: Duration = Duration::from_millis(250);
+/// More short rounds in a row than a starting cluster or a leaving controller causes.
+const MOST_SHORT_ROUNDS: u32 = 20;
+/// The interval of the rounds after that: as often as leases are renewed.
+const POLLING: Duration = Duration::from_secs(5);
 /// How often an unreachable cluster is tried, because its first controller may be about to start.
 const OFTEN: Duration = Duration::from_secs(1);
 /// For how long that is done: the time that a controller gets to start.
@@ -50,12 +54,18 @@ impl Followed for Seen {
             list_at: None,
             outage: None,
         };
+        let mut short_rounds = 0_u32;
         loop {
             let began = clock::instant();
             let interval = match follower.round().await {
                 Ok(()) => SHORTEST_ROUND,
                 Err(failure) => follower.failed(&failure),
             };
+            // Behind a proxy that passes lists but no watches, the rounds become polling, which must not be fast.
+            let was_listed = follower.outage.as_ref().is_none_or(|outage| outage.failures == 1);
+            short_rounds =
+                if was_listed && began.elapsed() < POLLING { short_rounds.saturating_add(1) } else { 0 };
+            let interval = if short_rounds > MOST_SHORT_ROUNDS { interval.max(POLLING) } else { interval };
             clock::sleep(interval.saturating_sub(began.elapsed())).await;
         }
     }
