@@ -6,6 +6,7 @@
 mod environment;
 mod http_get;
 mod isolate;
+mod machines;
 mod manager;
 mod ready;
 mod requests;
@@ -32,6 +33,8 @@ enum Command {
     Scale(scale::Args),
     /// Compares a hosted control plane with the same pods applied by hand, on real pods
     Ready(ready::Args),
+    /// Compares a K0sControlPlane on hosts with the same joins by shell commands, and measures its requests and memory
+    Machines(machines::Args),
     /// Measures how much objects are delayed by others whose workload cluster, etcd or host does not answer
     Unresponsive(unresponsive::Args),
 }
@@ -43,6 +46,7 @@ async fn main() -> Result<()> {
     match CommandLine::parse().command {
         Command::Scale(args) => scale::run(args).await,
         Command::Ready(args) => ready::run(args).await,
+        Command::Machines(args) => Box::pin(machines::run(args)).await,
         Command::Unresponsive(args) => Box::pin(unresponsive::run(args)).await,
     }
 }

@@ -42,9 +42,23 @@ impl Demo {
         ssh_key: &Path,
         edit: impl Fn(&mut Value),
     ) -> Result<()> {
+        let variables = [("REMOTE_MACHINE_ADDRESS", machine.address.to_string())];
+        let mut objects = self.generate(bed, "cluster-template-hcp.yaml", ssh_key, &variables)?;
+        objects.iter_mut().for_each(edit);
+        self.apply_objects(bed, &objects)
+    }
+
+    /// The objects that clusterctl generates from a file in `templates/`, adapted to the test bed.
+    pub fn generate(
+        &self,
+        bed: &Bed,
+        template: &str,
+        ssh_key: &Path,
+        variables: &[(&str, String)],
+    ) -> Result<Vec<Value>> {
         let key = fs::read(ssh_key).with_context(|| format!("cannot read {}", ssh_key.display()))?;
         let kubernetes = bed.k0s.version.split('+').next().unwrap_or_default();
-        let template = repo::root().join("templates/cluster-template-hcp.yaml");
+        let template = repo::root().join("templates").join(template);
         let out = Command::new(tools::path(Tool::Clusterctl)?)
             .args(["generate", "cluster", &self.name, "--target-namespace", &self.namespace])
             .args(["--kubernetes-version", kubernetes, "--from"])
@@ -54,7 +68,7 @@ impl Demo {
             .env("CLUSTERCTL_DISABLE_VERSIONCHECK", "true")
             .env("XDG_CONFIG_HOME", bed.cluster.dir())
             .env("SSH_PRIVATE_KEY", STANDARD.encode(key))
-            .env("REMOTE_MACHINE_ADDRESS", machine.address.to_string())
+            .envs(variables.iter().cloned())
             .output()
             .context("cannot run clusterctl")?;
         ensure!(
@@ -67,8 +81,12 @@ impl Demo {
             serde_saphyr::from_multiple(&text).context("cannot parse the generated cluster")?;
         for object in &mut objects {
             adapt_to_test_bed(object, &bed.k0s)?;
-            edit(object);
         }
+        Ok(objects)
+    }
+
+    /// Applies objects with one `kubectl apply`.
+    pub fn apply_objects(&self, bed: &Bed, objects: &[Value]) -> Result<()> {
         let file = bed.cluster.dir().join(format!("{}-{}.json", self.namespace, self.name));
         fs::write(
             &file,
@@ -211,10 +229,26 @@ pub fn config(k0s: &K0s) -> Result<Value> {
 /// Changes the spec of a control plane so that hosts of the test bed can be its workers.
 pub fn for_workers(spec: &mut Value, k0s: &K0s) -> Result<()> {
     spec["k0sConfig"] = config(k0s)?;
-    if HostImages::of(k0s)? == HostImages::Substitutes {
-        spec["controlPlaneFlags"] = json!([format!("--disable-components={METRICS_SERVER}")]);
+    if let Some(flag) = disabled_components(k0s)? {
+        spec["controlPlaneFlags"] = json!([flag]);
     }
     Ok(())
+}
+
+/// The flag that turns off the components of k0s for which hosts have no image, if there are any.
+fn disabled_components(k0s: &K0s) -> Result<Option<String>> {
+    let substitutes = HostImages::of(k0s)? == HostImages::Substitutes;
+    Ok(substitutes.then(|| format!("--disable-components={METRICS_SERVER}")))
+}
+
+/// The arguments with which k0s runs a kubelet on a host of the test bed.
+pub const WORKER_ARGS: [&str; 2] =
+    ["--ignore-pre-flight-checks", "--cri-socket=remote:unix:///run/containerd/containerd.sock"];
+
+fn adapt_worker(spec: &mut Value, version: &str) {
+    spec["preInstalledK0s"] = true.into();
+    spec["version"] = version.into();
+    spec["args"] = json!(WORKER_ARGS);
 }
 
 /// Changes an object of a cluster for hosts of the test bed: they have cgroups of version 1, their own containerd,
@@ -229,14 +263,19 @@ pub fn adapt_to_test_bed(object: &mut Value, k0s: &K0s) -> Result<()> {
             }
             for_workers(&mut object["spec"], k0s)?;
         }
-        Some("K0sWorkerConfig") => {
-            object["spec"]["preInstalledK0s"] = true.into();
-            object["spec"]["version"] = version.into();
-            object["spec"]["args"] = json!([
-                "--ignore-pre-flight-checks",
-                "--cri-socket=remote:unix:///run/containerd/containerd.sock",
-            ]);
+        Some("K0sControlPlane") => {
+            if !version.ends_with("+k0s.0") {
+                object["spec"]["version"] = version.into();
+            }
+            let spec = &mut object["spec"]["k0sConfigSpec"];
+            spec["preInstalledK0s"] = true.into();
+            spec["k0s"] = config(k0s)?;
+            let args = spec["args"].as_array_mut().context("the controllers have no arguments")?;
+            args.extend(WORKER_ARGS.map(Value::from));
+            args.extend(disabled_components(k0s)?.map(Value::from));
         }
+        Some("K0sWorkerConfig") => adapt_worker(&mut object["spec"], version),
+        Some("K0sWorkerConfigTemplate") => adapt_worker(&mut object["spec"]["template"]["spec"], version),
         _ => {}
     }
     Ok(())

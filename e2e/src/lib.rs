@@ -13,6 +13,7 @@ pub mod images;
 pub mod k0s;
 pub mod kubeconfigs;
 pub mod machines;
+pub mod pool;
 pub mod progress;
 pub mod repo;
 mod run;

@@ -8,6 +8,7 @@
 mod etcd;
 mod hosts;
 mod joining;
+mod machines;
 mod rights;
 mod shown;
 mod silence;
@@ -18,47 +19,77 @@ mod troubles;
 
 use std::time::Duration;
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use e2e::demo::Demo;
+use machines::OnMachines;
 use storage::Storages;
 use support::{Fleet, TestRun};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
+    match std::env::var("K0SMOTRON_SCENARIO").unwrap_or_default().as_str() {
+        "" => Box::pin(all_scenarios()).await,
+        "machines" => Box::pin(only_the_control_plane_on_machines()).await,
+        other => bail!("K0SMOTRON_SCENARIO={other}: set it to `machines`, or unset it to run all scenarios"),
+    }
+}
+
+/// How long settled clusters are watched: longer than all timers of up to a minute.
+fn window() -> Duration {
+    Duration::from_secs(if testbed::is_long_run() { 300 } else { 60 })
+}
+
+async fn only_the_control_plane_on_machines() -> Result<()> {
     let run = TestRun::start().await?;
-    let fleet = Fleet::start(&run).await?;
+    let fleet = Fleet::start(&run, machines::hosts()).await?;
+    let on_machines = OnMachines::comes_up(&run, &fleet.machines).await?;
+    let silence = silence::settled_clusters_cost_no_request_and_a_restart_writes_nothing(&run, window());
+    on_machines.explain_failure(silence).await?;
+    on_machines.changes_and_is_deleted().await?;
+    rights::no_manager_lacks_a_right(&run)?;
+    fleet.stop().await
+}
+
+async fn all_scenarios() -> Result<()> {
+    let run = TestRun::start().await?;
+    let fleet = Fleet::start(&run, 2 + machines::hosts()).await?;
     let demo = Demo { name: "first".into(), namespace: "default".into() };
 
     template::a_cluster_comes_up_from_the_template(&run, &fleet, &demo).await?;
     shown::clusterctl_and_kubectl_show_a_healthy_cluster(&run, &demo).await?;
     template::pods_logs_exec_and_services_work_through_the_hosted_control_plane(&run, &demo).await?;
-    let storages = Storages::come_up(&run).await?;
-    storages.keep_their_data(&run).await?;
+    let storages = async {
+        let storages = Storages::come_up(&run).await?;
+        storages.keep_their_data(&run).await?;
+        Ok(storages)
+    };
+    let (storages, on_machines) =
+        tokio::try_join!(storages, OnMachines::comes_up(&run, &fleet.machines[2..]))?;
     template::the_pods_of_k0s_are_ready_and_names_resolve(&run, &demo).await?;
-    // Longer than all timers of up to a minute.
-    let window = Duration::from_secs(if testbed::is_long_run() { 300 } else { 60 });
-    silence::settled_clusters_cost_no_request_and_a_restart_writes_nothing(&run, window).await?;
+    silence::settled_clusters_cost_no_request_and_a_restart_writes_nothing(&run, window()).await?;
 
-    tokio::try_join!(
-        troubles::hosted_clusters_report_their_errors_and_recover(&run),
-        joining::a_worker_joins_by_hand_with_a_token(&run, &fleet),
-    )?;
-
-    // The scenario with errors of a host mostly waits, so scenarios of control planes run at the same time.
-    let control_planes = async {
-        storages.delete(&run).await?;
-        // The first scenario is a part of the second one, in which the manager is also killed.
-        if testbed::is_long_run() {
-            etcd::a_hosted_etcd_grows_shrinks_and_recovers_while_a_client_writes(&run).await?;
-        }
-        etcd::a_hosted_etcd_survives_while_its_manager_is_killed_repeatedly(&run).await
+    // The scenarios of hosts mostly wait, so scenarios of control planes run at the same time.
+    let hosts = async {
+        joining::a_worker_joins_by_hand_with_a_token(&run, &fleet).await?;
+        tokio::try_join!(
+            storages.delete(&run),
+            hosts::the_errors_of_a_host_are_reported_and_it_recovers(&run, &fleet, &demo)
+        )?;
+        template::a_deleted_cluster_leaves_nothing_and_its_host_joins_another(&run, &fleet, &demo).await
     };
     tokio::try_join!(
-        control_planes,
-        hosts::the_errors_of_a_host_are_reported_and_it_recovers(&run, &fleet, &demo)
+        hosts,
+        troubles::hosted_clusters_report_their_errors_and_recover(&run),
+        on_machines.changes_and_is_deleted(),
     )?;
 
-    template::a_deleted_cluster_leaves_nothing_and_its_host_joins_another(&run, &fleet, &demo).await?;
+    // These run alone, because they allow only short gaps between writes.
+    // The first scenario is a part of the second one, in which the manager is also killed.
+    if testbed::is_long_run() {
+        etcd::a_hosted_etcd_grows_shrinks_and_recovers_while_a_client_writes(&run).await?;
+    }
+    etcd::a_hosted_etcd_survives_while_its_manager_is_killed_repeatedly(&run).await?;
+
     rights::no_manager_lacks_a_right_and_none_has_one_that_it_never_uses(&run).await?;
     fleet.stop().await
 }

@@ -14,7 +14,7 @@ const UNREADABLE: &str =
     "an object that cannot be decoded; tested in crates/reconcile/tests/driver/unreadable.rs";
 
 /// Rights that this test does not use: mode (`*` means any), verb, group and resource, and what needs it.
-const NOT_EXERCISED: [(&str, &str, &str, &str); 14] = [
+const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
     (
         "*",
         "create",
@@ -32,18 +32,11 @@ const NOT_EXERCISED: [(&str, &str, &str, &str); 14] = [
     ("control-plane", "get", "k0smotron.io/jointokenrequests", UNREADABLE),
     ("infrastructure", "get", "infrastructure.cluster.x-k8s.io/remoteclusters", UNREADABLE),
     ("infrastructure", "get", "infrastructure.cluster.x-k8s.io/remotemachines", UNREADABLE),
-    ("bootstrap", "get", "/configmaps", "files with contentFrom of a ConfigMap"),
     (
         "*",
         "patch",
         "cluster.x-k8s.io/machines/status",
         "a Node that cannot be linked; tested in crates/k0s-bootstrap/tests/story",
-    ),
-    (
-        "infrastructure",
-        "patch",
-        "cluster.x-k8s.io/machines",
-        "labels of a host (R-21); tested in crates/remote-machine/tests/plans.rs",
     ),
     (
         "control-plane",
@@ -85,16 +78,23 @@ impl Right {
     }
 }
 
+pub fn no_manager_lacks_a_right(run: &TestRun) -> Result<()> {
+    let ours = format!("system:serviceaccount:{NAMESPACE}:");
+    let mut refused = run.bed.cluster.audit()?;
+    refused.retain(|entry| entry.user.starts_with(&ours) && entry.code == 403);
+    ensure!(refused.is_empty(), "requests of managers were refused: {refused:#?}");
+    Ok(())
+}
+
 /// Must run at the end of the test, when all requests have been made.
 pub async fn no_manager_lacks_a_right_and_none_has_one_that_it_never_uses(run: &TestRun) -> Result<()> {
+    no_manager_lacks_a_right(run)?;
     let all = run.bed.cluster.audit()?;
     let mut unused = Vec::new();
     for mode in ["bootstrap", "control-plane", "infrastructure"] {
         let user = format!("system:serviceaccount:{NAMESPACE}:k0smotron-controller-manager-{mode}");
         let requests: Vec<_> = all.iter().filter(|entry| entry.user == user).collect();
         ensure!(!requests.is_empty(), "{user} has made no request");
-        let refused: Vec<_> = requests.iter().filter(|entry| entry.code == 403).collect();
-        ensure!(refused.is_empty(), "{mode} was refused: {refused:#?}");
         let exercised: BTreeSet<Right> = requests.iter().flat_map(|entry| needed(entry)).collect();
         let granted = granted(run, mode).await?;
         run.log(&format!("{mode} has {} rights", granted.len()));

@@ -8,6 +8,7 @@
 //! A machine is a runc container whose first process is systemd. Its [`Network`] is a bridge. State that does not
 //! outlive a reboot of this computer is under `/run/k0smotron-testbed`, disks are in the cache folder.
 
+mod balancer;
 mod container;
 mod disk;
 mod firewall;
@@ -29,6 +30,7 @@ mod shell;
 mod sweep;
 pub mod sysctls;
 
+pub use balancer::Balancer;
 pub use host::Machine;
 pub use inside::Output;
 pub use network::{Network, NetworkOptions};

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"sync"
 	"time"
 
 	"k0smotron.io/e2e/k0s-stand-in/internal/joinapi"
@@ -82,17 +83,20 @@ func (c *Controller) serve(ctx context.Context, ready func(context.Context, *kub
 	}
 	c.startClusterComponents(work)
 	failed := make(chan error, 1)
+	// The embedded worker ends before the API. If this process ended first, the kubelet would keep running.
+	var worker sync.WaitGroup
 	if ready != nil {
-		go func() {
+		worker.Go(func() {
 			if err := ready(work, c.cluster); err != nil && work.Err() == nil {
 				failed <- err
 			}
-		}()
+		})
 	}
 	select {
 	case <-ctx.Done():
 		slog.Info("shutting down")
 		stop()
+		worker.Wait()
 		leases.release()
 		return nil
 	case err := <-failed:
@@ -102,6 +106,7 @@ func (c *Controller) serve(ctx context.Context, ready func(context.Context, *kub
 	// This controller was asked to leave. All components end, but the process keeps running, so that a service
 	// manager does not start it again.
 	stop()
+	worker.Wait()
 	leases.release()
 	c.stopChildren()
 	slog.Info("this controller left the etcd cluster and idles until it is stopped")
@@ -207,6 +212,7 @@ func (c *Controller) startStorage(ctx context.Context, join *joinapi.EtcdAnswer)
 func (c *Controller) stopChildren() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.stopped = true
 	for _, ch := range slices.Backward(c.children) {
 		if ch.Name != "konnectivity-server" {
 			ch.Stop()

@@ -80,13 +80,18 @@ func (c *Controller) startLeases(ctx context.Context) *leases {
 func (c *Controller) hold(ctx context.Context, namespace, name string, state *leader) {
 	for ctx.Err() == nil {
 		term, step := context.WithCancel(ctx)
-		yielding := false
+		var yielding atomic.Bool
 		if state != nil {
+			// A request that was repeated during the last term must not end this one.
+			select {
+			case <-state.yielded:
+			default:
+			}
 			go func() {
 				select {
 				case <-term.Done():
 				case <-state.yielded:
-					yielding = true
+					yielding.Store(true)
 					step()
 				}
 			}()
@@ -119,7 +124,7 @@ func (c *Controller) hold(ctx context.Context, namespace, name string, state *le
 		e.Run(term)
 		step()
 		wait := time.Second
-		if yielding {
+		if yielding.Load() {
 			wait = constants.Yield
 		}
 		select {

@@ -82,6 +82,9 @@ func (c *Controller) startScheduler() error {
 func (c *Controller) replace(name, user string, args []string) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.stopped {
+		return nil
+	}
 	for _, ch := range c.children {
 		if ch.Name == name {
 			if strings.Join(ch.Args, "\x00") == strings.Join(args, "\x00") {

@@ -50,6 +50,7 @@ type Controller struct {
 	Invocation         string
 	mu                 sync.Mutex
 	children           []*supervise.Child
+	stopped            bool // no child is started any more
 	cluster            *kube.Cluster
 	leader             *leader
 	leases             *leases

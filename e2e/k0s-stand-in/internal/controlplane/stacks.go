@@ -138,6 +138,7 @@ func agentHost(cfg *config.ClusterConfig) string {
 // applySystemStacks applies the stacks that changed since the last time. Only the leader does it.
 func (c *Controller) applySystemStacks(ctx context.Context) {
 	if !c.leader.is() {
+		clear(c.applied) // another leader may apply something else
 		return
 	}
 	cfg := c.current.get()

@@ -32,6 +32,7 @@ func profileNames(cfg *config.ClusterConfig) []string {
 // applyWorkerConfigs writes the ConfigMaps for workers of this controller's Kubernetes minor.
 func (c *Controller) applyWorkerConfigs(ctx context.Context) {
 	if !c.workerConfigLeader.is() {
+		clear(c.appliedProfiles) // another leader may apply something else
 		return
 	}
 	cfg := c.current.get()

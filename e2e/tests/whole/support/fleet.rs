@@ -9,7 +9,8 @@ use testbed::machine::fleet::{self, FleetMachine};
 
 use super::TestRun;
 
-/// Two hosts: one is a worker of a cluster, the other is used for errors and for joining manually.
+/// The first host is a worker of a cluster, the second is used for errors and for joining manually, and the others are
+/// a pool.
 pub struct Fleet {
     pub machines: Vec<FleetMachine>,
     pub key: PathBuf,
@@ -17,12 +18,12 @@ pub struct Fleet {
 }
 
 impl Fleet {
-    pub async fn start(run: &TestRun) -> Result<Self> {
+    pub async fn start(run: &TestRun, count: usize) -> Result<Self> {
         let state = run.bed.cluster.state().to_owned();
         // A host of an interrupted run may still belong to a cluster, so all are replaced.
         fleet::down(&state).await?;
         Ok(Self {
-            machines: machines::up(2, &state, &run.bed.k0s).await?,
+            machines: machines::up(count, &state, &run.bed.k0s).await?,
             key: fleet::ssh_key(&state),
             state,
         })

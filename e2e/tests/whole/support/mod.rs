@@ -20,7 +20,10 @@ use kube::Client;
 pub use fleet::Fleet;
 pub use hosted::{hosted, hosted_ready, member, pods};
 pub use managers::{KillLoop, costs, restart_managers};
-pub use objects::{CLUSTER, MACHINE, REMOTE_MACHINE, REQUEST, SECRET, SERVICE, differences, written};
+pub use objects::{
+    CLUSTER, CONTROL_PLANE, MACHINE, POOLED, REMOTE_MACHINE, REQUEST, SECRET, SERVICE, condition,
+    differences, written,
+};
 pub use traffic::{Traffic, settle};
 pub use workload::{workload_client, workload_config};
 pub use writer::Writer;

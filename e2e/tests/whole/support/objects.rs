@@ -18,6 +18,10 @@ pub const CLUSTER: Kind = ("k0smotron.io", "v1beta2", "Cluster", "clusters");
 pub const REQUEST: Kind = ("k0smotron.io", "v1beta2", "JoinTokenRequest", "jointokenrequests");
 pub const REMOTE_MACHINE: Kind =
     ("infrastructure.cluster.x-k8s.io", "v1beta2", "RemoteMachine", "remotemachines");
+pub const POOLED: Kind =
+    ("infrastructure.cluster.x-k8s.io", "v1beta2", "PooledRemoteMachine", "pooledremotemachines");
+pub const CONTROL_PLANE: Kind =
+    ("controlplane.cluster.x-k8s.io", "v1beta2", "K0sControlPlane", "k0scontrolplanes");
 pub const MACHINE: Kind = ("cluster.x-k8s.io", "v1beta2", "Machine", "machines");
 pub const SECRET: Kind = ("", "v1", "Secret", "secrets");
 pub const SERVICE: Kind = ("", "v1", "Service", "services");
@@ -40,9 +44,19 @@ impl TestRun {
         Ok(found.map(serde_json::to_value).transpose()?.unwrap_or_default())
     }
 
+    /// The objects that a label selector selects.
+    pub async fn list(&self, kind: Kind, labels: &str) -> Result<Vec<Value>> {
+        let found = self.api(kind).list(&ListParams::default().labels(labels)).await?;
+        Ok(found.iter().map(serde_json::to_value).collect::<Result<_, _>>()?)
+    }
+
     /// Sets annotations.
     pub async fn annotate(&self, kind: Kind, name: &str, key: &str, value: &str) -> Result<()> {
-        let patch = json!({"metadata": {"annotations": {key: value}}});
+        self.patch(kind, name, json!({"metadata": {"annotations": {key: value}}})).await
+    }
+
+    /// Sends a merge patch.
+    pub async fn patch(&self, kind: Kind, name: &str, patch: Value) -> Result<()> {
         self.api(kind).patch(name, &PatchParams::default(), &Patch::Merge(patch)).await?;
         Ok(())
     }
@@ -159,7 +173,7 @@ pub fn condition<'a>(object: &'a Value, type_: &str) -> Option<(&'a str, &'a str
 
 /// All objects that the managers can write, by kind and name.
 pub async fn written(run: &TestRun) -> Result<BTreeMap<String, Value>> {
-    let kinds = "kmc,k0smotroncontrolplane,k0sworkerconfig,remotemachine,remotecluster,statefulset,service,configmap,secret,jointokenrequest";
+    let kinds = "kmc,k0smotroncontrolplane,k0scontrolplane,k0scontrollerconfig,pooledremotemachine,k0sworkerconfig,remotemachine,remotecluster,statefulset,service,configmap,secret,jointokenrequest";
     let text = kubectl(&run.kubeconfig(), &["get", kinds, "-o", "json"]).await?;
     let all: Value = serde_json::from_str(&text)?;
     let items = all["items"].as_array().context("no list")?;

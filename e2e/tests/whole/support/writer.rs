@@ -22,6 +22,9 @@ pub struct Writer {
 
 impl Writer {
     pub async fn start(run: &TestRun, name: &str) -> Result<Self> {
+        // A cluster may still have the objects of an earlier writer.
+        static WRITERS: AtomicU64 = AtomicU64::new(0);
+        let id = WRITERS.fetch_add(1, Ordering::Relaxed);
         let client = workload_client(run, name).await?;
         let writer = (
             Arc::new(AtomicBool::new(false)),
@@ -36,7 +39,7 @@ impl Writer {
                 if stop.load(Ordering::Relaxed) {
                     return;
                 }
-                let name = format!("write-{number}");
+                let name = format!("write-{id}-{number}");
                 let object = ConfigMap {
                     metadata: kube::core::ObjectMeta { name: Some(name.clone()), ..Default::default() },
                     ..Default::default()
@@ -44,9 +47,10 @@ impl Writer {
                 let sent =
                     tokio::time::timeout(Duration::from_secs(2), api.create(&PostParams::default(), &object))
                         .await;
+                // A gap also counts while it lasts.
+                let millis = u64::try_from(last.elapsed().as_millis()).unwrap_or(u64::MAX);
+                gap.fetch_max(millis, Ordering::Relaxed);
                 if matches!(sent, Ok(Ok(_))) {
-                    let millis = u64::try_from(last.elapsed().as_millis()).unwrap_or(u64::MAX);
-                    gap.fetch_max(millis, Ordering::Relaxed);
                     last = Instant::now();
                     acknowledged.lock().unwrap().insert(name);
                 }

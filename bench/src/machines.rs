@@ -1,0 +1,144 @@
+//! Compares a K0sControlPlane of three controllers and a worker with the same joins by shell commands, and measures
+//! what such a control plane costs the manager.
+
+mod by_hand;
+mod copies;
+
+use std::path::PathBuf;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, ensure};
+use e2e::bed::{self, Bed};
+use e2e::demo::{Demo, condition};
+use e2e::k0s::K0s;
+use e2e::pool::{JOIN_PORT, Pool};
+use e2e::progress::Progress;
+use kube::config::{KubeConfigOptions, Kubeconfig};
+use kube::{Client, Config};
+use serde_json::Value;
+use testbed::machine::fleet;
+use testbed::{Cluster, ClusterOptions};
+
+use crate::manager;
+use crate::requests::Requests;
+use crate::table::{Table, as_f64};
+
+const CONTROLLERS: usize = 3;
+const MEMBERS: &str = "/apis/etcd.k0sproject.io/v1beta1/etcdmembers";
+
+/// Options of `bench machines`.
+#[derive(clap::Args)]
+pub struct Args {
+    /// Number of control planes over which memory is averaged
+    #[arg(long, default_value_t = 30)]
+    copies: usize,
+    /// Version of k0s
+    #[arg(long, default_value = e2e::k0s::VERSION)]
+    version: String,
+    /// Path of the manager [default: it is built with the profile $K0SMOTRON_PROFILE, or release]
+    #[arg(long)]
+    manager: Option<PathBuf>,
+    /// State folder of the cluster, which is created for this benchmark and removed at the end
+    #[arg(long, default_value = "/var/lib/k0smotron-bench")]
+    state: PathBuf,
+}
+
+/// Runs the benchmark and prints the table.
+pub async fn run(args: Args) -> Result<()> {
+    ensure!(args.copies > 0, "--copies must be at least 1");
+    testbed::debian::require_root()?;
+    let program = manager::program(args.manager.as_deref())?;
+    let k0s = K0s::find(&args.version)?;
+    let cluster = Cluster::start(ClusterOptions { state: args.state.clone(), keep: None }).await?;
+    bed::install(&cluster, &program, &Progress::start()).await?;
+    let bed = Bed { cluster, k0s };
+    let table = Box::pin(measure(&bed, program, args.copies)).await;
+    fleet::down(&args.state).await?;
+    println!("Three controllers and a worker, with {}\n\n{}", bed.k0s.describe(), table?);
+    bed.cluster.down()
+}
+
+async fn measure(bed: &Bed, program: PathBuf, copies: usize) -> Result<Table> {
+    let demo = Demo { name: "bench".into(), namespace: "default".into() };
+    let pool = fresh_hosts(bed).await?;
+    let by_hand = by_hand::run(&pool, &pool.cluster(bed, &demo)?).await?;
+    eprintln!("machines: {by_hand:.1} s by shell commands");
+    drop(pool);
+
+    let pool = fresh_hosts(bed).await?;
+    let objects = pool.cluster(bed, &demo)?;
+    let before = bed.cluster.audit()?.len();
+    let began = Instant::now();
+    demo.apply_objects(bed, &objects)?;
+    let kubeconfig = retry(async || demo.kubeconfig(&bed.cluster)).await?;
+    until_complete(&client(&std::fs::read_to_string(kubeconfig)?).await?).await?;
+    let ours = began.elapsed().as_secs_f64();
+    eprintln!("machines: {ours:.1} s with K0sControlPlane");
+    let available = |seen: &Value| seen["status"]["availableReplicas"] == CONTROLLERS;
+    demo.until(&bed.cluster, "all controllers are available", &["k0scontrolplane", &demo.name], available)
+        .await?;
+
+    let mut table = Table::new(["", "measured", "target"]);
+    let mut row = |what: &str, figure: f64, target: &str| table.row(what, [&format!("{figure:.2}"), target]);
+    row("shell commands, s", by_hand, "");
+    row("K0sControlPlane, s", ours, "");
+    row("ratio", ours / by_hand, "1.3");
+    let audit = bed.cluster.audit()?.split_off(before);
+    // The two other managers also serve the worker.
+    for (mode, machines) in
+        [("control-plane", CONTROLLERS), ("bootstrap", CONTROLLERS + 1), ("infrastructure", CONTROLLERS + 1)]
+    {
+        let user = format!("system:serviceaccount:{}:k0smotron-controller-manager-{mode}", bed::NAMESPACE);
+        let requests =
+            Requests::of(audit.iter().filter(|entry| entry.user == user && entry.resource != "leases"));
+        row(&format!("{mode}: writes per Machine"), as_f64(requests.writes) / as_f64(machines), "");
+        row(&format!("{mode}: reads per Machine"), as_f64(requests.reads) / as_f64(machines), "");
+    }
+    row("memory per settled control plane, MiB", copies::memory(bed, program, copies).await?, "0.5");
+    Ok(table)
+}
+
+/// Used hosts would have the images of k0s already.
+async fn fresh_hosts(bed: &Bed) -> Result<Pool> {
+    fleet::down(bed.cluster.state()).await?;
+    let hosts = e2e::machines::up(CONTROLLERS + 1, bed.cluster.state(), &bed.k0s).await?;
+    Pool::start(&bed.cluster.dir(), &hosts, JOIN_PORT).await
+}
+
+async fn client(kubeconfig: &str) -> Result<Client> {
+    let config =
+        Config::from_custom_kubeconfig(Kubeconfig::from_yaml(kubeconfig)?, &KubeConfigOptions::default())
+            .await?;
+    Ok(Client::try_from(config)?)
+}
+
+/// The end of both measurements: all controllers vote, and all Nodes are Ready.
+async fn until_complete(workload: &Client) -> Result<()> {
+    until_true(workload, MEMBERS, "Joined", CONTROLLERS).await?;
+    until_true(workload, "/api/v1/nodes", "Ready", CONTROLLERS + 1).await
+}
+
+/// Waits until a condition is True for this many objects of a list.
+async fn until_true(client: &Client, path: &str, type_: &str, count: usize) -> Result<()> {
+    retry(async || {
+        let request = client.request::<Value>(http::Request::get(path).body(Vec::new())?);
+        let list = tokio::time::timeout(Duration::from_secs(5), request).await??;
+        let found =
+            list["items"].as_array().context("no list")?.iter().filter(|one| condition(one, type_)).count();
+        ensure!(found >= count, "{path}: {type_} is True for {found} of {count}");
+        Ok(())
+    })
+    .await
+}
+
+async fn retry<T>(attempt: impl AsyncFn() -> Result<T>) -> Result<T> {
+    let began = Instant::now();
+    loop {
+        match attempt().await {
+            Err(_) if began.elapsed() < Duration::from_mins(5) => {
+                tokio::time::sleep(Duration::from_millis(250)).await;
+            }
+            result => return result,
+        }
+    }
+}

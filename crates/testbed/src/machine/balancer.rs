@@ -1,0 +1,97 @@
+//! The load balancer in front of controllers on machines: HAProxy from Debian, configured as the README recommends.
+
+use std::net::Ipv4Addr;
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, ensure};
+use nix::sys::signal::{Signal, kill};
+use nix::unistd::Pid;
+
+use super::{Network, shell};
+use crate::debian;
+use crate::process::{Lifetime, Process, Program};
+
+const HAPROXY: &str = "/usr/sbin/haproxy";
+
+/// Only hosts that accept connections get any, so the configuration stays the same when controllers come and go.
+/// Clients of a host that has stopped answering are disconnected, so that they reconnect at once.
+const DEFAULTS: &str = "\
+global
+  maxconn 400
+defaults
+  mode tcp
+  timeout connect 2s
+  timeout client 1h
+  timeout server 1h
+  option redispatch 1
+  default-server check inter 1s fall 2 rise 2 on-marked-down shutdown-sessions";
+
+/// A running load balancer. It is stopped when this value is dropped.
+#[derive(Debug)]
+pub struct Balancer {
+    process: Process,
+    address: Ipv4Addr,
+}
+
+impl Balancer {
+    /// Passes these TCP ports of the network's gateway to the same ports of the hosts. Installs HAProxy if it is
+    /// missing. Its configuration, log and pid file are in `dir`.
+    pub async fn start(dir: &Path, network: &Network, ports: &[u16], hosts: &[Ipv4Addr]) -> Result<Self> {
+        tokio::task::spawn_blocking(install).await??;
+        let address = network.gateway();
+        let file = dir.join("haproxy.cfg");
+        std::fs::write(&file, config(address, ports, hosts)).with_context(|| file.display().to_string())?;
+        let process = Program::new("haproxy", Path::new(HAPROXY), Lifetime::ThisProcess)
+            .args(["-db", "-f"])
+            .args([&file])
+            .start(dir)?;
+        let balancer = Self { process, address };
+        let began = Instant::now();
+        for port in ports {
+            while tokio::net::TcpStream::connect((address, *port)).await.is_err() {
+                balancer.process.check()?;
+                ensure!(began.elapsed() < Duration::from_mins(1), "HAProxy does not listen on port {port}");
+                tokio::time::sleep(Duration::from_millis(50)).await;
+            }
+        }
+        Ok(balancer)
+    }
+
+    /// The address at which machines, pods and this computer reach it.
+    pub fn address(&self) -> Ipv4Addr {
+        self.address
+    }
+
+    /// Suspends it for good: connections stay open, but nothing answers.
+    pub fn cut_off(&self) -> Result<()> {
+        self.process.check()?;
+        kill(Pid::from_raw(self.process.pid()), Signal::SIGSTOP).context("suspend HAProxy")
+    }
+}
+
+impl Drop for Balancer {
+    fn drop(&mut self) {
+        self.process.stop(Duration::ZERO);
+    }
+}
+
+fn config(address: Ipv4Addr, ports: &[u16], hosts: &[Ipv4Addr]) -> String {
+    let mut lines = vec![DEFAULTS.to_owned()];
+    for port in ports {
+        lines.push(format!("listen port-{port}\n  bind {address}:{port}"));
+        lines.extend(hosts.iter().map(|host| format!("  server {host} {host}:{port}")));
+    }
+    lines.join("\n") + "\n"
+}
+
+/// The package starts a service and enables it for the next boot; both are undone. An HAProxy that was there before
+/// is left alone.
+fn install() -> Result<()> {
+    if Path::new(HAPROXY).exists() {
+        return Ok(());
+    }
+    debian::ensure(&["haproxy"])?;
+    shell::run("service", &["haproxy", "stop"])?;
+    shell::run("update-rc.d", &["haproxy", "disable"]).map(drop)
+}

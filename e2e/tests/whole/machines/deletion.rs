@@ -1,0 +1,104 @@
+//! The deletion of the Cluster needs no answer from it, and returns all hosts clean.
+
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, ensure};
+use testbed::machine::Machine;
+
+use super::state::name;
+use super::{NAME, OnMachines};
+use crate::support::{CONTROL_PLANE, REMOTE_MACHINE, TestRun, answer, condition, kubectl};
+
+const LONGEST_DELETION: Duration = Duration::from_mins(3);
+const KINDS: &str = "clusters.cluster.x-k8s.io,k0scontrolplane,machinedeployment,machineset,machine,k0scontrollerconfig,\
+    k0sworkerconfig,k0sworkerconfigtemplate,remotemachine,remotemachinetemplate,remotecluster,pooledremotemachine,secret,configmap";
+
+impl OnMachines<'_> {
+    pub(super) async fn a_cluster_that_is_cut_off_during_a_join_is_deleted(&self) -> Result<()> {
+        let worker = self.until_worker().await?;
+        let unreachable = self.host_of(&worker).await?;
+        self.set_replicas("k0scontrolplane", NAME, 3).await?;
+        answer("a second controller has started etcd", || async {
+            let machines = self.controllers().await?;
+            self.host_of(machines.get(1).context("it has no Machine")?)
+                .await?
+                .exec("test -e /run/k0s/etcd.pid")
+                .await
+        })
+        .await?;
+        self.pool.balancer.cut_off()?;
+        unreachable.unplug().await?;
+        let began = Instant::now();
+        kubectl(&self.run.kubeconfig(), &["delete", "clusters.cluster.x-k8s.io", NAME, "--wait=false"])
+            .await?;
+        self.log("the Cluster is being deleted while a controller joins and the API is cut off");
+
+        let parts = [&unreachable.address().to_string(), "k0smotron.io/skip-clean-up"];
+        let message = self
+            .run
+            .until_condition(REMOTE_MACHINE, name(&worker), "Deleting", "CleanUpFailed", &parts)
+            .await?;
+        self.log(&format!("a host that cannot be reached is named: {message}"));
+        unreachable.plug().await?;
+
+        self.run.until_deleted(CONTROL_PLANE, NAME).await?;
+        answer("only the pool and the user's Secrets and ConfigMap are left", || async {
+            let mut left = objects(self.run).await?;
+            left.retain(|one| !["-host-", "-ssh-key", "-files"].iter().any(|stays| one.contains(stays)));
+            ensure!(left.is_empty(), "there are also {left:?}");
+            Ok(())
+        })
+        .await?;
+        let took = began.elapsed();
+        ensure!(took < LONGEST_DELETION, "the deletion took {took:.0?}");
+        for host in &self.pool.hosts {
+            let pooled = self.pooled(host).await?;
+            let dirty = condition(&pooled, "Clean").is_some_and(|(status, _, _)| status != "True");
+            ensure!(
+                pooled["status"]["reserved"] == false && !dirty,
+                "{} is not free: {}",
+                name(&pooled),
+                pooled["status"]
+            );
+            ensure_clean(host).await?;
+        }
+        self.log(&format!("nothing is left after {took:.0?}, and all hosts are clean and free"));
+        remove_objects(self.run).await
+    }
+}
+
+/// Fails if a file, a process or a container of the cluster is left on a host.
+pub async fn ensure_clean(host: &Machine) -> Result<()> {
+    // The data folder itself is a mount point of the test bed.
+    let look = "ls -A /var/lib/k0s; ls -d /etc/k0s.* /etc/from-secret /etc/systemd/system/k0s*; \
+        grep -hE '^(k0s|etcd|kube|konnectivity)' /proc/[0-9]*/comm; ctr -n k8s.io tasks ls -q";
+    let left = host.try_exec(look).await?.stdout;
+    ensure!(left.trim().is_empty(), "left on {}:\n{left}", host.address());
+    Ok(())
+}
+
+/// Removes all objects of this scenario. A test bed that was kept may have those of a failed run, whose hosts no longer
+/// exist, so their finalizers are removed.
+pub async fn remove_objects(run: &TestRun) -> Result<()> {
+    answer("the objects of the scenario are removed", || async {
+        let left = objects(run).await?;
+        let left: Vec<_> = left.iter().map(String::as_str).collect();
+        if !left.is_empty() {
+            kubectl(
+                &run.kubeconfig(),
+                &[&["delete", "--wait=false", "--ignore-not-found"], &left[..]].concat(),
+            )
+            .await?;
+            let patch = ["patch", "--type=merge", "-p", r#"{"metadata":{"finalizers":null}}"#];
+            kubectl(&run.kubeconfig(), &[&patch, &left[..]].concat()).await?;
+        }
+        ensure!(left.is_empty(), "there are {left:?}");
+        Ok(())
+    })
+    .await
+}
+
+async fn objects(run: &TestRun) -> Result<Vec<String>> {
+    let all = kubectl(&run.kubeconfig(), &["get", KINDS, "-o", "name"]).await?;
+    Ok(all.lines().filter(|line| line.contains(&format!("/{NAME}"))).map(ToOwned::to_owned).collect())
+}

@@ -1,0 +1,133 @@
+//! Reads the state of the cluster, waits for it, and prints it after a failure.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use anyhow::{Context, Result, ensure};
+use e2e::demo::condition;
+use serde_json::Value;
+use testbed::machine::Machine;
+
+use super::{NAME, OnMachines};
+use crate::support::{CONTROL_PLANE, MACHINE, POOLED, REMOTE_MACHINE, answer, kubectl, workload_client};
+
+pub const MEMBERS: &str = "/apis/etcd.k0sproject.io/v1beta1/etcdmembers";
+pub const LEASES: &str = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
+const CONTROL_NODES: &str = "/apis/autopilot.k0sproject.io/v1beta2/controlnodes";
+const CONTROLLER_NODES: &str = "/api/v1/nodes?labelSelector=node.k0sproject.io/role=control-plane";
+
+pub fn name(object: &Value) -> &str {
+    object["metadata"]["name"].as_str().unwrap_or_default()
+}
+
+pub fn is_deleting(object: &Value) -> bool {
+    object["metadata"]["deletionTimestamp"].is_string()
+}
+
+fn names(objects: &[Value]) -> BTreeSet<&str> {
+    objects.iter().map(name).collect()
+}
+
+impl OnMachines<'_> {
+    /// The Machines of the controllers, oldest first.
+    pub(super) async fn controllers(&self) -> Result<Vec<Value>> {
+        let mut all = self.run.list(MACHINE, &format!("cluster.x-k8s.io/control-plane-name={NAME}")).await?;
+        all.sort_by_key(|machine| machine["metadata"]["creationTimestamp"].to_string());
+        Ok(all)
+    }
+
+    pub(super) async fn host_of(&self, machine: &Value) -> Result<&Machine> {
+        let remote = machine["spec"]["infrastructureRef"]["name"].as_str().context("no infrastructure")?;
+        let remote = self.run.get(REMOTE_MACHINE, remote).await?;
+        let found =
+            self.pool.hosts.iter().find(|host| remote["spec"]["address"] == host.address().to_string());
+        found.with_context(|| format!("{} has no host of the pool", name(machine)))
+    }
+
+    pub(super) async fn pooled(&self, host: &Machine) -> Result<Value> {
+        let mut all = self.run.list(POOLED, "").await?.into_iter();
+        all.find(|one| one["spec"]["machine"]["address"] == host.address().to_string())
+            .context("not in the pool")
+    }
+
+    /// Lists objects of the workload cluster. A request may reach a controller that is leaving, so it is repeated.
+    pub(super) async fn items(&self, path: &str) -> Result<Vec<Value>> {
+        answer(path, || async {
+            let client = workload_client(self.run, NAME).await?;
+            let request = client.request::<Value>(http::Request::get(path).body(Vec::new())?);
+            let list = tokio::time::timeout(Duration::from_secs(10), request).await??;
+            list["items"].as_array().cloned().context("no list")
+        })
+        .await
+    }
+
+    /// Waits until there are this many Ready controllers, and nothing is left of others.
+    pub(super) async fn until_controllers(&self, count: usize) -> Result<()> {
+        answer(&format!("{count} controllers are Ready"), || async {
+            let status = &self.run.get(CONTROL_PLANE, NAME).await?["status"];
+            for counter in ["replicas", "readyReplicas", "availableReplicas", "upToDateReplicas"] {
+                ensure!(status[counter] == count, "{counter} is {}", status[counter]);
+            }
+            let machines = self.controllers().await?;
+            let wanted = names(&machines);
+            ensure!(
+                wanted.len() == count && !machines.iter().any(is_deleting),
+                "the Machines are {wanted:?}"
+            );
+            for path in [MEMBERS, CONTROL_NODES, CONTROLLER_NODES] {
+                let found = self.items(path).await?;
+                ensure!(names(&found) == wanted, "{path} lists {:?} instead of {wanted:?}", names(&found));
+            }
+            let leases = self.items(LEASES).await?;
+            let leases: BTreeSet<_> =
+                leases.iter().filter_map(|one| name(one).strip_prefix("k0s-ctrl-")).collect();
+            ensure!(leases == wanted, "there are leases of {leases:?} instead of {wanted:?}");
+            // The objects only describe etcd, so each member is asked, too.
+            for machine in &machines {
+                let listed = self.host_of(machine).await?.exec("timeout 20 k0s etcd member-list").await?;
+                let listed: Value = serde_json::from_str(&listed)?;
+                let members = listed["members"].as_object().context("no members")?;
+                let members: BTreeSet<_> = members.keys().map(String::as_str).collect();
+                ensure!(members == wanted, "etcd has the members {members:?} instead of {wanted:?}");
+            }
+            Ok(())
+        })
+        .await?;
+        self.run.until_true(CONTROL_PLANE, NAME, "EtcdClusterHealthy").await.map(drop)
+    }
+
+    /// Waits until the only worker is Ready, and returns its Machine.
+    pub(super) async fn until_worker(&self) -> Result<Value> {
+        answer("the worker is Ready", || async {
+            let mut all =
+                self.run.list(MACHINE, &format!("cluster.x-k8s.io/deployment-name={NAME}-workers")).await?;
+            ensure!(all.len() == 1 && condition(&all[0], "Ready"), "the workers are {:?}", names(&all));
+            Ok(all.remove(0))
+        })
+        .await
+    }
+
+    /// Prints conditions and logs if these steps fail, because the hosts are removed afterwards.
+    pub async fn explain_failure(&self, steps: impl Future<Output = Result<()>>) -> Result<()> {
+        const CONDITIONS: &str = r#"jsonpath={range .items[*]}{.kind} {.metadata.name}{"\n"}{range .status.conditions[*]}  {.type}={.status} {.reason} {.message}{"\n"}{end}{end}"#;
+        const LOG: &str = "journalctl -u k0scontroller -u k0sworker -o cat -n 60 | cut -c1-300";
+        let Err(error) = steps.await else { return Ok(()) };
+        let print = |title: &str, text: Result<String>| {
+            eprintln!("--- {title}\n{}", text.unwrap_or_else(|error| format!("{error:#}")));
+        };
+        for host in &self.pool.hosts {
+            print(&format!("k0s on {}", host.address()), host.exec(LOG).await);
+        }
+        let kubeconfig = self.run.kubeconfig();
+        for mode in ["bootstrap", "infrastructure", "control-plane"] {
+            let manager = format!("deployment/k0smotron-controller-manager-{mode}");
+            print(
+                &manager,
+                kubectl(&kubeconfig, &["logs", "-n", e2e::bed::NAMESPACE, &manager, "--tail=30"]).await,
+            );
+        }
+        let kinds = "pooledremotemachine,k0scontrollerconfig,remotemachine,machine,k0scontrolplane";
+        print("conditions", kubectl(&kubeconfig, &["get", kinds, "-o", CONDITIONS]).await);
+        Err(error)
+    }
+}
