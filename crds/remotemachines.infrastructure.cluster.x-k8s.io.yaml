@@ -180,9 +180,9 @@ spec:
                 - address
                 type: object
               pool:
-                description: >-
-                  Takes a host from this pool of PooledRemoteMachines instead of the one in
-                  `address`. Not supported yet.
+                description: |-
+                  Takes a host from this pool of PooledRemoteMachines in the same namespace. `address` and the other fields of
+                  that host are then copied to this spec. The host is never exchanged for another one.
                 type: string
               port:
                 default: 22

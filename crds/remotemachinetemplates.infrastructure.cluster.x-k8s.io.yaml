@@ -83,7 +83,7 @@ spec:
                         - Skip
                         type: string
                       pool:
-                        description: The pool from which hosts are taken. Not supported yet.
+                        description: "The pool from which hosts are taken: the PooledRemoteMachines in the same namespace with this `spec.pool`."
                         type: string
                       provisionJob:
                         description: >-

@@ -46,6 +46,9 @@ pub fn crd(kind: &Kind) -> serde_json::Result<CustomResourceDefinition> {
 fn labels(kind: &Kind) -> Map<String, Value> {
     let mut labels = Map::new();
     labels.insert(cluster_api::names::LABEL_PROVIDER.to_owned(), "k0sproject-k0smotron".into());
+    if kind.always_moved {
+        labels.insert(cluster_api::names::LABEL_MOVE.to_owned(), "".into());
+    }
     if kind.contract {
         for version in kind.versions.iter().filter(|version| version.served) {
             let label = format!("{}{}", cluster_api::names::LABEL_CONTRACT_PREFIX, version.name);

@@ -32,7 +32,8 @@ pub const LONGEST_ADDRESS: usize = 253;
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = cel::remote_machine_spec)]
 pub struct RemoteMachineSpec {
-    /// Takes a host from this pool of PooledRemoteMachines instead of the one in `address`. Not supported yet.
+    /// Takes a host from this pool of PooledRemoteMachines in the same namespace. `address` and the other fields of
+    /// that host are then copied to this spec. The host is never exchanged for another one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pool: Option<String>,
     /// Provider ID of the host, `remote-machine://<address>:<port>`. It is set when the host is provisioned.
@@ -365,7 +366,7 @@ pub struct RemoteMachineTemplateResource {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct RemoteMachineTemplateResourceSpec {
-    /// The pool from which hosts are taken. Not supported yet.
+    /// The pool from which hosts are taken: the PooledRemoteMachines in the same namespace with this `spec.pool`.
     pub pool: String,
     /// Provisions the hosts by a Job instead of the built-in SSH client. Not supported yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -227,7 +227,7 @@ fn a_field_without_effect_is_refused_unless_it_asks_for_what_happens_anyway() {
     ]);
     each::<RemoteMachineSpec>(&[
         (json!({"pool": ""}), ""),
-        (json!({"pool": "p"}), "spec.pool: has no effect in this release yet; set spec.address"),
+        (json!({"pool": "p"}), ""),
         (
             json!({"provisionJob": {}}),
             "spec.provisionJob: has no effect in this release yet; remove it: the built-in SSH client is used",

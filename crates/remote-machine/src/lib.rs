@@ -1,10 +1,11 @@
-//! The infrastructure provider for hosts that exist already: RemoteMachine and RemoteCluster.
+//! The infrastructure provider for hosts that exist already: RemoteMachine, PooledRemoteMachine and RemoteCluster.
 //!
 //! Promises: a host is never bootstrapped twice for one machine, and never by two managers at once. The SSH host key is
 //! checked before anything is sent. When a RemoteMachine is deleted its host is cleaned; if that fails, a condition
-//! tells the cause and how to go on without it. No secret reaches a log, an event or a condition.
+//! tells the cause and how to go on without it. No secret reaches a log, an event or a condition. A host of a pool
+//! serves one machine at a time, and returns to the pool only when it is clean.
 //!
-//! Does not know how bootstrap data is made, nor what a Node is. Pools, provisioning by Jobs, jump hosts and Windows
+//! Does not know how bootstrap data is made, nor what a Node is. Provisioning by Jobs, jump hosts and Windows
 //! are not supported yet; specs that ask for them are refused.
 
 pub mod cluster;
@@ -13,6 +14,8 @@ pub mod facts;
 pub mod failure;
 pub mod host;
 pub mod machine;
+mod names;
 pub mod owner;
+pub mod pool;
 pub mod ssh;
 mod tasks;

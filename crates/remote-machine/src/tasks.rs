@@ -62,10 +62,15 @@ pub enum State {
         /// Steps that have failed without harm.
         remarks: Vec<String>,
     },
+    /// The user's own commands have succeeded, but k0s or its data is still there.
+    K0sLeft,
     /// The host belongs to somebody else, so nothing was done there.
     NotOurs {
         /// To whom.
         why: String,
+        /// It has the mark of another owner, or k0s or its data is there.
+        #[serde(default)]
+        in_use: bool,
     },
 }
 

@@ -266,7 +266,7 @@ async fn r10_the_time_limit_of_a_clean_up_does_not_include_waiting_for_work_on_o
     // The others come first, so they get the permit as soon as the clean-up returns it.
     let clean_up = with_permit(permits.clone(), permit, clean_up(&access, &job));
     let ((), cleaned) = tokio::join!(others, clean_up);
-    assert!(matches!(cleaned, Ok(CleanedUp::NotOurs(_))), "{cleaned:?}");
+    assert!(matches!(cleaned, Ok(CleanedUp::NotOurs { .. })), "{cleaned:?}");
 }
 
 #[tokio::test]

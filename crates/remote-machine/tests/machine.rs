@@ -1,4 +1,4 @@
-//! Bootstrap and clean-up of a host with systemd that loses its power, by a user with sudo. Needs root.
+//! Bootstrap and clean-up of a host with systemd: one that loses its power, and a controller that hangs. Needs root.
 
 #![allow(clippy::unwrap_used, reason = "a test ends at the first surprise")]
 
@@ -10,7 +10,7 @@ use k8s_openapi::ByteString;
 use remote_machine::data::Payload;
 use remote_machine::facts::Role;
 use remote_machine::failure::{Failure, Reason};
-use remote_machine::host::{Access, CleanUp, Job, clean_up, provision};
+use remote_machine::host::{Access, CleanUp, Job, Leave, clean_up, provision};
 use remote_machine::owner::Owner;
 use remote_machine::ssh::{Target, Trust, UserKey, pins};
 use testbed::machine::{Machine, MachineFile, MachineOptions, Network};
@@ -39,6 +39,34 @@ runcmd:
 - [k0s, start]
 - mkdir -p /run/cluster-api && touch /run/cluster-api/bootstrap-success.complete
 ";
+
+/// A controller with a child process and a leave service. Both services hang when they stop, if /run/hangs exists.
+const CONTROLLER: &str = r#"#cloud-config
+write_files:
+- path: /usr/local/bin/k0s
+  permissions: '0755'
+  content: |
+    #!/bin/sh
+    echo "$@" >> /var/log/calls
+- path: /etc/systemd/system/k0scontroller.service
+  content: |
+    [Service]
+    KillMode=process
+    ExecStart=/bin/sh -c '[ ! -e /run/hangs ] || { trap "" TERM; sleep 7777 & }; exec sleep 7777'
+- path: /etc/systemd/system/k0sleave.service
+  content: |
+    [Service]
+    Type=oneshot
+    RemainAfterExit=yes
+    TimeoutStopSec=180
+    ExecStop=/bin/test ! -e /run/refused
+    ExecStop=/bin/sh -c '[ ! -e /run/hangs ] || sleep 7777; systemctl is-active k0scontroller >> /var/log/calls'
+    [Install]
+    WantedBy=multi-user.target
+runcmd:
+- systemctl enable --now k0sleave && systemctl start k0scontroller
+- mkdir -p /run/cluster-api && touch /run/cluster-api/bootstrap-success.complete
+"#;
 
 struct Bed {
     machine: Machine,
@@ -102,8 +130,12 @@ fn keygen(path: &Path) {
 }
 
 fn job() -> Job {
-    let data = [("value".to_owned(), ByteString(DATA.as_bytes().to_vec()))].into();
-    let payload = Payload::read(&data, Some(Role::Worker)).unwrap();
+    job_of(DATA, Role::Worker)
+}
+
+fn job_of(data: &str, role: Role) -> Job {
+    let data = [("value".to_owned(), ByteString(data.as_bytes().to_vec()))].into();
+    let payload = Payload::read(&data, Some(role)).unwrap();
     Job {
         owner: Owner::new("ns", "m", "uid", None),
         run: payload.run_id("uid"),
@@ -113,6 +145,19 @@ fn job() -> Job {
         command_limit: Duration::from_mins(2),
         total_limit: Duration::from_mins(5),
         force: None,
+    }
+}
+
+fn undo(job: &Job, leave: Leave) -> CleanUp {
+    CleanUp {
+        owner: job.owner.clone(),
+        provisioned: true,
+        marked: true,
+        working_dir: "/etc/k0smotron".to_owned(),
+        facts: job.payload.facts.clone(),
+        commands: None,
+        leave,
+        limit: Duration::from_mins(1),
     }
 }
 
@@ -141,21 +186,36 @@ async fn r2_after_a_power_failure_the_bootstrap_goes_on_at_the_interrupted_comma
     assert_eq!(bed.machine.exec("cat /var/log/steps").await.unwrap(), "waits\nwaits\n");
     bed.until("systemctl is-active k0sworker").await;
 
-    let undo = CleanUp {
-        owner: job().owner,
-        provisioned: true,
-        marked: true,
-        working_dir: "/etc/k0smotron".to_owned(),
-        facts: job().payload.facts,
-        commands: None,
-        leave_etcd: false,
-        limit: Duration::from_mins(1),
-    };
-    clean_up(&bed.access("ubuntu"), &undo).await.unwrap();
+    clean_up(&bed.access("ubuntu"), &undo(&job(), Leave::IfRequested)).await.unwrap();
     assert_eq!(bed.machine.exec("find /etc /var/lib/k0s 2>/dev/null | sort || true").await.unwrap(), before);
     // One user for whom sudo requires a terminal, and one without sudo.
     for user in ["strict", "guest"] {
         let denied = attempt(bed.access(user)).await.unwrap_err();
         assert_eq!(denied.reason, Reason::PrivilegeDenied, "{denied}");
+    }
+}
+
+#[tokio::test]
+async fn r34_the_leave_service_stops_before_k0s_and_a_controller_that_hangs_is_killed() {
+    let bed = Bed::start().await;
+    let (access, job) = (bed.access("root"), job_of(CONTROLLER, Role::Controller));
+    let traces = "find /etc | sort; systemctl list-units --all --no-legend 'k0s*'; grep -las 'sleep.777[7]' /proc/[0-9]*/cmdline; true";
+    let before = bed.machine.exec(traces).await.unwrap();
+    for (leave, prepare, calls) in [
+        (Leave::IfRequested, "touch /run/refused", "active\nreset\n"),
+        (Leave::Now, "true", "active\netcd leave\nreset\n"),
+        (Leave::Never, "touch /run/hangs", "reset\n"),
+    ] {
+        bed.machine.exec(prepare).await.unwrap();
+        provision(&access, &job, &|_| {}).await.unwrap();
+        if leave == Leave::IfRequested {
+            let failure = clean_up(&access, &undo(&job, leave)).await.unwrap_err();
+            assert!(failure.message.contains("could not leave etcd"), "{failure}");
+            bed.machine.exec("systemctl is-active k0scontroller && rm /run/refused").await.unwrap();
+        }
+        // This has a limit of one minute, which is less than systemd would wait for either service.
+        clean_up(&access, &undo(&job, leave)).await.unwrap();
+        assert_eq!(bed.machine.exec("cat /var/log/calls; rm /var/log/calls").await.unwrap(), calls);
+        assert_eq!(bed.machine.exec(traces).await.unwrap(), before, "{leave:?}");
     }
 }

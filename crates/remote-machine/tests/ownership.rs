@@ -117,7 +117,10 @@ async fn r4_a_host_of_an_earlier_release_is_cleaned_also_after_a_move() {
             |provisioned| CleanUp { provisioned, owner: job_of(uid, worker("")).owner, ..undo(&job) };
         if uid == "moved" {
             let there = everything(&host);
-            assert!(matches!(clean_up(&access, &machine(false)).await.unwrap(), CleanedUp::NotOurs(_)));
+            assert!(matches!(
+                clean_up(&access, &machine(false)).await.unwrap(),
+                CleanedUp::NotOurs { in_use: true, .. }
+            ));
             assert_unchanged(&host, &there);
         }
         assert_eq!(clean_up(&access, &machine(true)).await.unwrap(), CleanedUp::Clean(Vec::new()));
@@ -303,7 +306,7 @@ async fn r4_having_the_lock_does_not_make_a_machine_the_owner_of_the_host() {
         second.owner.mark()
     ));
     let before = everything(&host);
-    assert!(matches!(clean_up(&access, &undo(&second)).await.unwrap(), CleanedUp::NotOurs(_)));
+    assert!(matches!(clean_up(&access, &undo(&second)).await.unwrap(), CleanedUp::NotOurs { .. }));
     assert_unchanged(&host, &before);
 }
 
@@ -345,7 +348,7 @@ async fn r2_a_clean_up_command_of_the_user_that_goes_on_without_a_connection_kee
     let commands = Some(vec![SLOW.to_owned(), "[ \"$(umask)\" = 0022 ]".to_owned()]);
     let cleaning = CleanUp { commands, ..undo(&job) };
     goes_on_without_connection(&host, &access, cleaning.clone()).await;
-    assert!(matches!(clean_up(&access, &cleaning).await.unwrap(), CleanedUp::Clean(_)));
+    assert!(matches!(clean_up(&access, &cleaning).await.unwrap(), CleanedUp::K0sLeft(_)));
 }
 
 /// The first clean-up could not be reported, so the object still says that its host is provisioned.
@@ -361,7 +364,7 @@ async fn a_repeated_clean_up_keeps_the_files_that_the_first_one_has_put_back() {
     assert!(matches!(clean_up(&access, &cleaning).await.unwrap(), CleanedUp::Clean(_)));
     assert_eq!(host.sh("cat /etc/k0s.token").trim(), "mine");
     let before = everything(&host);
-    assert!(matches!(clean_up(&access, &cleaning).await.unwrap(), CleanedUp::NotOurs(_)));
+    assert!(matches!(clean_up(&access, &cleaning).await.unwrap(), CleanedUp::NotOurs { in_use: false, .. }));
     assert_unchanged(&host, &before);
 }
 
@@ -421,5 +424,20 @@ async fn r2_a_silent_connection_loses_the_lock_and_one_in_use_does_not() {
     host.sh(silent);
     until("a sign of life", || host.test("[ -z \"$(find /run/k0smotron/lock -mmin +1)\" ]")).await;
     host.sh("touch /run/go");
-    assert!(matches!(cleaning.await.unwrap().unwrap(), CleanedUp::Clean(_)));
+    assert!(matches!(cleaning.await.unwrap().unwrap(), CleanedUp::K0sLeft(_)));
+}
+
+#[tokio::test]
+async fn r4_data_that_the_commands_of_the_user_leave_behind_is_noticed() {
+    let host = Host::start();
+    host.add_k0s();
+    let (access, job) = (access(&host, host.port), job_of("uid-1", worker("")));
+    let cleaning = |command: &str| CleanUp { commands: Some(vec![command.to_owned()]), ..undo(&job) };
+    run(&access, &job).await.unwrap();
+    assert!(matches!(clean_up(&access, &cleaning("k0s stop; k0s reset")).await, Ok(CleanedUp::Clean(_))));
+    run(&access, &job).await.unwrap();
+    let partial = cleaning("k0s stop; rm /etc/init.d/k0sworker");
+    assert!(matches!(clean_up(&access, &partial).await, Ok(CleanedUp::K0sLeft(_))));
+    // A manager that was restarted comes to the same conclusion.
+    assert!(matches!(clean_up(&access, &partial).await, Ok(CleanedUp::NotOurs { in_use: true, .. })));
 }

@@ -1,4 +1,4 @@
-//! Validation rules of RemoteMachines.
+//! Validation rules of RemoteMachines and PooledRemoteMachines.
 
 use schemars::Schema;
 
@@ -6,6 +6,21 @@ use super::{field_rule, rule};
 use crate::remote_machine::LONGEST_ADDRESS;
 
 pub(crate) fn remote_machine_spec(schema: &mut Schema) {
+    host(schema);
+    field_rule(schema, "providerID", "self.size() <= 512", "providerID must have at most 512 characters");
+}
+
+pub(crate) fn pooled_remote_machine_spec(schema: &mut Schema) {
+    field_rule(schema, "pool", "self != ''", "pool must name the pool to which the host belongs");
+}
+
+pub(crate) fn pooled_host(schema: &mut Schema) {
+    host(schema);
+    field_rule(schema, "address", "self != ''", "address must be the IP address or DNS name of the host");
+}
+
+/// The fields that say how to reach a host.
+fn host(schema: &mut Schema) {
     field_rule(schema, "port", "self >= 0 && self <= 65535", "port must be between 1 and 65535; 0 means 22");
     field_rule(
         schema,
@@ -27,7 +42,6 @@ pub(crate) fn remote_machine_spec(schema: &mut Schema) {
             "address must have at most {LONGEST_ADDRESS} characters, the length of the longest host name"
         ),
     );
-    field_rule(schema, "providerID", "self.size() <= 512", "providerID must have at most 512 characters");
     rule(
         schema,
         "!has(self.hostKeyPolicy) || self.hostKeyPolicy != 'Pinned' || (has(self.hostKeys) && self.hostKeys.size() > 0) \

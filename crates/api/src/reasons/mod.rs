@@ -73,8 +73,11 @@ macro_rules! reasons {
 
 pub mod cluster;
 pub mod control_plane;
+pub mod controller_config;
 pub mod join_token_request;
+pub mod k0s_control_plane;
 pub mod machine;
+pub mod pooled_remote_machine;
 pub mod remote_cluster;
 pub mod remote_machine;
 pub mod worker_config;
@@ -86,9 +89,12 @@ pub const ALL: &[KindReasons] = &[
     cluster::KIND,
     control_plane::KIND,
     join_token_request::KIND,
+    controller_config::KIND,
     worker_config::KIND,
+    k0s_control_plane::KIND,
     machine::KIND,
     remote_machine::KIND,
+    pooled_remote_machine::KIND,
     remote_cluster::KIND,
 ];
 
@@ -104,7 +110,7 @@ const EVERY_KIND: KindReasons = KindReasons {
         ConditionType {
             name: conditions::RECONCILED,
             tells: "Whether the controller could do its work; a JoinTokenRequest reports that in \
-                    JoinTokenSecretCreated, and a K0sWorkerConfig in DataSecretAvailable.",
+                    JoinTokenSecretCreated, and a bootstrap config in DataSecretAvailable.",
             reasons: &[reason::APPLY_FAILED, reason::INVALID_SPEC],
         },
     ],

@@ -38,9 +38,14 @@ reasons! {
             remedy: "",
         }
         DELETING "Deleting" {
-            meaning: "The RemoteMachine was deleted before its host was bootstrapped.",
+            meaning: "The RemoteMachine or its Machine was deleted before the host was bootstrapped.",
             next: "The condition Deleting tells how far the deletion is.",
             remedy: "",
+        }
+        NO_FREE_HOST "NoFreeHost" {
+            meaning: "The pool has no free host; the message tells what its hosts are doing.",
+            next: "The controller reserves a host as soon as one is free.",
+            remedy: "Add a PooledRemoteMachine to the pool, correct spec.pool, or free one of the hosts.",
         }
         MISSING_FIELDS "MissingFields" {
             meaning: "A field is not set that is needed to reach the host.",
@@ -174,6 +179,31 @@ reasons! {
         }
     }
 
+    condition host_reserved "HostReserved" {
+        tells: "Whether a host of a pool is reserved; exists only if the RemoteMachine uses a pool.",
+
+        RESERVED "Reserved" {
+            meaning: "The PooledRemoteMachine that the message names is reserved for this RemoteMachine.",
+            next: "The host is never exchanged for another one.",
+            remedy: "",
+        }
+        NOT_NEEDED_YET "NotNeededYet" {
+            meaning: "The bootstrap cannot begin yet, so no host is reserved.",
+            next: "The condition BootstrapExecSucceeded tells what it waits for.",
+            remedy: "",
+        }
+        NO_FREE_HOST "NoFreeHost" {
+            meaning: "The pool has no free host; the message tells what its hosts are doing.",
+            next: "The controller reserves a host as soon as one is free.",
+            remedy: "Add a PooledRemoteMachine to the pool, correct spec.pool, or free one of the hosts.",
+        }
+        POOLED_MACHINE_MISSING "PooledMachineMissing" {
+            meaning: "The RemoteMachine has a host, but no PooledRemoteMachine is reserved for it.",
+            next: "It keeps the host, and cleans it when it is deleted.",
+            remedy: "If the host should return to the pool, create its PooledRemoteMachine again.",
+        }
+    }
+
     condition host_key_verified "HostKeyVerified" {
         tells: "Exists only while the SSH host key is not checked.",
 
@@ -185,6 +215,16 @@ reasons! {
     }
 
     events {
+        HOST_RESERVED "HostReserved" {
+            meaning: "The RemoteMachine has taken a host from its pool.",
+            next: "The controller bootstraps the host.",
+            remedy: "",
+        }
+        HOST_RETURNED "HostReturned" {
+            meaning: "The host is clean and has returned to its pool.",
+            next: "Another RemoteMachine can reserve it as soon as this one is gone.",
+            remedy: "",
+        }
         HOST_KEY_LEARNED "HostKeyLearned" {
             meaning: "The controller has recorded the SSH host key that the host has shown.",
             next: "It accepts no other key from now on.",

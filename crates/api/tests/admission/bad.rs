@@ -103,6 +103,7 @@ pub fn objects() -> Vec<(&'static str, Value, &'static str)> {
         (json!({"provisioner": {"platform": "plan9"}}), "supported values: \"linux\", \"windows\""),
     ];
     for (index, (spec, message)) in worker.into_iter().enumerate() {
+        all.push(("K0sControllerConfig", spec.clone(), message));
         match index % 2 {
             0 => all.push(("K0sWorkerConfig", spec, message)),
             _ => all.push(("K0sWorkerConfigTemplate", json!({"template": {"spec": spec}}), message)),
@@ -134,6 +135,21 @@ pub fn objects() -> Vec<(&'static str, Value, &'static str)> {
     }
     for (kind, spec, message) in [
         (
+            "PooledRemoteMachine",
+            json!({"pool": "", "machine": {"address": "h", "sshKeyRef": {"name": "k"}}}),
+            "pool must name the pool",
+        ),
+        (
+            "PooledRemoteMachine",
+            json!({"pool": "p", "machine": {"address": "", "sshKeyRef": {"name": "k"}}}),
+            "address must be the IP address or DNS name",
+        ),
+        (
+            "PooledRemoteMachine",
+            json!({"pool": "p", "machine": {"address": "h", "port": 70000, "sshKeyRef": {"name": "k"}}}),
+            "port must be between 1 and 65535",
+        ),
+        (
             "RemoteMachineTemplate",
             json!({"template": {"spec": {}}}),
             "spec.template.spec.pool: Required value",
@@ -144,6 +160,7 @@ pub fn objects() -> Vec<(&'static str, Value, &'static str)> {
             "greater than or equal to 1",
         ),
         ("RemoteCluster", json!({"controlPlaneEndpoint": {"host": "", "port": 1}}), "at least 1 chars long"),
+        ("K0sControllerConfig", json!({"tunneling": {"serverNodePort": 70000}}), "between 0 and 65535"),
         ("RemoteClusterTemplate", json!({"template": {}}), "spec.template.spec: Required value"),
         ("JoinTokenRequest", json!({}), "spec.clusterName: Required value"),
         ("JoinTokenRequest", json!({"clusterName": ""}), "at least 1 chars long"),

@@ -39,6 +39,9 @@ pub fn objects() -> Vec<(&'static str, Value)> {
         ("JoinTokenRequest", json!({"clusterName": "c"})),
         ("JoinTokenRequest", json!({"clusterName": "c", "expiry": "1h30m", "role": "controller"})),
         ("JoinTokenRequest", json!({"clusterName": "c", "expiry": "1.5h"})),
+        ("K0sControllerConfig", json!({})),
+        ("K0sControllerConfig", json!({"version": "v1.36.3", "args": ["--enable-worker"], "tunneling": {},
+            "k0s": {"spec": {"api": {"k0sApiPort": 9444, "extraArgs": {"v": "2"}}}}})),
         ("K0sWorkerConfig", json!({})),
         ("K0sWorkerConfig", json!({"version": "v1.34.1-k0s.0", "args": ["--labels=a=b"], "files": [
             {"path": "/a", "content": "", "permissions": "0600"},
@@ -52,6 +55,10 @@ pub fn objects() -> Vec<(&'static str, Value)> {
         ("RemoteMachine", json!({"hostKeyPolicy": "Pinned", "hostKeys": ["SHA256:abc"]})),
         ("RemoteMachine", json!({"provisionJob": {"jobSpecTemplate": {"spec": {"template": {"spec":
             {"containers": [{"name": "c", "image": "i", "ports": [{"containerPort": 80}], "resources": {"limits": {"cpu": 1}}}]}}}}}})),
+        (
+            "PooledRemoteMachine",
+            json!({"pool": "p", "machine": {"address": "h", "sshKeyRef": {"name": "k"}}}),
+        ),
         ("RemoteMachineTemplate", json!({"template": {"spec": {"pool": "p"}}})),
         ("RemoteCluster", json!({})),
         ("RemoteCluster", json!({"controlPlaneEndpoint": {"host": "h", "port": 6443}})),

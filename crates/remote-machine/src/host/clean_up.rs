@@ -33,10 +33,21 @@ pub struct CleanUp {
     pub facts: CleanUpFacts,
     /// The user's own commands instead of the built-in clean-up.
     pub commands: Option<Vec<String>>,
-    /// Leave the etcd cluster first.
-    pub leave_etcd: bool,
+    /// Whether a controller leaves the etcd cluster first.
+    pub leave: Leave,
     /// Time limit for the whole clean-up.
     pub limit: Duration,
+}
+
+/// Whether a controller leaves the etcd cluster before it is stopped.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Leave {
+    /// Yes, with `k0s etcd leave`.
+    Now,
+    /// Only if its control plane has requested that. Before k0s v1.31.6 the service `k0sleave` does it when it stops.
+    IfRequested,
+    /// No, so nothing waits for an etcd that may have lost its quorum.
+    Never,
 }
 
 /// How a clean-up ends.
@@ -44,8 +55,15 @@ pub struct CleanUp {
 pub enum CleanedUp {
     /// The host is clean. The remarks tell what failed without harm, and what was left on purpose.
     Clean(Vec<String>),
-    /// The host belongs to somebody else, so nothing was done there. The text says to whom.
-    NotOurs(String),
+    /// The user's own commands have succeeded, but k0s or its data is still there. The remarks are the same.
+    K0sLeft(Vec<String>),
+    /// The host belongs to somebody else or to nobody, so nothing was done there.
+    NotOurs {
+        /// To whom.
+        why: String,
+        /// It has the mark of another owner, or k0s or its data is there.
+        in_use: bool,
+    },
 }
 
 /// What all scripts of a clean-up need to know.
@@ -66,9 +84,9 @@ pub async fn clean_up(access: &Access, job: &CleanUp) -> Result<CleanedUp, Failu
     let whole = async {
         let shell = Shell::open(&connection, access.privileged).await?;
         let undo = Undo { owner: &job.owner, working_dir: &job.working_dir, limit: job.limit, holder: "" };
-        let found = find_owner(&shell, &undo, false).await?;
+        let found = find_owner(&shell, &undo, &job.facts, false).await?;
         let done = match not_ours(&found, job) {
-            Some(why) => CleanedUp::NotOurs(why),
+            Some(why) => left_alone(&found, why),
             None => undo.all(&shell, job).await?,
         };
         Ok(done)
@@ -86,8 +104,14 @@ pub async fn clean_up(access: &Access, job: &CleanUp) -> Result<CleanedUp, Failu
 }
 
 /// Finds out to whom the host belongs, and which k0s is installed there.
-async fn find_owner(shell: &Shell<'_>, undo: &Undo<'_>, locked: bool) -> Result<Inspection, Failure> {
-    let script = undo.script(&[("LOCKED", if locked { "yes" } else { "no" })], WHOSE);
+async fn find_owner(
+    shell: &Shell<'_>,
+    undo: &Undo<'_>,
+    facts: &CleanUpFacts,
+    locked: bool,
+) -> Result<Inspection, Failure> {
+    let script =
+        undo.script(&[("LOCKED", if locked { "yes" } else { "no" }), ("DATA_DIR", facts.data_dir())], WHOSE);
     let output = shell.run(&script, &[], SHORT).await?;
     match Inspection::parse(&output.out) {
         Some(found) if found.hidden => Err(shell.cannot_write("/var/lib/k0smotron")),
@@ -116,17 +140,31 @@ fn not_ours(found: &Inspection, job: &CleanUp) -> Option<String> {
     }
 }
 
+/// The data alone counts too: it has the keys of the cluster.
+fn has_k0s(found: &Inspection) -> bool {
+    found.data || !found.services.is_empty()
+}
+
+fn left_alone(found: &Inspection, why: String) -> CleanedUp {
+    CleanedUp::NotOurs { why, in_use: found.owner.is_some() || has_k0s(found) }
+}
+
 /// The built-in clean-up.
 pub(super) async fn built_in(
     shell: &Shell<'_>,
     undo: &Undo<'_>,
     facts: &CleanUpFacts,
-    leave_etcd: bool,
+    leave: Leave,
 ) -> Result<Vec<String>, Failure> {
     let reset = facts.quoted_reset_args();
     let files = facts.files.join("\n");
     let mut variables = facts.variables(&reset).to_vec();
-    variables.extend([("LEAVE", if leave_etcd { "yes" } else { "no" }), ("FILES", files.as_str())]);
+    let leave = match leave {
+        Leave::Now => "now",
+        Leave::IfRequested => "if-requested",
+        Leave::Never => "never",
+    };
+    variables.extend([("LEAVE", leave), ("FILES", files.as_str())]);
     undo.clean(shell, &variables, CLEAN).await
 }
 
@@ -161,15 +199,19 @@ impl Undo<'_> {
 
     async fn locked(&self, shell: &Shell<'_>, job: &CleanUp) -> Result<CleanedUp, Failure> {
         // Another machine may have got the host before we got the lock.
-        let found = find_owner(shell, self, true).await?;
+        let found = find_owner(shell, self, &job.facts, true).await?;
         if let Some(why) = not_ours(&found, job) {
-            return Ok(CleanedUp::NotOurs(why));
+            return Ok(left_alone(&found, why));
         }
+        let facts = job.facts.clone().or_of_service(found.command.as_deref());
         let remarks = if let Some(commands) = &job.commands {
-            custom(shell, self, commands).await?
+            let remarks = custom(shell, self, commands).await?;
+            if has_k0s(&find_owner(shell, self, &facts, true).await?) {
+                return Ok(CleanedUp::K0sLeft(remarks));
+            }
+            remarks
         } else {
-            let facts = job.facts.clone().or_of_service(found.command.as_deref());
-            built_in(shell, self, &facts, job.leave_etcd).await?
+            built_in(shell, self, &facts, job.leave).await?
         };
         Ok(CleanedUp::Clean(remarks))
     }

@@ -45,6 +45,8 @@ pub struct Inspection {
     pub owner: Option<String>,
     /// There may be a mark, but this user cannot read it.
     pub hidden: bool,
+    /// The data directory of k0s is not empty. Only a clean-up looks at it.
+    pub data: bool,
     /// When the mark was written, in seconds since 1970.
     pub since: Option<String>,
     /// The script that cleans the host.
@@ -98,6 +100,7 @@ impl Inspection {
                 "command" => found.command = Some(value),
                 "owner" => found.owner = Some(value),
                 "hidden" => found.hidden = true,
+                "data" => found.data = true,
                 "since" => found.since = Some(value),
                 "clean-up" => found.clean_up = Some(value),
                 "runs" => found.runs = Some(value),

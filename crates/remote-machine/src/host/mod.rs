@@ -17,7 +17,7 @@ mod shell;
 mod verdict;
 
 pub use access::Access;
-pub use clean_up::{CleanUp, CleanedUp, clean_up};
+pub use clean_up::{CleanUp, CleanedUp, Leave, clean_up};
 pub use inspection::{HostFacts, Inspection};
 pub use log_in::log_in;
 pub use provision::{Done, Job, Progress, present_owner, provision};

@@ -10,7 +10,7 @@ use cluster_api::names::BOOTSTRAP_SENTINEL;
 use sha2::{Digest as _, Sha256};
 
 use super::access::Access;
-use super::clean_up::{self, Undo};
+use super::clean_up::{self, Leave, Undo};
 use super::inspection::{HostFacts, Inspection, RunState};
 use super::lock;
 use super::script::{
@@ -123,7 +123,8 @@ impl Run<'_> {
             Verdict::Resume => self.start().await?,
             Verdict::Begin => self.begin().await?,
             Verdict::Redo => {
-                clean_up::built_in(&self.shell, &self.undo(), &self.former_facts(&found), false).await?;
+                clean_up::built_in(&self.shell, &self.undo(), &self.former_facts(&found), Leave::IfRequested)
+                    .await?;
                 self.begin().await?;
             }
         }

@@ -6,12 +6,13 @@ use api::remote_machine::{HostKeyPolicy, RemoteMachine};
 use reconcile::Reconcile;
 
 use super::RemoteMachines;
+use super::deletion::leave;
 use super::force::owner_to_replace;
-use super::names::{CLEAN_UP, FORCE_PROVISION, HOST_OWNER, SSH_HOST_KEY};
 use super::observe::Observed;
 use crate::facts::{CleanUpFacts, Role};
 use crate::failure::Failure;
 use crate::host::{Access, CleanUp, CleanedUp, Job, Progress, clean_up, log_in, provision};
+use crate::names::{CLEAN_UP, FORCE_PROVISION, HOST_OWNER, SSH_HOST_KEY};
 use crate::ssh::{Target, Trust, fingerprint_of};
 use crate::tasks::{Reporter, State, Work};
 
@@ -86,14 +87,15 @@ pub(super) async fn act(
             let Some(access) = access(controller, observed).await? else { return Ok(false) };
             let job = clean_up_job(observed);
             start(controller, reconcile, observed, Work::CleanUp, |_| async move {
-                let remarks = match clean_up(&access, &job).await? {
-                    CleanedUp::Clean(remarks) => remarks,
-                    CleanedUp::NotOurs(why) => return Ok(State::NotOurs { why }),
+                let (state, remarks) = match clean_up(&access, &job).await? {
+                    CleanedUp::Clean(remarks) => (State::Cleaned { remarks: remarks.clone() }, remarks),
+                    CleanedUp::K0sLeft(remarks) => (State::K0sLeft, remarks),
+                    CleanedUp::NotOurs { why, in_use } => return Ok(State::NotOurs { why, in_use }),
                 };
                 for remark in &remarks {
                     tracing::info!(remark, "clean-up");
                 }
-                Ok(State::Cleaned { remarks })
+                Ok(state)
             });
         }
     }
@@ -149,12 +151,6 @@ fn clean_up_job(observed: &Observed) -> CleanUp {
         role: machine.and_then(|machine| Role::of_config(machine.config_kind.as_deref()?)),
         ..CleanUpFacts::default()
     });
-    // No member has to leave an etcd cluster that is deleted as a whole. Without a Machine and a Cluster it is not
-    // known that any other member remains.
-    let whole = observed.cluster.is_none_or(|cluster| cluster.deleting);
-    let leave_etcd = facts.role == Some(Role::Controller)
-        && !whole
-        && machine.is_some_and(|machine| !machine.skip_etcd_leave);
     CleanUp {
         owner: observed.owner(),
         provisioned: observed.provisioned() && observed.same_host.is_none(),
@@ -162,7 +158,7 @@ fn clean_up_job(observed: &Observed) -> CleanUp {
         working_dir: spec.effective_working_dir().to_owned(),
         facts,
         commands: spec.clean_up_commands.clone(),
-        leave_etcd,
+        leave: leave(observed),
         limit: spec.deadlines().clean_up,
     }
 }

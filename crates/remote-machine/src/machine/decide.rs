@@ -2,15 +2,16 @@
 
 use std::time::Duration;
 
-use api::remote_machine::{CleanUpPolicy, HostKeyPolicy};
+use api::PooledRemoteMachine;
+use api::remote_machine::HostKeyPolicy;
 use cluster_api::ValidationError;
-use cluster_api::names::ANNOTATION_DELETE_FOR_MOVE;
 
-use super::names::{ACCEPT_NEW_HOST_KEY, CLEAN_UP, HOST_OWNER, RETRY_PROVISION, SKIP_CLEAN_UP, SSH_HOST_KEY};
+use super::deletion::deletion;
 use super::observe::{DataFacts, Observed};
-use super::retry;
+use super::{pooled, retry, status};
 use crate::failure::{Failure, Reason};
-use crate::tasks::{State, Task, Work};
+use crate::names::{ACCEPT_NEW_HOST_KEY, CLEAN_UP, HOST_OWNER, RETRY_PROVISION, SSH_HOST_KEY};
+use crate::tasks::{State, Task};
 
 /// The decision of a reconcile.
 #[derive(Clone, Debug, PartialEq)]
@@ -24,6 +25,26 @@ pub enum Step {
         /// Something of the bootstrap may be left on the host.
         dirty: bool,
     },
+    /// Deletion: keep a pooled host out of its pool.
+    MarkHostDirty {
+        /// The host.
+        host: Box<PooledRemoteMachine>,
+        /// The reason of its condition `Clean`.
+        reason: cluster_api::Reason,
+        /// What has happened.
+        why: String,
+    },
+    /// Deletion: record whether a pooled host has let this machine log in.
+    SetLastFailure {
+        /// The host.
+        host: Box<PooledRemoteMachine>,
+        /// The value of the annotation; `None` removes it.
+        time: Option<String>,
+    },
+    /// Deletion: the host may still be a member of etcd.
+    WaitForControlPlane,
+    /// Deletion: end the reservation of a pooled host.
+    ReleaseHost(Box<PooledRemoteMachine>),
     /// Deletion: stop the bootstrap.
     Cancel,
     /// Deletion: clean the host.
@@ -54,6 +75,16 @@ pub enum Step {
     WaitForInfrastructure,
     /// The Machine names no bootstrap data.
     WaitForData,
+    /// The Machine of a controller is being deleted, so the bootstrap does not begin.
+    WaitForDeletion,
+    /// The pool has no free host.
+    WaitForHost,
+    /// Reserve a host of the pool.
+    Reserve(Box<PooledRemoteMachine>),
+    /// Copy the fields of the reserved host.
+    Bind(Box<PooledRemoteMachine>),
+    /// Write the address of the host to the status.
+    PublishAddress,
     /// Something that the user provides is missing or wrong.
     Refuse(Failure),
     /// The user accepts another host key: remove the known one.
@@ -92,15 +123,18 @@ pub enum Step {
 
 /// The rules, in order:
 ///
-/// Deletion (`deletion`) needs less than the bootstrap, and comes first:
+/// Deletion (`deletion.rs`) needs less than the bootstrap, and comes first:
 ///
 /// 1. Without our finalizer there is nothing to do.
 /// 2. The finalizer is removed if the object was moved to another management cluster, if the host is clean, if the host
 ///    belongs to another machine, or if nothing was ever sent to it. A bootstrap in progress is stopped.
 /// 3. A clean-up in progress is watched, unless it is to be skipped.
-/// 4. The finalizer is removed if the spec or an annotation says that the host is not to be cleaned.
+/// 4. The finalizer is removed if the spec or an annotation says that the host is not to be cleaned. A controller
+///    is not cleaned while its control plane holds the Machine.
 /// 5. The host is cleaned. With `cleanUpPolicy: BestEffort` the finalizer is removed after the third failure, and at
 ///    once if the address or a key is missing. Otherwise the clean-up is repeated until it succeeds.
+///    However it ends, a pooled host is released before the finalizer is removed, and stays out of its pool unless it
+///    is clean.
 ///
 /// Bootstrap (`bootstrap`):
 ///
@@ -109,7 +143,9 @@ pub enum Step {
 /// 8. A host that is bootstrapped stays so: its key and its data are not looked at again.
 /// 9. Work on the host that has succeeded is reported, and work in progress is watched, whatever else has changed.
 /// 10. It waits for the infrastructure of the Cluster and for the bootstrap data, and reports what the user has to
-///     correct.
+///     correct. When the data exists, a host of the pool is reserved, and its fields are copied (`pooled.rs`). A
+///     controller whose Machine is being deleted does not begin its bootstrap, and no host is contacted before its
+///     address is in the status.
 /// 11. A host key that the user does not trust any more is removed.
 /// 12. After a failure it waits, unless something has changed or the user wants a retry.
 /// 13. The host key is recorded first, then what a clean-up will need, then the host is bootstrapped.
@@ -133,6 +169,9 @@ fn bootstrap(observed: &Observed) -> Step {
         Some((State::Running { .. }, task)) => return Step::Working { last: task.last.clone() },
         _ => {}
     }
+    if machine.of_control_plane && machine.deleting && !observed.touched_host() {
+        return Step::WaitForDeletion;
+    }
     if !cluster.infrastructure_provisioned {
         return Step::WaitForInfrastructure;
     }
@@ -143,16 +182,25 @@ fn bootstrap(observed: &Observed) -> Step {
     if machine.data_secret.is_none() {
         return Step::WaitForData;
     }
+    if observed.waits_for_host() {
+        return Step::WaitForHost;
+    }
     let data = match observed.input.as_ref().and_then(|input| input.data.as_ref()) {
         None => return Step::WaitForData,
         Some(Err(failure)) => return Step::Refuse(failure.clone()),
         Some(Ok(data)) => data,
     };
+    if let Some(step) = pooled::take_host(observed) {
+        return step;
+    }
     if let Some(failure) = missing_access(observed) {
         return Step::Refuse(failure);
     }
     if observed.requested(ACCEPT_NEW_HOST_KEY) {
         return Step::ForgetHostKey;
+    }
+    if !status::shows_address(&observed.remote) {
+        return Step::PublishAddress;
     }
     work(observed, data)
 }
@@ -193,127 +241,12 @@ fn work(observed: &Observed, data: &DataFacts) -> Step {
     Step::Provision
 }
 
-fn deletion(observed: &Observed) -> Step {
-    let spec = &observed.remote.spec;
-    if !observed.has_finalizer() {
-        return Step::Gone;
-    }
-    if observed.annotation(ANNOTATION_DELETE_FOR_MOVE).is_some() {
-        return remove_finalizer("the RemoteMachine was moved to another management cluster", false);
-    }
-    match observed.task.as_ref().map(|task| (&task.state, task.work)) {
-        Some((State::Cleaned { .. }, _)) => return remove_finalizer("the host is clean", false),
-        Some((State::NotOurs { why }, _)) => {
-            return remove_finalizer(&format!("{why}, so it was left as it is"), false);
-        }
-        Some((State::Running { .. }, Work::Provision | Work::LogIn)) => return Step::Cancel,
-        _ => {}
-    }
-    // The annotation is written before the first byte is sent. A host that may not even answer holds up no deletion
-    // then.
-    if observed.annotation(CLEAN_UP).is_none() && !observed.provisioned() {
-        return remove_finalizer("nothing was ever sent to the host", false);
-    }
-    let skips = observed.requested(SKIP_CLEAN_UP) || spec.effective_clean_up_policy() == CleanUpPolicy::Skip;
-    if let Some(Task { state: State::Running { .. }, last, .. }) = &observed.task
-        && !skips
-    {
-        return Step::CleaningUp { last: last.clone() };
-    }
-    if skips {
-        let why =
-            "the host is not cleaned, because of annotation k0smotron.io/skip-clean-up or cleanUpPolicy Skip";
-        return remove_finalizer(why, true);
-    }
-    if spec.clean_up_commands.as_ref().is_some_and(Vec::is_empty) {
-        return remove_finalizer(
-            "the host is not cleaned, because spec.cleanUpCommands is an empty list",
-            true,
-        );
-    }
-    if spec.provision_job.is_some() || spec.jump_host.is_some() {
-        let why = "the host is not cleaned, because spec.provisionJob and spec.jumpHost have no effect in this release yet";
-        return remove_finalizer(why, true);
-    }
-    clean_up(observed)
-}
-
-/// Rule 5.
-fn clean_up(observed: &Observed) -> Step {
-    let failed = missing_access(observed).map(|failure| (failure, 0, None));
-    let failed = failed.or_else(|| match &observed.task {
-        Some(Task { work: Work::CleanUp, state: State::Failed { failure, at }, failures, input, .. }) => {
-            Some((failure.clone(), *failures, (*input == observed.input_digest()).then_some(*at)))
-        }
-        _ => None,
-    });
-    let Some((failure, attempts, at)) = failed else {
-        return if observed.requested(ACCEPT_NEW_HOST_KEY) {
-            Step::ForgetHostKey
-        } else {
-            next_clean_up(observed)
-        };
-    };
-    let best_effort = observed.remote.spec.effective_clean_up_policy() == CleanUpPolicy::BestEffort;
-    let most_attempts = match failure.reason {
-        Reason::HostBusy => retry::BEST_EFFORT_ATTEMPTS_WHILE_BUSY,
-        _ => retry::BEST_EFFORT_ATTEMPTS,
-    };
-    if best_effort && (attempts >= most_attempts || attempts == 0) {
-        return give_up(&failure);
-    }
-    if attempts > 0 {
-        if observed.requested(ACCEPT_NEW_HOST_KEY) {
-            return Step::ForgetHostKey;
-        }
-        match at.and_then(|at| remaining(observed, attempts, at)) {
-            Some(again) => {
-                Step::CleanUpFailed { again: again.min(longest_wait(&failure)), failure, attempts }
-            }
-            None => next_clean_up(observed),
-        }
-    } else {
-        Step::CleanUpFailed { failure, attempts, again: retry::LOOK_AGAIN }
-    }
-}
-
-/// If the user accepts another host key, the host is asked for it before it is cleaned.
-fn next_clean_up(observed: &Observed) -> Step {
-    if !trusts_first_key(observed) || observed.annotation(SSH_HOST_KEY).is_some() {
-        return Step::CleanUp;
-    }
-    match &observed.task {
-        Some(Task { state: State::Learned { fingerprint }, .. }) => {
-            Step::RecordHostKey { fingerprint: fingerprint.clone() }
-        }
-        Some(Task { work: Work::Learn, state: State::Failed { failure, at }, failures, .. }) => {
-            let best_effort = observed.remote.spec.effective_clean_up_policy() == CleanUpPolicy::BestEffort;
-            match remaining(observed, *failures, *at) {
-                _ if best_effort && *failures >= retry::BEST_EFFORT_ATTEMPTS => give_up(failure),
-                Some(again) => Step::CleanUpFailed { failure: failure.clone(), attempts: *failures, again },
-                None => Step::LearnHostKey,
-            }
-        }
-        _ => Step::LearnHostKey,
-    }
-}
-
-/// The clean-up has failed too often for `cleanUpPolicy: BestEffort`.
-fn give_up(failure: &Failure) -> Step {
-    let why = format!("the host could not be cleaned ({failure}), and cleanUpPolicy is BestEffort");
-    remove_finalizer(&why, true)
-}
-
-fn remove_finalizer(why: &str, dirty: bool) -> Step {
-    Step::RemoveFinalizer { why: why.to_owned(), dirty }
-}
-
-fn trusts_first_key(observed: &Observed) -> bool {
+pub(super) fn trusts_first_key(observed: &Observed) -> bool {
     observed.remote.spec.effective_host_key_policy() == HostKeyPolicy::TrustOnFirstUse
 }
 
 /// What is missing for a connection to the host.
-fn missing_access(observed: &Observed) -> Option<Failure> {
+pub(super) fn missing_access(observed: &Observed) -> Option<Failure> {
     if observed.remote.spec.wanted_address().is_none() {
         return Some(Failure::new(
             Reason::MissingFields,
@@ -325,14 +258,14 @@ fn missing_access(observed: &Observed) -> Option<Failure> {
 }
 
 /// The time until the next attempt; `None`: it is due.
-fn remaining(observed: &Observed, failures: u32, at: jiff::Timestamp) -> Option<Duration> {
+pub(super) fn remaining(observed: &Observed, failures: u32, at: jiff::Timestamp) -> Option<Duration> {
     let passed = Duration::try_from(observed.now.duration_since(at)).unwrap_or_default();
     retry::wait(failures).checked_sub(passed).filter(|left| !left.is_zero())
 }
 
 /// Some failures are repaired in a Secret, which is not watched. After them the Secret is read more often, and if it
 /// has changed the next attempt starts at once.
-fn longest_wait(failure: &Failure) -> Duration {
+pub(super) fn longest_wait(failure: &Failure) -> Duration {
     match failure.reason {
         Reason::AuthFailed | Reason::HostKeyMismatch => retry::LOOK_AGAIN,
         _ => Duration::MAX,

@@ -6,9 +6,9 @@ use kube::{Api, ResourceExt as _};
 use reconcile::FieldManager;
 use serde_json::json;
 
-use super::names::FORCE_PROVISION;
 use crate::failure::{Failure, Reason};
 use crate::host::{Access, Job, present_owner};
+use crate::names::FORCE_PROVISION;
 
 /// The owner from whom the host may be taken.
 ///

@@ -2,14 +2,16 @@
 
 use std::collections::BTreeMap;
 
+use api::PooledRemoteMachine;
 use api::remote_machine::RemoteMachine;
-use kube::api::{ApiResource, DynamicObject};
-use reconcile::{Effect, Guard, ObjectId};
+use kube::ResourceExt as _;
+use kube::api::DynamicObject;
+use reconcile::{Effect, Guard, ObjectId, part_of};
 use serde_json::{Map, Value, json};
 
 use super::act::Action;
-use super::names::{CLEAN_UP, HOST_OWNER, SSH_HOST_KEY};
 use super::observe::MachineFacts;
+use crate::names::{CLEAN_UP, HOST_OWNER, POOLED_MACHINE, SSH_HOST_KEY};
 
 /// The fields of the RemoteMachine that belong to this controller, for a server-side apply: those that it has already,
 /// and the new ones. What the apply lacked would be removed.
@@ -24,57 +26,52 @@ pub(super) fn own_fields(
         .filter_map(|key| Some((key, live?.get(key)?.as_str())))
         .collect();
     annotations.extend(new_annotations.iter().copied());
-    let mut body = json!({ "metadata": { "annotations": annotations } });
+    let mut body = json!({});
     if let Some(id) = new_provider_id.or(remote.spec.provider_id.as_deref()).filter(|id| !id.is_empty()) {
         body["spec"] = json!({ "providerID": id });
     }
-    let name = remote.metadata.name.as_deref().unwrap_or_default();
-    let uid = remote.metadata.uid.as_deref();
-    partial(&ApiResource::erase::<RemoteMachine>(&()), name, &remote.metadata, uid, &body)
+    let mut part = part_of(&id(remote), &remote.uid().unwrap_or_default(), body);
+    part.annotations_mut()
+        .extend(annotations.into_iter().map(|(key, value)| (key.to_owned(), value.to_owned())));
+    part
+}
+
+/// Copies the fields, the labels and the annotations of a pooled host to the RemoteMachine. This is a patch, so no later
+/// apply removes them, and it names the observed version, so it never replaces another host.
+pub(super) fn bind(remote: &RemoteMachine, host: &PooledRemoteMachine) -> Effect<Action> {
+    let mut annotations = of_users(host.annotations());
+    annotations.insert(POOLED_MACHINE.to_owned(), host.name_any());
+    if let Some(fingerprint) = host.annotations().get(SSH_HOST_KEY) {
+        annotations.insert(SSH_HOST_KEY.to_owned(), fingerprint.clone());
+    }
+    Effect::Patch {
+        what: id(remote),
+        guard: Guard::Version(remote.resource_version().unwrap_or_default()),
+        patch: json!({
+            "metadata": {"labels": of_users(host.labels()), "annotations": annotations},
+            "spec": host.spec.machine,
+        }),
+    }
 }
 
 /// Removes annotations from the RemoteMachine. A server-side apply would leave those that the user has set.
 pub(super) fn remove_annotations(remote: &RemoteMachine, names: &[&str]) -> Effect<Action> {
     let none: Map<String, Value> = names.iter().map(|name| ((*name).to_owned(), Value::Null)).collect();
-    let (namespace, name) = (remote.metadata.namespace.as_deref(), remote.metadata.name.as_deref());
     Effect::Patch {
-        what: ObjectId::of::<RemoteMachine>(namespace.unwrap_or_default(), name.unwrap_or_default()),
+        what: id(remote),
         guard: Guard::Uid(remote.metadata.uid.clone().unwrap_or_default()),
         patch: json!({"metadata": {"annotations": none}}),
     }
 }
 
-/// A part of an object that exists. With its uid, an apply does not create it again if it has been deleted.
-fn partial(
-    resource: &ApiResource,
-    name: &str,
-    near: &kube::core::ObjectMeta,
-    uid: Option<&str>,
-    body: &Value,
-) -> DynamicObject {
-    let mut object = DynamicObject::new(name, resource);
-    object.metadata.namespace.clone_from(&near.namespace);
-    object.metadata.uid = uid.map(ToOwned::to_owned);
-    let map = |key: &str| serde_json::from_value(body["metadata"][key].clone()).ok();
-    object.metadata.annotations = map("annotations");
-    object.metadata.labels = map("labels");
-    if let Some(spec) = body.get("spec") {
-        object.data = json!({ "spec": spec });
-    }
-    object
+fn id(remote: &RemoteMachine) -> ObjectId {
+    ObjectId::of::<RemoteMachine>(&remote.namespace().unwrap_or_default(), &remote.name_any())
 }
 
 /// The labels and annotations of the RemoteMachine that its Machine lacks, for a server-side apply. If the Machine has
 /// another value, that one stays. `None`: there is nothing to copy, and nothing that was copied before.
 pub(super) fn copied_metadata(remote: &RemoteMachine, machine: &MachineFacts) -> Option<DynamicObject> {
-    let free = |all: &Option<BTreeMap<String, String>>| -> BTreeMap<String, String> {
-        all.iter()
-            .flatten()
-            .filter(|(key, _)| !is_reserved(key))
-            .map(|(key, value)| (key.clone(), value.clone()))
-            .collect()
-    };
-    let (labels, annotations) = (free(&remote.metadata.labels), free(&remote.metadata.annotations));
+    let (labels, annotations) = (of_users(remote.labels()), of_users(remote.annotations()));
     let lacks = |wanted: &BTreeMap<String, String>, has: &BTreeMap<String, String>| {
         wanted.keys().any(|key| !has.contains_key(key))
     };
@@ -82,24 +79,20 @@ pub(super) fn copied_metadata(remote: &RemoteMachine, machine: &MachineFacts) ->
         return None;
     }
     // An entry with the same value was copied before, or is the same anyway.
-    let wanted = |wanted: BTreeMap<String, String>, has: &BTreeMap<String, String>| -> Map<String, Value> {
-        wanted
-            .into_iter()
-            .filter(|(key, value)| has.get(key).is_none_or(|old| old == value))
-            .map(|(key, value)| (key, Value::String(value)))
-            .collect()
+    let wanted = |mut wanted: BTreeMap<String, String>, has: &BTreeMap<String, String>| {
+        wanted.retain(|key, value| has.get(key).is_none_or(|old| old == value));
+        (!wanted.is_empty()).then_some(wanted)
     };
-    let (labels, annotations) = (wanted(labels, &machine.labels), wanted(annotations, &machine.annotations));
-    let mut metadata = Map::new();
-    if !labels.is_empty() {
-        metadata.insert("labels".into(), labels.into());
-    }
-    if !annotations.is_empty() {
-        metadata.insert("annotations".into(), annotations.into());
-    }
-    let resource = ApiResource::erase::<cluster_api::Machine>(&());
-    let body = json!({ "metadata": metadata });
-    Some(partial(&resource, &machine.name, &remote.metadata, Some(&machine.uid), &body))
+    let what = ObjectId::of::<cluster_api::Machine>(&remote.namespace().unwrap_or_default(), &machine.name);
+    let mut part = part_of(&what, &machine.uid, json!({}));
+    part.metadata.labels = wanted(labels, &machine.labels);
+    part.metadata.annotations = wanted(annotations, &machine.annotations);
+    Some(part)
+}
+
+/// The labels or annotations that may be copied to another object.
+fn of_users(all: &BTreeMap<String, String>) -> BTreeMap<String, String> {
+    all.iter().filter(|(key, _)| !is_reserved(key)).map(|(key, value)| (key.clone(), value.clone())).collect()
 }
 
 /// Whether a label or an annotation means something to Kubernetes, Cluster API, k0smotron or a deployment tool. On

@@ -6,16 +6,18 @@ use api::remote_machine::RemoteMachine;
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use cluster_api::{Cluster, Machine, ValidationError, machine_owner};
 use jiff::Timestamp;
-use reconcile::{Controller as _, Reconcile};
+use reconcile::{Controller as _, Entry, Key, Reconcile};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use super::RemoteMachines;
-use super::names::{FINALIZER, HOST_OWNER, SKIP_ETCD_LEAVE, SSH_HOST_KEY};
+use super::pooled::{self, PoolFacts};
 use crate::facts::CleanUpFacts;
 use crate::failure::Failure;
 use crate::host::HostFacts;
+use crate::names::{CLEAN_UP, FINALIZER, HOST_OWNER, SKIP_ETCD_LEAVE, SSH_HOST_KEY};
 use crate::owner::Owner;
+use crate::pool::facts;
 use crate::tasks::{Run, State, Task};
 
 /// Everything that a decision looks at.
@@ -39,6 +41,9 @@ pub struct Observed {
     /// during a deletion.
     #[serde(default)]
     pub same_host: Option<String>,
+    /// Its pool, if it uses one.
+    #[serde(default)]
+    pub pool: PoolFacts,
     /// What this process does on the host, or has done last.
     #[serde(default)]
     pub task: Option<Task>,
@@ -61,6 +66,10 @@ pub struct MachineFacts {
     pub config_kind: Option<String>,
     /// Its host stays in the etcd cluster.
     pub skip_etcd_leave: bool,
+    /// A K0sControlPlane owns it, and takes care of its member of etcd.
+    pub of_control_plane: bool,
+    /// It is being deleted.
+    pub deleting: bool,
     /// Labels.
     pub labels: BTreeMap<String, String>,
     /// Annotations.
@@ -128,24 +137,28 @@ pub(super) async fn observe(
         .as_ref()
         .and_then(|machine| machine.label(LABEL_CLUSTER_NAME).map(ToOwned::to_owned))
         .or_else(|| cluster_api::cluster_name_label(&remote.metadata).map(ToOwned::to_owned));
-    let cluster = match &cluster_name {
-        Some(name) => reconcile.get_here(&controller.clusters, name).await?,
-        None => None,
-    };
+    // No disruptive step depends on the Cluster, so it is never read live.
+    let cluster =
+        cluster_name.and_then(|name| controller.clusters.get(&Key::new(&*reconcile.key.namespace, name)));
     let uid = remote.metadata.uid.as_deref().unwrap_or_default();
     let mut observed = Observed {
         now: reconcile.now,
         remote: remote.clone(),
         errors: reconcile.errors.clone(),
-        machine: machine
-            .map(|entry| machine_facts(&entry.fact, entry.owned.has(RemoteMachines::FIELD_MANAGER))),
+        machine: machine.as_deref().map(machine_facts),
         cluster: cluster.map(|entry| ClusterFacts::of(&entry.fact)),
         same_host: None,
+        pool: PoolFacts::default(),
         task: controller.tasks.of(&reconcile.key, uid),
         input: None,
     };
     if observed.deleting() {
         observed.same_host = same_host(controller, &observed);
+    }
+    if pooled::uses_pool(remote) {
+        let hosts = reconcile.list_here(&controller.hosts, &[]).await?;
+        let remotes = controller.all_remotes.list(&reconcile.key.namespace, &[]);
+        observed.pool = PoolFacts::of(remote, &facts(&hosts), &facts(&remotes));
     }
     if observed.needs_input() {
         observed.input = Some(input(controller, &observed).await?);
@@ -190,7 +203,8 @@ async fn input(controller: &RemoteMachines, observed: &Observed) -> anyhow::Resu
     })
 }
 
-fn machine_facts(machine: &Machine, ours: bool) -> MachineFacts {
+fn machine_facts(entry: &Entry<Machine>) -> MachineFacts {
+    let machine = &entry.fact;
     let annotations = machine.metadata.annotations.clone().unwrap_or_default();
     MachineFacts {
         name: machine.metadata.name.clone().unwrap_or_default(),
@@ -198,9 +212,11 @@ fn machine_facts(machine: &Machine, ours: bool) -> MachineFacts {
         data_secret: machine.data_secret_name().map(ToOwned::to_owned),
         config_kind: machine.spec.bootstrap.config_ref.as_ref().map(|reference| reference.kind.clone()),
         skip_etcd_leave: annotations.contains_key(SKIP_ETCD_LEAVE),
+        of_control_plane: entry.controller("controlplane.cluster.x-k8s.io", "K0sControlPlane").is_some(),
+        deleting: entry.deleting(),
         labels: machine.metadata.labels.clone().unwrap_or_default(),
         annotations,
-        ours,
+        ours: entry.owned.has(RemoteMachines::FIELD_MANAGER),
     }
 }
 
@@ -265,13 +281,29 @@ impl Observed {
         }
     }
 
+    /// Whether something may have been sent to the host. The annotation is written before the first byte is.
+    pub(super) fn touched_host(&self) -> bool {
+        self.annotation(CLEAN_UP).is_some() || self.provisioned()
+    }
+
+    /// Whether it needs a host of its pool, and none is free.
+    pub(super) fn waits_for_host(&self) -> bool {
+        pooled::needs_host(&self.remote) && !self.pool.has_host()
+    }
+
+    /// Whether its Machine belongs to a K0sControlPlane.
+    pub(super) fn of_control_plane(&self) -> bool {
+        self.machine.as_ref().is_some_and(|machine| machine.of_control_plane)
+    }
+
     /// Secrets are read only if work on the host may follow, so a machine that is settled or waits costs no requests.
     fn needs_input(&self) -> bool {
         let running = self.task.as_ref().is_some_and(|task| matches!(task.state, State::Running { .. }));
         if self.deleting() {
             return self.has_finalizer() && !running;
         }
-        let waiting = self.cluster.is_none_or(|cluster| !cluster.infrastructure_provisioned);
+        let waiting =
+            self.cluster.is_none_or(|cluster| !cluster.infrastructure_provisioned) || self.waits_for_host();
         let has_data = self.machine.as_ref().is_some_and(|machine| machine.data_secret.is_some());
         !self.provisioned() && !running && !waiting && has_data && self.has_finalizer()
     }

@@ -1,16 +1,18 @@
 //! What follows from the decision.
 
-use api::reasons::remote_machine::{bootstrap_exec_succeeded, deleting, events as event};
+use api::reasons::remote_machine::{bootstrap_exec_succeeded, deleting, events as event, host_reserved};
 use api::remote_machine::RemoteMachineStatus;
+use kube::ResourceExt as _;
 use reconcile::{Effect, Event, Next, Plan};
 
 use super::act::Action;
 use super::decide::{Step, decide};
-use super::names::{
+use super::observe::Observed;
+use super::{objects, pooled, retry, status};
+use crate::names::{
     ACCEPT_NEW_HOST_KEY, CLEAN_UP, FORCE_PROVISION, HOST_OWNER, RETRY_PROVISION, SSH_HOST_KEY,
 };
-use super::observe::Observed;
-use super::{objects, retry, status};
+use crate::pool::{inventory, writes};
 use crate::tasks::{Task, Work};
 
 /// What follows from an observation.
@@ -31,6 +33,25 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
                 Event::normal(event::RELEASED, why.clone())
             });
             ("RemoveFinalizer", why.clone())
+        }
+        Step::MarkHostDirty { host, reason, why } => {
+            effects.push(writes::mark_dirty(host, *reason, why));
+            ("MarkHostDirty", why.clone())
+        }
+        Step::SetLastFailure { host, time } => {
+            effects.push(writes::set_last_failure(host, time.as_deref()));
+            ("SetLastFailure", format!("the outcome is recorded on host {}", host.name_any()))
+        }
+        Step::WaitForControlPlane => {
+            ("WaitingForControlPlane", "the control plane holds the Machine".to_owned())
+        }
+        Step::ReleaseHost(host) => {
+            effects.push(writes::release(host));
+            if !inventory::is_dirty(host) {
+                let message = format!("host {} has returned to pool {}", host.name_any(), host.spec.pool);
+                events.push(Event::normal(event::HOST_RETURNED, message));
+            }
+            ("ReleaseHost", format!("the reservation of host {} ends", host.name_any()))
         }
         Step::Cancel => {
             effects.push(Effect::Act(Action::Forget));
@@ -74,6 +95,20 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
             ("WaitingForInfrastructure", "the infrastructure of the Cluster is not provisioned".to_owned())
         }
         Step::WaitForData => ("WaitingForData", "the Machine names no bootstrap data".to_owned()),
+        Step::WaitForDeletion => ("WaitingForDeletion", "the Machine is being deleted".to_owned()),
+        Step::WaitForHost => ("WaitingForHost", "the pool has no free host".to_owned()),
+        Step::Reserve(host) => {
+            effects.push(writes::reserve(host, remote));
+            ("Reserve", format!("host {} is reserved", host.name_any()))
+        }
+        Step::Bind(host) => {
+            effects.push(objects::bind(remote, host));
+            let (address, pool) = (&host.spec.machine.address, &host.spec.pool);
+            let message = format!("host {} ({address}) of pool {pool} is reserved", host.name_any());
+            events.push(Event::normal(event::HOST_RESERVED, &*message));
+            ("Bind", message)
+        }
+        Step::PublishAddress => ("PublishAddress", "the address is written to the status".to_owned()),
         Step::Refuse(failure) => {
             // The remedy may be in a Secret, which is not watched.
             next = Next::In(retry::LOOK_AGAIN);
@@ -99,6 +134,8 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
             ("LearnHostKey", "the host is asked for its SSH host key".to_owned())
         }
         Step::RecordHostKey { fingerprint } => {
+            let host = pooled::host(observed).filter(|host| inventory::is_same_host(host, remote));
+            effects.extend(host.map(|host| writes::record_host_key(host, fingerprint)));
             let new = [(SSH_HOST_KEY, fingerprint.as_str())];
             effects.push(Effect::apply(objects::own_fields(remote, &new, None)));
             let message =
@@ -132,10 +169,12 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
     let conditions = status::conditions(observed, &step);
     let current = if observed.deleting() { deleting::TYPE } else { bootstrap_exec_succeeded::TYPE };
     let failed = matches!(step, Step::Refuse(_) | Step::Failed { .. } | Step::CleanUpFailed { .. });
-    if failed || matches!(step, Step::WaitForInfrastructure | Step::WaitForData) {
+    if failed || matches!(step, Step::WaitForInfrastructure | Step::WaitForData | Step::WaitForControlPlane) {
         let condition = conditions.iter().find(|condition| condition.type_ == current);
         events.extend(condition.map(|condition| Event::of(condition, failed)));
     }
+    let no_host = conditions.iter().find(|one| one.type_ == host_reserved::TYPE && observed.waits_for_host());
+    events.extend(no_host.map(|condition| Event::of(condition, true)));
     Plan {
         effects,
         independent: Vec::new(),
@@ -145,7 +184,17 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
         step: name,
         message,
         events,
-        disruptive: false,
+        disruptive: needs_live_reads(observed, &step),
+    }
+}
+
+fn needs_live_reads(observed: &Observed, step: &Step) -> bool {
+    match step {
+        // A reservation that the cache does not show yet would be left behind.
+        Step::RemoveFinalizer { .. } => pooled::uses_pool(&observed.remote),
+        // The control plane may have let the Machine go just before the address was in the status.
+        Step::RecordCleanUp { .. } | Step::WaitForDeletion => observed.of_control_plane(),
+        _ => false,
     }
 }
 

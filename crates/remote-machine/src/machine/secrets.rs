@@ -5,11 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use anyhow::Context as _;
 use api::remote_machine::{HostKeyPolicy, RemoteMachine};
 use k8s_openapi::ByteString;
-use k8s_openapi::api::core::v1::Secret;
-use kube::Api;
 
 use super::RemoteMachines;
 use super::observe::Observed;
@@ -107,9 +104,7 @@ impl RemoteMachines {
         name: &str,
     ) -> anyhow::Result<Option<BTreeMap<String, ByteString>>> {
         let namespace = remote.metadata.namespace.as_deref().unwrap_or_default();
-        let api: Api<Secret> = Api::namespaced(self.client.clone(), namespace);
-        let found =
-            api.get_opt(name).await.with_context(|| format!("cannot read Secret {namespace}/{name}"))?;
+        let found = reconcile::read_secret(&self.client, namespace, name).await?;
         Ok(found.map(|secret| secret.data.unwrap_or_default()))
     }
 }

@@ -3,20 +3,26 @@
 use std::net::IpAddr;
 
 use api::reasons::remote_machine::{
-    bootstrap_exec_succeeded as bootstrap, deleting, host_key_verified, ready,
+    bootstrap_exec_succeeded as bootstrap, deleting, host_key_verified, host_reserved, ready,
 };
 use api::remote_machine::{
-    HostInfo, HostKeyPolicy, MachineAddress, MachineAddressType, MachineInitialization, RemoteMachineStatus,
-    RunStatus,
+    HostInfo, HostKeyPolicy, MachineAddress, MachineAddressType, MachineInitialization, RemoteMachine,
+    RemoteMachineStatus, RunStatus,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use kube::ResourceExt as _;
 use reconcile::{Condition, ConditionStatus};
 
 use super::decide::Step;
-use super::names::{ACCEPT_NEW_HOST_KEY, CLEAN_UP, SKIP_CLEAN_UP, SSH_HOST_KEY};
 use super::observe::Observed;
+use super::pooled;
 use crate::failure::{Failure, Reason};
+use crate::names::{ACCEPT_NEW_HOST_KEY, CLEAN_UP, SKIP_CLEAN_UP, SSH_HOST_KEY};
+use crate::pool::HostState;
 use crate::tasks::{State, Task, Work};
+
+/// A pool may have hundreds of hosts, but a message should remain readable.
+const HOSTS_SHOWN: usize = 10;
 
 /// All conditions, in the order shown.
 pub(super) fn conditions(observed: &Observed, step: &Step) -> Vec<Condition> {
@@ -33,11 +39,65 @@ pub(super) fn conditions(observed: &Observed, step: &Step) -> Vec<Condition> {
         Condition::new(ready::TYPE, false, ready::ISSUES_REPORTED, issues.join("\n"))
     };
     let mut all = vec![ready, bootstrap, deleting];
+    if pooled::uses_pool(&observed.remote) {
+        all.push(reserved(observed));
+    }
     if observed.remote.spec.effective_host_key_policy() == HostKeyPolicy::Insecure {
         let why = "spec.hostKeyPolicy is Insecure: whoever answers at the address gets the bootstrap data";
         all.push(Condition::new(host_key_verified::TYPE, false, host_key_verified::INSECURE, why));
     }
     all
+}
+
+fn reserved(observed: &Observed) -> Condition {
+    let condition = |is, reason, message: String| Condition::new(host_reserved::TYPE, is, reason, message);
+    if let Some(host) = pooled::host(observed) {
+        condition(true, host_reserved::RESERVED, format!("PooledRemoteMachine {}", host.name_any()))
+    } else if let Some(address) = observed.remote.spec.wanted_address() {
+        let message = format!("no PooledRemoteMachine with address {address} is reserved for it");
+        condition(false, host_reserved::POOLED_MACHINE_MISSING, message)
+    } else if observed.waits_for_host() {
+        condition(false, host_reserved::NO_FREE_HOST, no_free_host(observed))
+    } else {
+        condition(
+            false,
+            host_reserved::NOT_NEEDED_YET,
+            "a host is reserved when the bootstrap can begin".to_owned(),
+        )
+    }
+}
+
+/// What the hosts of the pool are doing. Those that need the attention of the user come first.
+fn no_free_host(observed: &Observed) -> String {
+    let pool = observed.remote.spec.wanted_pool().unwrap_or_default();
+    let mut states: Vec<_> = observed.pool.states.iter().collect();
+    if states.is_empty() {
+        let namespace = observed.remote.namespace().unwrap_or_default();
+        return format!(
+            "spec.pool: {pool:?}: no PooledRemoteMachine in namespace {namespace} belongs to this pool; create one, or correct the name"
+        );
+    }
+    states.sort_by_key(|(_, state)| {
+        !matches!(
+            state,
+            HostState::NotClean | HostState::Invalid(_) | HostState::Duplicate(_) | HostState::Paused
+        )
+    });
+    let mut hosts: Vec<_> = states
+        .iter()
+        .take(HOSTS_SHOWN)
+        .map(|(name, state)| match state {
+            HostState::Free => format!("{name} is kept for a controller that waits"),
+            _ => format!("{name} {state}"),
+        })
+        .collect();
+    if states.len() > HOSTS_SHOWN {
+        hosts.push(format!("and {} more", states.len() - HOSTS_SHOWN));
+    }
+    format!(
+        "pool {pool:?} has no free host: {}; add a PooledRemoteMachine to the pool, or free one of these",
+        hosts.join(", ")
+    )
 }
 
 fn message_or_reason(condition: &Condition) -> &str {
@@ -60,6 +120,11 @@ fn bootstrap(observed: &Observed, step: &Step) -> Condition {
             "waiting for the bootstrap data: spec.bootstrap.dataSecretName of the Machine is not set"
                 .to_owned(),
         ),
+        Step::WaitForDeletion => not_yet(
+            bootstrap::DELETING,
+            "the Machine is being deleted, so the bootstrap does not begin".to_owned(),
+        ),
+        Step::WaitForHost => not_yet(bootstrap::NO_FREE_HOST, no_free_host(observed)),
         Step::Refuse(failure) | Step::Failed { failure, .. } => failed(failure),
         Step::Working { last: Some(last) } => failed(last),
         _ if observed.deleting() => before_deletion(observed),
@@ -98,6 +163,12 @@ fn progress(observed: &Observed) -> String {
 fn deleting(step: &Step) -> Condition {
     let in_progress = |message: &str| Condition::new(deleting::TYPE, true, deleting::CLEANING_UP, message);
     match step {
+        Step::WaitForControlPlane => in_progress(
+            "the host may still be a member of etcd, so it is cleaned only when the control plane has released its Machine; delete the Machine if that has not been done",
+        ),
+        Step::SetLastFailure { .. } | Step::MarkHostDirty { .. } | Step::ReleaseHost(_) => {
+            in_progress("ending the reservation of the host")
+        }
         Step::Cancel => in_progress("stopping the bootstrap"),
         Step::CleanUpFailed { failure, .. } | Step::CleaningUp { last: Some(failure) } => {
             Condition::new(deleting::TYPE, true, deleting::CLEAN_UP_FAILED, clean_up_failed(failure))
@@ -142,6 +213,12 @@ pub(super) fn status(observed: &Observed, step: &Step) -> RemoteMachineStatus {
         if status.addresses.is_empty() || observed.host().is_some() {
             status.addresses = addresses(observed);
         }
+    } else if matches!(step, Step::WaitForDeletion) {
+        status.addresses.clear();
+    } else if observed.remote.spec.wanted_address().is_some()
+        && (observed.touched_host() || !observed.deleting())
+    {
+        status.addresses = addresses(observed);
     }
     status.run = run(observed, step, status.run.take());
     status
@@ -177,6 +254,12 @@ fn run(observed: &Observed, step: &Step, live: Option<RunStatus>) -> Option<RunS
         _ => {}
     }
     Some(run)
+}
+
+/// Whether the stored status has the address of the spec.
+pub(super) fn shows_address(remote: &RemoteMachine) -> bool {
+    let first = remote.status.as_ref().and_then(|status| status.addresses.first());
+    first.map(|first| first.address.as_str()) == remote.spec.wanted_address()
 }
 
 /// `spec.address` as `ExternalIP` comes first, whatever it is. Then it follows with its proper type, and then

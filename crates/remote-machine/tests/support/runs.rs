@@ -7,7 +7,7 @@ use k8s_openapi::ByteString;
 use remote_machine::data::Payload;
 use remote_machine::facts::Role;
 use remote_machine::failure::Failure;
-use remote_machine::host::{Access, CleanUp, Done, Job, provision};
+use remote_machine::host::{Access, CleanUp, Done, Job, Leave, provision};
 use remote_machine::owner::Owner;
 use remote_machine::ssh::{Target, Trust, UserKey, pins};
 
@@ -62,7 +62,7 @@ pub fn undo(job: &Job) -> CleanUp {
         working_dir: job.working_dir.clone(),
         facts: job.payload.facts.clone(),
         commands: None,
-        leave_etcd: false,
+        leave: Leave::IfRequested,
         limit: Duration::from_secs(30),
     }
 }

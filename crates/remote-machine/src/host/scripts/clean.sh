@@ -3,27 +3,58 @@
 l=$LIMIT
 [ -s "$H/facts" ] && . "$H/facts"
 LIMIT=${l:-$LIMIT}
-service=
-case $ROLE in controller | worker) service="k0s$ROLE" ;; esac
-unit="/etc/systemd/system/$service.service"
-script="/etc/init.d/$service"
+# Chooses the service that the functions below work on.
+choose() { service=$1 unit="/etc/systemd/system/$1.service" script="/etc/init.d/$1"; }
 o=$(mktemp 2>/dev/null || echo "/tmp/k0smotron.$$")
 trap 'rm -f "$o"; let_go' EXIT
 last() { tail -n 1 "$o" 2>/dev/null | cut -c1-256; }
-# Whether a directory holds anything; the directory itself may be a disk of its own.
-holds() { ls -A "$1" 2>/dev/null | grep -qvx 'lost+found'; }
 # Processes of k0s that live; a zombie only waits for its parent.
 processes() {
   for p in /proc/[0-9]*; do
     [ "$(cat "$p/comm" 2>/dev/null)" = k0s ] && [ -n "$(born "${p##*/}")" ] && printf '%s ' "${p##*/}"
   done
 }
+# Runs a command for $1 seconds at most.
+within() ( LIMIT=$1; shift; limited "$@" > "$o" 2>&1 < /dev/null )
+of_systemd() { [ -d /run/systemd/system ] && [ -e "$unit" ]; }
+# Stops the service, and waits $1 seconds at most.
 stop_service() {
-  if [ -d /run/systemd/system ] && [ -e "$unit" ]; then set -- systemctl stop "$service"
-  elif command -v rc-service > /dev/null 2>&1 && [ -e "$script" ]; then set -- rc-service "$service" stop
-  elif [ -e "$script" ]; then set -- "$script" stop
-  else return 0; fi
-  "$@" > "$o" 2>&1 || fail "stop the service: $*: $(last)"
+  if of_systemd; then within "$1" systemctl stop "$service"
+  elif command -v rc-service > /dev/null 2>&1 && [ -e "$script" ]; then within "$1" rc-service "$service" stop
+  elif [ -e "$script" ]; then within "$1" "$script" stop
+  fi
+}
+has_failed() { of_systemd && systemctl -q is-failed "$service"; }
+kill_unit() { systemctl kill -s KILL "$service" > /dev/null 2>&1; }
+# Kills k0s and the programs that it has started: etcd and the API server would outlive it.
+kill_k0s() {
+  if of_systemd; then kill_unit; return; fi
+  for p in $(processes); do kill -KILL "$p" 2>/dev/null; done
+  for p in /proc/[0-9]*; do
+    case $(readlink "$p/exe" 2>/dev/null) in "$DATA_DIR"/bin/*) kill -KILL "${p##*/}" 2>/dev/null ;; esac
+  done
+}
+# Before k0s v1.31.6 a controller leaves etcd when this service stops. It needs k0s for that, and may try for 180 s.
+end_leave_service() {
+  choose k0sleave
+  [ -e "$unit" ] || [ -e "$script" ] || return 0
+  if [ "${LEAVE:-}" = never ]; then seconds=1; else seconds=180; fi
+  # After an attempt that has failed, the unit must be active again, or stopping it would do nothing.
+  has_failed && within 10 systemctl start "$service"
+  if ! stop_service "$seconds" || has_failed; then
+    of_systemd && kill_unit && stop_service 10
+    # A member that is reset without having left still counts for the quorum.
+    [ "${LEAVE:-}" != if-requested ] || fail "the controller could not leave etcd, so k0s goes on running; see the log of service k0sleave"
+    echo "remark service k0sleave failed or did not stop within $seconds s"
+  fi
+  remove_service
+}
+stop_k0s() {
+  # A controller without a quorum can take minutes to stop, and its data is deleted anyway.
+  if [ "$ROLE" != controller ] || ! stop_service 15; then
+    [ "$ROLE" != controller ] || { echo "remark k0s did not stop within 15 s and was killed"; kill_k0s; }
+    stop_service "$LIMIT" || fail "stop the service $service: $(last)"
+  fi
   # Not every service manager waits for the end of what it stops.
   n=0
   while [ -n "$(processes)" ] && [ "$n" -lt 50 ]; do n=$((n + 1)); pause; done
@@ -39,6 +70,7 @@ remove_service() {
   if [ -e "$script" ]; then
     rc-update del "$service" > /dev/null 2>&1
     rm -f "$script"
+    update-rc.d "$service" remove > /dev/null 2>&1
   fi
 }
 prove() {
@@ -52,15 +84,20 @@ prove() {
   done
   [ -z "$left" ] || fail "still on the host: ${left#, }"
 }
-if [ -n "$service" ]; then
+if [ "$ROLE" = controller ] || [ "$ROLE" = worker ]; then
   k0s=
   for k in "$K0S" "$(command -v k0s 2>/dev/null)" /usr/local/bin/k0s; do
     [ -n "$k" ] && [ -x "$k" ] && { k0s=$k; break; }
   done
-  if [ "${LEAVE:-no}" = yes ] && [ -n "$k0s" ]; then
-    limited "$k0s" etcd leave > "$o" 2>&1 < /dev/null || echo "remark k0s etcd leave: $(last)"
+  if [ "$ROLE" = controller ]; then
+    end_leave_service
+    # On a controller that has left already, the etcd commands of k0s never return.
+    if [ "${LEAVE:-}" = now ] && [ -n "$k0s" ]; then
+      within 30 "$k0s" etcd leave || echo "remark k0s etcd leave ended with exit code $?: $(last)"
+    fi
   fi
-  stop_service
+  choose "k0s$ROLE"
+  stop_k0s
   if [ -n "$k0s" ] && { [ -e "$unit" ] || [ -e "$script" ] || holds "$DATA_DIR" || holds "$KUBELET_DIR"; }; then
     eval "set -- $RESET_ARGS"
     limited "$k0s" reset "$@" > "$o" 2>&1 < /dev/null || fail "k0s reset ended with exit code $?: $(last)"

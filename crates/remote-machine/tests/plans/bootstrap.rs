@@ -1,111 +1,11 @@
-//! Which plan follows from an observation: one fact per test.
+//! From a new RemoteMachine to a bootstrapped host.
 
-#![allow(
-    clippy::unwrap_used,
-    clippy::expect_used,
-    clippy::panic,
-    clippy::needless_pass_by_value,
-    reason = "a test ends at the first surprise, and passes what it makes"
-)]
-
-use api::remote_machine::RemoteMachine;
-use cluster_api::Validate as _;
+use api::RemoteMachine;
 use reconcile::{ConditionStatus, Effect, Next};
 use remote_machine::machine::{Action, Observed, Step, decide, plan};
 use serde_json::{Value, json};
 
-const FACTS: &str = r#"{"role":"worker","k0s":"/usr/local/bin/k0s","files":["/etc/k0s.token"]}"#;
-
-/// A RemoteMachine that may be bootstrapped: everything exists, and the host key and the clean-up facts are recorded.
-const READY_TO_RUN: &str = r#"
-now: "2026-01-01T00:01:00Z"
-remote:
-  metadata:
-    name: m
-    namespace: ns
-    uid: u
-    generation: 1
-    finalizers: [remotemachine.k0smotron.io/finalizer]
-    annotations:
-      k0smotron.io/ssh-host-key: SHA256:known
-      k0smotron.io/host-owner: ns/m/u
-      k0smotron.io/clean-up: '{"role":"worker","k0s":"/usr/local/bin/k0s","files":["/etc/k0s.token"]}'
-  spec:
-    address: 10.0.0.1
-    sshKeyRef: { name: key }
-machine: { name: m, uid: mu, dataSecret: data, configKind: K0sWorkerConfig }
-cluster: { infrastructureProvisioned: true }
-input:
-  key: { Ok: "1" }
-  hostKeys: { Ok: "" }
-  data: { Ok: { run: r1, steps: 3, facts: { role: worker, k0s: /usr/local/bin/k0s, files: [/etc/k0s.token] } } }
-"#;
-
-fn merge(into: &mut Value, from: Value) {
-    match (into, from) {
-        (Value::Object(into), Value::Object(from)) => {
-            for (key, value) in from {
-                if value.is_null() {
-                    into.remove(&key);
-                } else {
-                    merge(into.entry(key).or_insert(Value::Null), value);
-                }
-            }
-        }
-        (into, from) => *into = from,
-    }
-}
-
-/// That RemoteMachine with changes; `null` removes a field.
-fn with(changes: Value) -> Observed {
-    let mut all: Value = serde_saphyr::from_str(READY_TO_RUN).unwrap();
-    merge(&mut all, changes);
-    let mut observed: Observed = serde_json::from_value(all).unwrap();
-    observed.errors = observed.remote.errors();
-    observed
-}
-
-fn annotated(key: &str, value: &Value) -> Value {
-    json!({"remote": {"metadata": {"annotations": {key: value}}}})
-}
-
-fn deleting(changes: Value) -> Observed {
-    let mut all = json!({"remote": {"metadata": {"deletionTimestamp": "2026-01-01T00:00:00Z"}}});
-    merge(&mut all, changes);
-    with(all)
-}
-
-/// The same with a task that was started with the observed input.
-fn task(observed: Observed, work: &str, state: Value, failures: u32) -> Observed {
-    let mut value = serde_json::to_value(&observed).unwrap();
-    let last = state.pointer("/Failed/failure").cloned();
-    value["task"] = json!({"uid": "u", "work": work, "input": observed.input_digest(), "failures": failures, "last": last, "state": state});
-    serde_json::from_value(value).unwrap()
-}
-
-fn failed(reason: &str) -> Value {
-    json!({"Failed": {"failure": {"reason": reason, "message": "because"}, "at": "2026-01-01T00:00:58Z"}})
-}
-
-fn running(step: usize) -> Value {
-    json!({"Running": {"phase": "Running", "step": step}})
-}
-
-fn refused(changes: Value, reason: &str) -> String {
-    match decide(&with(changes)) {
-        Step::Refuse(failure) => {
-            assert_eq!(failure.reason.name(), reason, "{failure}");
-            failure.message
-        }
-        step => panic!("{step:?}"),
-    }
-}
-
-fn condition(observed: &Observed, type_: &str) -> (ConditionStatus, String, String) {
-    let plan = plan(observed);
-    let found = plan.conditions.into_iter().find(|condition| condition.type_ == type_).unwrap();
-    (found.status, found.reason, found.message)
-}
+use crate::{FACTS, annotated, condition, deleting, failed, merge, refused, running, task, with};
 
 #[test]
 fn k8_without_owner_nothing_is_written() {
@@ -146,9 +46,7 @@ fn whatever_is_missing_is_named() {
 
 #[test]
 fn a_field_that_has_no_effect_yet_is_refused_by_name() {
-    for (field, value) in
-        [("pool", json!("p")), ("provisionJob", json!({})), ("jumpHost", json!({"address": "j"}))]
-    {
+    for (field, value) in [("provisionJob", json!({})), ("jumpHost", json!({"address": "j"}))] {
         let message = refused(json!({"remote": {"spec": {field: value}}}), "UnsupportedField");
         assert!(message.contains(&format!("spec.{field}")), "{message}");
     }
@@ -327,7 +225,8 @@ fn r25_an_ipv6_address_is_written_in_brackets_and_a_name_is_also_a_dns_name() {
         task(with(json!({"remote": {"spec": {"address": "fd00::1", "port": 2222}}})), "Provision", done, 0);
     let [Effect::Apply(object)] = &plan(&observed).effects[..] else { panic!() };
     assert_eq!(object.data["spec"]["providerID"], "remote-machine://[fd00::1]:2222");
-    let named = with(json!({"remote": {"spec": {"address": "h.example", "providerID": "x"}}}));
+    let named =
+        with(json!({"remote": {"spec": {"address": "h.example", "providerID": "x"}, "status": null}}));
     let status = serde_json::to_value(plan(&named).status.unwrap()).unwrap();
     assert_eq!(
         status["addresses"],
@@ -365,90 +264,6 @@ fn r21_labels_and_annotations_of_users_are_copied_to_the_machine_and_those_of_to
     same.machine.as_mut().unwrap().labels.insert("rack".into(), "r1".into());
     same.machine.as_mut().unwrap().annotations.insert("note".into(), "n".into());
     assert!(plan(&same).effects.is_empty());
-}
-
-#[test]
-fn r5_a_host_to_which_nothing_was_sent_is_not_contacted() {
-    let never = deleting(annotated("k0smotron.io/clean-up", &Value::Null));
-    assert_eq!(plan(&never).effects, [Effect::Act(Action::Forget), Effect::RemoveFinalizer]);
-}
-
-#[test]
-fn r5_deletion_needs_neither_machine_nor_cluster_nor_data() {
-    let alone = deleting(json!({"machine": null, "cluster": null, "input": {"data": null}}));
-    assert_eq!(plan(&alone).effects, [Effect::Act(Action::CleanUp)]);
-    let released = deleting(json!({"remote": {"metadata": {"finalizers": []}}}));
-    assert_eq!(decide(&released), Step::Gone);
-}
-
-#[test]
-fn r5_a_bootstrap_in_progress_is_cancelled_and_then_the_host_is_cleaned() {
-    let observed = task(deleting(json!({})), "Provision", running(1), 0);
-    assert_eq!(plan(&observed).effects, [Effect::Act(Action::Forget)]);
-    let cleaned = task(deleting(json!({})), "CleanUp", json!({"Cleaned": {"remarks": []}}), 0);
-    assert!(matches!(decide(&cleaned), Step::RemoveFinalizer { dirty: false, .. }));
-}
-
-/// If the host does not answer, asking for its key and logging in may take minutes.
-#[test]
-fn r5_deletion_does_not_wait_for_a_host_to_which_nothing_was_sent() {
-    let unrecorded = || deleting(annotated("k0smotron.io/clean-up", &Value::Null));
-    let learning = task(unrecorded(), "Learn", running(0), 0);
-    assert_eq!(plan(&learning).effects, [Effect::Act(Action::Forget), Effect::RemoveFinalizer]);
-    assert_eq!(plan(&task(unrecorded(), "LogIn", running(0), 0)).effects, [Effect::Act(Action::Forget)]);
-}
-
-#[test]
-fn r4_a_required_clean_up_is_repeated_for_ever_and_a_condition_names_the_annotation_that_ends_it() {
-    let observed = task(deleting(json!({})), "CleanUp", failed("ConnectFailed"), 50);
-    assert!(matches!(decide(&observed), Step::CleanUpFailed { attempts: 50, .. }));
-    let (is, reason, message) = condition(&observed, "Deleting");
-    assert_eq!((is, &*reason), (ConditionStatus::True, "CleanUpFailed"));
-    assert!(message.contains("ConnectFailed: because") && message.contains("skip-clean-up"), "{message}");
-    let skipped =
-        task(deleting(annotated("k0smotron.io/skip-clean-up", &json!("true"))), "CleanUp", running(0), 50);
-    assert!(matches!(decide(&skipped), Step::RemoveFinalizer { dirty: true, .. }));
-}
-
-#[test]
-fn r4_best_effort_gives_up_after_three_attempts_and_skip_at_once() {
-    let best_effort = json!({"remote": {"spec": {"cleanUpPolicy": "BestEffort"}}});
-    let twice = task(deleting(best_effort.clone()), "CleanUp", failed("ConnectFailed"), 2);
-    assert!(matches!(decide(&twice), Step::CleanUpFailed { .. }));
-    let thrice = task(deleting(best_effort.clone()), "CleanUp", failed("ConnectFailed"), 3);
-    assert!(matches!(decide(&thrice), Step::RemoveFinalizer { dirty: true, .. }));
-    // Our own clean-up may still be in progress there, after its connection was interrupted.
-    let busy = |attempts| task(deleting(best_effort.clone()), "CleanUp", failed("HostBusy"), attempts);
-    assert!(matches!(decide(&busy(11)), Step::CleanUpFailed { .. }));
-    assert!(matches!(decide(&busy(12)), Step::RemoveFinalizer { dirty: true, .. }));
-    let skip = deleting(json!({"remote": {"spec": {"cleanUpPolicy": "Skip"}}}));
-    assert!(matches!(decide(&skip), Step::RemoveFinalizer { dirty: true, .. }));
-    // A host whose key is not known yet is asked for it first.
-    let unknown = json!({"remote": {"spec": {"cleanUpPolicy": "BestEffort"}, "metadata": {"annotations": {"k0smotron.io/ssh-host-key": null}}}});
-    let silent = task(deleting(unknown), "Learn", failed("ConnectFailed"), 3);
-    assert!(matches!(decide(&silent), Step::RemoveFinalizer { dirty: true, .. }));
-}
-
-#[test]
-fn with_an_empty_list_of_clean_up_commands_the_host_is_left_as_it_is() {
-    let empty = deleting(json!({"remote": {"spec": {"cleanUpCommands": []}}}));
-    assert!(matches!(decide(&empty), Step::RemoveFinalizer { .. }));
-    let some = deleting(json!({"remote": {"spec": {"cleanUpCommands": ["true"]}}}));
-    assert_eq!(decide(&some), Step::CleanUp);
-}
-
-#[test]
-fn a_missing_ssh_key_is_reported_during_a_deletion() {
-    let gone = deleting(
-        json!({"input": {"key": {"Ok": null, "Err": {"reason": "SSHKeyMissing", "message": "gone"}}}}),
-    );
-    assert!(condition(&gone, "Deleting").2.contains("SSHKeyMissing: gone"));
-}
-
-#[test]
-fn k33_the_host_of_a_machine_that_was_moved_is_not_cleaned() {
-    let moved = deleting(annotated("clusterctl.cluster.x-k8s.io/delete-for-move", &json!("")));
-    assert!(matches!(decide(&moved), Step::RemoveFinalizer { dirty: false, .. }));
 }
 
 #[test]

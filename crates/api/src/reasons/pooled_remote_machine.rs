@@ -1,0 +1,81 @@
+//! The kind `PooledRemoteMachine`.
+
+reasons! {
+    "PooledRemoteMachine"
+
+    condition ready "Ready" {
+        tells: "Whether the host serves a RemoteMachine of its pool, or can be given to one.",
+
+        FREE "Free" {
+            meaning: "The host is free.",
+            next: "A RemoteMachine that needs a host of this pool can reserve it.",
+            remedy: "",
+        }
+        RESERVED "Reserved" {
+            meaning: "The host is reserved for the RemoteMachine that the message names.",
+            next: "It returns to the pool when that RemoteMachine is deleted and has cleaned it.",
+            remedy: "",
+        }
+        NOT_CLEAN "NotClean" {
+            meaning: "The host is not known to be clean.",
+            next: "No RemoteMachine gets it.",
+            remedy: "Clean the host, then set the annotation k0smotron.io/mark-clean: \"true\".",
+        }
+        ADDRESS_IN_USE "AddressInUse" {
+            meaning: "A RemoteMachine without a reservation, or another PooledRemoteMachine, has the same \
+                      address and port.",
+            next: "No RemoteMachine gets the host through this object while the other one exists.",
+            remedy: "Correct the address, or delete one of the two objects.",
+        }
+        INVALID_SPEC "InvalidSpec" {
+            meaning: "The spec has errors.",
+            next: "No RemoteMachine gets the host until they are corrected.",
+            remedy: "Correct the fields that the message names.",
+        }
+        UNAVAILABLE "Unavailable" {
+            meaning: "The PooledRemoteMachine is paused or being deleted.",
+            next: "No RemoteMachine gets the host.",
+            remedy: "",
+        }
+    }
+
+    condition clean "Clean" {
+        tells: "Whether former RemoteMachines have left nothing on the host.",
+
+        CLEAN "Clean" {
+            meaning: "The host is new in the pool, was cleaned, or was marked as clean.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        IN_USE "InUse" {
+            meaning: "A RemoteMachine uses the host.",
+            next: "The host is cleaned when that RemoteMachine is deleted.",
+            remedy: "",
+        }
+        CLEAN_UP_FAILED "CleanUpFailed" {
+            meaning: "The last RemoteMachine of the host was deleted without a successful clean-up.",
+            next: "No RemoteMachine gets the host.",
+            remedy: "Clean the host, for example with `sh /var/lib/k0smotron/clean-up.sh` as root, then set \
+                     the annotation k0smotron.io/mark-clean: \"true\".",
+        }
+        UNVERIFIED "Unverified" {
+            meaning: "No clean-up has failed, but k0s may still be on the host; the message tells why.",
+            next: "No RemoteMachine gets the host.",
+            remedy: "Make sure that the host is clean, then set the annotation k0smotron.io/mark-clean: \
+                     \"true\".",
+        }
+    }
+
+    events {
+        MARKED_CLEAN "MarkedClean" {
+            meaning: "The host counts as clean again, because an annotation says that it is.",
+            next: "A RemoteMachine that needs a host of this pool can reserve it.",
+            remedy: "",
+        }
+        RESERVATION_RESTORED "ReservationRestored" {
+            meaning: "The status had lost the reservation for the RemoteMachine that uses the host.",
+            next: "That RemoteMachine keeps the host.",
+            remedy: "",
+        }
+    }
+}

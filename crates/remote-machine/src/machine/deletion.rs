@@ -1,0 +1,156 @@
+//! The deletion of a RemoteMachine: rules 1 to 5 of [`super::decide()`].
+
+use api::remote_machine::CleanUpPolicy;
+use cluster_api::names::{ANNOTATION_CONTROL_PLANE_HOOK, ANNOTATION_DELETE_FOR_MOVE};
+
+use super::decide::{Step, longest_wait, missing_access, remaining, trusts_first_key};
+use super::observe::Observed;
+use super::{pooled, retry};
+use crate::failure::{Failure, Reason};
+use crate::host::Leave;
+use crate::names::{ACCEPT_NEW_HOST_KEY, SKIP_CLEAN_UP, SSH_HOST_KEY};
+use crate::tasks::{State, Task, Work};
+
+pub(super) fn deletion(observed: &Observed) -> Step {
+    if !observed.has_finalizer() {
+        return Step::Gone;
+    }
+    if observed.annotation(ANNOTATION_DELETE_FOR_MOVE).is_some() {
+        return remove_finalizer("the RemoteMachine was moved to another management cluster", false);
+    }
+    let step = on_host(observed);
+    match &step {
+        Step::RemoveFinalizer { why, dirty } => pooled::return_host(observed, why, *dirty).unwrap_or(step),
+        _ => step,
+    }
+}
+
+fn on_host(observed: &Observed) -> Step {
+    let spec = &observed.remote.spec;
+    match observed.task.as_ref().map(|task| (&task.state, task.work)) {
+        Some((State::Cleaned { .. }, _)) => return remove_finalizer("the host is clean", false),
+        Some((State::K0sLeft, _)) => {
+            return remove_finalizer("spec.cleanUpCommands have left k0s or its data on the host", false);
+        }
+        Some((State::NotOurs { why, .. }, _)) => {
+            return remove_finalizer(&format!("{why}, so it was left as it is"), false);
+        }
+        Some((State::Running { .. }, Work::Provision | Work::LogIn)) => return Step::Cancel,
+        _ => {}
+    }
+    // A host that may not even answer must not hold up this deletion.
+    if !observed.touched_host() {
+        return remove_finalizer("nothing was ever sent to the host", false);
+    }
+    let skips = observed.requested(SKIP_CLEAN_UP) || spec.effective_clean_up_policy() == CleanUpPolicy::Skip;
+    if let Some(Task { state: State::Running { .. }, last, .. }) = &observed.task
+        && !skips
+    {
+        return Step::CleaningUp { last: last.clone() };
+    }
+    if skips {
+        let why =
+            "the host is not cleaned, because of annotation k0smotron.io/skip-clean-up or cleanUpPolicy Skip";
+        return remove_finalizer(why, true);
+    }
+    if spec.clean_up_commands.as_ref().is_some_and(Vec::is_empty) {
+        return remove_finalizer(
+            "the host is not cleaned, because spec.cleanUpCommands is an empty list",
+            true,
+        );
+    }
+    if spec.provision_job.is_some() || spec.jump_host.is_some() {
+        let why = "the host is not cleaned, because spec.provisionJob and spec.jumpHost have no effect in this release yet";
+        return remove_finalizer(why, true);
+    }
+    if observed
+        .machine
+        .as_ref()
+        .is_some_and(|one| one.annotations.contains_key(ANNOTATION_CONTROL_PLANE_HOOK))
+    {
+        return Step::WaitForControlPlane;
+    }
+    clean_up(observed)
+}
+
+/// Rule 5.
+fn clean_up(observed: &Observed) -> Step {
+    let failed = missing_access(observed).map(|failure| (failure, 0, None));
+    let failed = failed.or_else(|| match &observed.task {
+        Some(Task { work: Work::CleanUp, state: State::Failed { failure, at }, failures, input, .. }) => {
+            Some((failure.clone(), *failures, (*input == observed.input_digest()).then_some(*at)))
+        }
+        _ => None,
+    });
+    let Some((failure, attempts, at)) = failed else {
+        return if observed.requested(ACCEPT_NEW_HOST_KEY) {
+            Step::ForgetHostKey
+        } else {
+            next_clean_up(observed)
+        };
+    };
+    let best_effort = observed.remote.spec.effective_clean_up_policy() == CleanUpPolicy::BestEffort;
+    let most_attempts = match failure.reason {
+        Reason::HostBusy => retry::BEST_EFFORT_ATTEMPTS_WHILE_BUSY,
+        _ => retry::BEST_EFFORT_ATTEMPTS,
+    };
+    if best_effort && (attempts >= most_attempts || attempts == 0) {
+        return give_up(&failure);
+    }
+    if attempts > 0 {
+        if observed.requested(ACCEPT_NEW_HOST_KEY) {
+            return Step::ForgetHostKey;
+        }
+        match at.and_then(|at| remaining(observed, attempts, at)) {
+            Some(again) => {
+                Step::CleanUpFailed { again: again.min(longest_wait(&failure)), failure, attempts }
+            }
+            None => next_clean_up(observed),
+        }
+    } else {
+        Step::CleanUpFailed { failure, attempts, again: retry::LOOK_AGAIN }
+    }
+}
+
+/// If the user accepts another host key, the host is asked for it before it is cleaned.
+fn next_clean_up(observed: &Observed) -> Step {
+    if !trusts_first_key(observed) || observed.annotation(SSH_HOST_KEY).is_some() {
+        return Step::CleanUp;
+    }
+    match &observed.task {
+        Some(Task { state: State::Learned { fingerprint }, .. }) => {
+            Step::RecordHostKey { fingerprint: fingerprint.clone() }
+        }
+        Some(Task { work: Work::Learn, state: State::Failed { failure, at }, failures, .. }) => {
+            let best_effort = observed.remote.spec.effective_clean_up_policy() == CleanUpPolicy::BestEffort;
+            match remaining(observed, *failures, *at) {
+                _ if best_effort && *failures >= retry::BEST_EFFORT_ATTEMPTS => give_up(failure),
+                Some(again) => Step::CleanUpFailed { failure: failure.clone(), attempts: *failures, again },
+                None => Step::LearnHostKey,
+            }
+        }
+        _ => Step::LearnHostKey,
+    }
+}
+
+/// The clean-up has failed too often for `cleanUpPolicy: BestEffort`.
+fn give_up(failure: &Failure) -> Step {
+    let why = format!("the host could not be cleaned ({failure}), and cleanUpPolicy is BestEffort");
+    remove_finalizer(&why, true)
+}
+
+fn remove_finalizer(why: &str, dirty: bool) -> Step {
+    Step::RemoveFinalizer { why: why.to_owned(), dirty }
+}
+
+/// What the clean-up of a controller does about its member of etcd.
+pub fn leave(observed: &Observed) -> Leave {
+    match (&observed.machine, observed.cluster) {
+        (_, Some(cluster)) if cluster.deleting => Leave::Never,
+        (Some(machine), _) if machine.skip_etcd_leave => Leave::Never,
+        (Some(machine), Some(_)) if !machine.of_control_plane => Leave::Now,
+        // Only a K0sControlPlane knows whether the quorum allows it. Without a Machine and a Cluster it is not even
+        // known that any other member remains.
+        _ => Leave::IfRequested,
+    }
+}

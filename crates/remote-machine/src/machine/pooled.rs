@@ -1,0 +1,199 @@
+//! A RemoteMachine and its pool: which host it takes, and how it gives the host back.
+
+use std::collections::HashSet;
+
+use api::reasons::pooled_remote_machine::clean;
+use api::reasons::remote_machine::bootstrap_exec_succeeded as bootstrap;
+use api::{PooledRemoteMachine, RemoteMachine};
+use cluster_api::names::LABEL_CONTROL_PLANE;
+use kube::ResourceExt as _;
+use serde::{Deserialize, Serialize};
+
+use super::decide::Step;
+use super::observe::Observed;
+use crate::failure::{Failure, Reason};
+use crate::names::{CLEAN_UP, LAST_FAILURE, POOLED_MACHINE};
+use crate::pool::inventory::{
+    HostState, Inventory, is_bound, is_bound_to, is_dirty, is_reserved, is_reserved_for, is_surplus,
+    reservation,
+};
+use crate::tasks::State;
+
+/// What a RemoteMachine knows of pools.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct PoolFacts {
+    /// The hosts that are reserved for it, and the one that it uses if that is reserved for nobody. Usually there is one.
+    pub own: Vec<PooledRemoteMachine>,
+    /// While it needs a host: the free one that it would reserve.
+    pub choice: Option<PooledRemoteMachine>,
+    /// While it needs a host: the names of all hosts of its pool, and what they are doing.
+    pub states: Vec<(String, HostState)>,
+}
+
+impl PoolFacts {
+    /// What follows for a RemoteMachine from the hosts and the RemoteMachines of its namespace.
+    pub fn of(remote: &RemoteMachine, hosts: &[&PooledRemoteMachine], remotes: &[&RemoteMachine]) -> Self {
+        let own: Vec<_> = hosts.iter().copied().filter(|host| is_own(host, remote)).cloned().collect();
+        if !own.is_empty() || !needs_host(remote) {
+            return Self { own, ..Self::default() };
+        }
+        let inventory = Inventory::new(hosts, remotes);
+        let (mut free, mut states) = (Vec::new(), Vec::new());
+        for &host in hosts.iter().filter(|host| remote.spec.wanted_pool() == Some(&host.spec.pool)) {
+            let state = inventory.state(host);
+            if state == HostState::Free {
+                free.push(host);
+            }
+            states.push((host.name_any(), state));
+        }
+        let choice = choose(remote, free, &rivals(remote, hosts, remotes)).cloned();
+        Self { own, choice, states }
+    }
+
+    /// Whether there is a host that it has reserved or can reserve.
+    pub(super) fn has_host(&self) -> bool {
+        !self.own.is_empty() || self.choice.is_some()
+    }
+}
+
+/// The other RemoteMachines that want to reserve a host of the same pool.
+fn rivals<'a>(
+    remote: &RemoteMachine,
+    hosts: &[&PooledRemoteMachine],
+    remotes: &[&'a RemoteMachine],
+) -> Vec<&'a RemoteMachine> {
+    let served: HashSet<_> = hosts.iter().filter_map(|host| Some(&reservation(host)?.name)).collect();
+    let rivals = remotes.iter().copied().filter(|other| {
+        other.metadata.name != remote.metadata.name
+            && other.spec.pool == remote.spec.pool
+            && needs_host(other)
+            && !served.contains(&other.name_any())
+    });
+    rivals.collect()
+}
+
+/// Which of the free hosts a RemoteMachine tries to reserve:
+///
+/// 1. A worker leaves one host for each controller that waits.
+/// 2. Hosts where a login has failed come last, the latest failure at the very end. Otherwise each replacement of a
+///    Machine would get the same broken host.
+/// 3. Machines that are created together try different hosts. None waits for its turn, because those before it may
+///    lack their bootstrap data.
+fn choose<'a>(
+    remote: &RemoteMachine,
+    mut free: Vec<&'a PooledRemoteMachine>,
+    rivals: &[&RemoteMachine],
+) -> Option<&'a PooledRemoteMachine> {
+    let (controllers, workers): (Vec<&RemoteMachine>, Vec<_>) =
+        rivals.iter().copied().partition(|one| goes_first(one));
+    let (kept, peers) = if is_controller(remote) { (0, controllers) } else { (controllers.len(), workers) };
+    free.sort_by_key(|&host| host.annotations().get(LAST_FAILURE));
+    let free = free.get(kept..)?;
+    let good = free.iter().filter(|host| !host.annotations().contains_key(LAST_FAILURE)).count();
+    let rank = peers.iter().filter(|other| other.metadata.name < remote.metadata.name).count();
+    Some(free[rank.checked_rem(if good > 0 { good } else { free.len() })?])
+}
+
+fn is_controller(remote: &RemoteMachine) -> bool {
+    remote.labels().contains_key(LABEL_CONTROL_PLANE)
+}
+
+/// Whether it is a controller that waits for a host and is not paused.
+pub(super) fn goes_first(remote: &RemoteMachine) -> bool {
+    is_controller(remote)
+        && needs_host(remote)
+        && reason(remote, cluster_api::conditions::PAUSED) != Some(cluster_api::reason::PAUSED.name)
+}
+
+/// The stored reason of a condition.
+fn reason<'a>(remote: &'a RemoteMachine, type_: &str) -> Option<&'a str> {
+    Some(&remote.status.as_ref()?.conditions.iter().find(|condition| condition.type_ == type_)?.reason)
+}
+
+pub(super) fn is_own(host: &PooledRemoteMachine, remote: &RemoteMachine) -> bool {
+    is_reserved_for(host, remote) || (!is_reserved(host) && is_bound_to(host, remote))
+}
+
+pub(super) fn uses_pool(remote: &RemoteMachine) -> bool {
+    remote.spec.wanted_pool().is_some() || is_bound(remote)
+}
+
+/// One that has ever had a host never gets another.
+pub(super) fn needs_host(remote: &RemoteMachine) -> bool {
+    remote.spec.wanted_pool().is_some()
+        && remote.spec.wanted_address().is_none()
+        && !is_bound(remote)
+        && !remote.annotations().contains_key(CLEAN_UP)
+        && remote.metadata.deletion_timestamp.is_none()
+}
+
+/// The host that a RemoteMachine uses or is about to use.
+pub(super) fn host(observed: &Observed) -> Option<&PooledRemoteMachine> {
+    observed.pool.own.iter().find(|host| !is_surplus(host, &observed.remote))
+}
+
+/// The next step towards a host of the pool; `None` if none is needed. The fields of a host are copied only when its
+/// reservation has been observed, because a patch of a PooledRemoteMachine that has just been deleted does not fail.
+pub(super) fn take_host(observed: &Observed) -> Option<Step> {
+    let remote = &observed.remote;
+    let pool = remote.spec.wanted_pool()?;
+    match (remote.spec.wanted_address(), host(observed)) {
+        (None, Some(host)) => Some(Step::Bind(Box::new(host.clone()))),
+        (None, None) => observed.pool.choice.clone().map(|host| Step::Reserve(Box::new(host))),
+        (Some(address), None) if observed.annotation(POOLED_MACHINE).is_none() => {
+            let message = format!(
+                "spec.address: {address:?}: is not reserved for this RemoteMachine in pool {pool:?}; remove either spec.address or spec.pool"
+            );
+            Some(Step::Refuse(Failure::new(Reason::UnsupportedField, message)))
+        }
+        (Some(_), _) => None,
+    }
+}
+
+/// What must be done before the finalizer is removed; `why` and `dirty` tell how the clean-up has ended. A host is
+/// marked before it is released, so it is never free and dirty at the same time.
+pub(super) fn return_host(observed: &Observed, why: &str, dirty: bool) -> Option<Step> {
+    let remote = &observed.remote;
+    let still_used = observed
+        .task
+        .as_ref()
+        .is_some_and(|task| matches!(task.state, State::NotOurs { in_use: true, .. } | State::K0sLeft));
+    let no_commands = remote.spec.clean_up_commands.as_ref().is_some_and(Vec::is_empty);
+    observed.pool.own.iter().find_map(|host| {
+        if (dirty || still_used) && !is_dirty(host) && !is_surplus(host, remote) {
+            return Some(Step::MarkHostDirty {
+                host: Box::new(host.clone()),
+                reason: if still_used || no_commands { clean::UNVERIFIED } else { clean::CLEAN_UP_FAILED },
+                why: format!("RemoteMachine {} was deleted, but {why}", remote.name_any()),
+            });
+        }
+        let time = last_failure(observed, host);
+        if time.as_ref() != host.annotations().get(LAST_FAILURE) && !is_surplus(host, remote) {
+            return Some(Step::SetLastFailure { host: Box::new(host.clone()), time });
+        }
+        is_reserved(host).then(|| Step::ReleaseHost(Box::new(host.clone())))
+    })
+}
+
+/// The value that the annotation `last-failure` of a host must have when its RemoteMachine is gone.
+fn last_failure(observed: &Observed, host: &PooledRemoteMachine) -> Option<String> {
+    const NO_LOGIN: [cluster_api::Reason; 8] = [
+        bootstrap::CONNECT_FAILED,
+        bootstrap::TIMEOUT,
+        bootstrap::AUTH_FAILED,
+        bootstrap::HOST_KEY_MISMATCH,
+        bootstrap::HOST_KEYS_INVALID,
+        bootstrap::PRIVILEGE_DENIED,
+        bootstrap::SSH_KEY_MISSING,
+        bootstrap::SSH_KEY_INVALID,
+    ];
+    let remote = &observed.remote;
+    if observed.provisioned() {
+        None
+    } else if NO_LOGIN.iter().any(|one| Some(one.name) == reason(remote, bootstrap::TYPE)) {
+        remote.metadata.deletion_timestamp.as_ref().map(|time| time.0.to_string())
+    } else {
+        host.annotations().get(LAST_FAILURE).cloned()
+    }
+}

@@ -1,0 +1,54 @@
+//! What to do about a PooledRemoteMachine: the rules, in order.
+
+use api::RemoteMachine;
+use kube::ResourceExt as _;
+
+use super::inventory::{HostState, is_dirty, is_reserved, is_surplus};
+use super::observe::Observed;
+use crate::names::MARK_CLEAN;
+
+/// The decision of a reconcile.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub enum Step<'a> {
+    /// Reserve the host again for the RemoteMachine that uses it.
+    Restore(&'a RemoteMachine),
+    /// Keep the host out of the pool, because the RemoteMachine with this name is gone and has not returned it.
+    MarkDirty(&'a str),
+    /// End the reservation.
+    Release,
+    /// Let the host back into the pool.
+    MarkClean,
+    /// Write the first status.
+    Initialize,
+    /// There is nothing to change.
+    Settled,
+}
+
+/// The rules, in order:
+///
+/// 1. A reservation ends if its RemoteMachine uses another host.
+/// 2. A reservation that was lost, or names a former uid, is restored. A RemoteMachine that is being deleted may
+///    have ended it on purpose.
+/// 3. If the RemoteMachine of a reservation is gone, the host is marked as not clean, and then released.
+/// 4. The annotation `mark-clean` is used once. It does not cover a clean-up that fails later.
+/// 5. The status says that the host is not reserved.
+pub fn decide(observed: &Observed) -> Step<'_> {
+    let host = &observed.host;
+    match (&observed.holder, &observed.user, &observed.state) {
+        (Some(holder), ..) if is_surplus(host, holder) => return Step::Release,
+        (None, Some(user), _) if is_reserved(host) || user.metadata.deletion_timestamp.is_none() => {
+            return Step::Restore(user);
+        }
+        (None, None, HostState::Reserved(name)) => {
+            return if is_dirty(host) { Step::Release } else { Step::MarkDirty(name) };
+        }
+        _ => {}
+    }
+    if host.annotations().get(MARK_CLEAN).is_some_and(|value| value == "true") {
+        return Step::MarkClean;
+    }
+    if host.status.as_ref().is_none_or(|status| status.reserved.is_none()) {
+        return Step::Initialize;
+    }
+    Step::Settled
+}

@@ -1,0 +1,156 @@
+//! What the hosts of pools are doing. Only this file decides whether a host is free, and whose it is.
+
+use std::collections::HashMap;
+use std::fmt;
+
+use api::pooled_remote_machine::RemoteMachineRef;
+use api::{PooledRemoteMachine, RemoteMachine, RemoteMachineSpec};
+use cluster_api::{Validate as _, ValidationError};
+use kube::ResourceExt as _;
+use serde::{Deserialize, Serialize};
+
+use crate::names::{MARK_CLEAN, NOT_CLEAN, POOLED_MACHINE};
+
+/// Address and SSH port. Objects with the same endpoint mean the same host.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Endpoint(String, u16);
+
+impl Endpoint {
+    pub(crate) fn of(spec: &RemoteMachineSpec) -> Option<Self> {
+        Some(Self(
+            spec.wanted_address()?.trim_matches(['[', ']']).to_ascii_lowercase(),
+            spec.effective_port(),
+        ))
+    }
+
+    pub(crate) fn of_host(host: &PooledRemoteMachine) -> Option<Self> {
+        Self::of(&host.spec.machine.to_spec())
+    }
+}
+
+/// What a host is doing. If several of these are true, the first one counts.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum HostState {
+    /// It is reserved for the RemoteMachine with this name.
+    Reserved(String),
+    /// It is not known to be clean.
+    NotClean,
+    /// Its spec has these errors.
+    Invalid(String),
+    /// The RemoteMachine with this name has its address, but no reservation.
+    InUse(String),
+    /// The PooledRemoteMachine with this name stands for the same host.
+    Duplicate(String),
+    /// Its PooledRemoteMachine is being deleted.
+    Deleting,
+    /// Its PooledRemoteMachine is paused.
+    Paused,
+    /// It can be reserved.
+    Free,
+}
+
+/// The rest of a sentence that begins with the host.
+impl fmt::Display for HostState {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Reserved(name) => write!(f, "is reserved for RemoteMachine {name}"),
+            Self::NotClean => {
+                write!(f, "is not clean (clean it, then set annotation {MARK_CLEAN}: \"true\")")
+            }
+            Self::Invalid(errors) => write!(f, "has an invalid spec ({errors})"),
+            Self::InUse(user) => write!(f, "is in use by RemoteMachine {user}"),
+            Self::Duplicate(name) => write!(f, "has the same address and port as PooledRemoteMachine {name}"),
+            Self::Deleting => f.write_str("is being deleted"),
+            Self::Paused => f.write_str("is paused"),
+            Self::Free => f.write_str("is free"),
+        }
+    }
+}
+
+/// Which objects name which endpoints.
+pub(crate) struct Inventory<'a> {
+    hosts: HashMap<Endpoint, &'a PooledRemoteMachine>,
+    remotes: HashMap<Endpoint, &'a RemoteMachine>,
+}
+
+impl<'a> Inventory<'a> {
+    /// The objects are those of one namespace, so that nobody can block the pool of another one by naming its
+    /// addresses. They are sorted by name, and the first object with an endpoint counts.
+    pub(crate) fn new(hosts: &[&'a PooledRemoteMachine], remotes: &[&'a RemoteMachine]) -> Self {
+        Self {
+            hosts: hosts.iter().rev().filter_map(|&host| Some((Endpoint::of_host(host)?, host))).collect(),
+            remotes: remotes.iter().rev().filter_map(|&one| Some((Endpoint::of(&one.spec)?, one))).collect(),
+        }
+    }
+
+    pub(crate) fn state(&self, host: &PooledRemoteMachine) -> HostState {
+        if is_reserved(host) {
+            return HostState::Reserved(reservation(host).map(|to| to.name.clone()).unwrap_or_default());
+        }
+        if is_dirty(host) {
+            return HostState::NotClean;
+        }
+        let errors = host.errors();
+        let Some(endpoint) = Endpoint::of_host(host).filter(|_| errors.is_empty()) else {
+            return HostState::Invalid(ValidationError::join(&errors));
+        };
+        // This also protects a host whose status was lost, or whose object was deleted and created again.
+        if let Some(user) = self.remotes.get(&endpoint) {
+            return HostState::InUse(user.name_any());
+        }
+        match self.hosts.get(&endpoint) {
+            Some(first) if first.metadata.name != host.metadata.name => {
+                HostState::Duplicate(first.name_any())
+            }
+            _ if host.metadata.deletion_timestamp.is_some() => HostState::Deleting,
+            _ if cluster_api::is_paused(None, &host.metadata) => HostState::Paused,
+            _ => HostState::Free,
+        }
+    }
+}
+
+pub(crate) fn is_dirty(host: &PooledRemoteMachine) -> bool {
+    host.annotations().contains_key(NOT_CLEAN)
+}
+
+pub(crate) fn is_reserved(host: &PooledRemoteMachine) -> bool {
+    host.status.as_ref().is_some_and(|status| status.reserved == Some(true))
+}
+
+/// For whom a host is reserved.
+pub(crate) fn reservation(host: &PooledRemoteMachine) -> Option<&RemoteMachineRef> {
+    host.status.as_ref()?.machine_ref.as_ref().filter(|_| is_reserved(host))
+}
+
+/// The Go implementation has written no uid.
+pub(crate) fn is_reserved_for(host: &PooledRemoteMachine, remote: &RemoteMachine) -> bool {
+    let metadata = &remote.metadata;
+    reservation(host).is_some_and(|to| {
+        metadata.name.as_ref() == Some(&to.name)
+            && metadata.namespace.as_ref() == Some(&to.namespace)
+            && (to.uid.is_none() || to.uid == metadata.uid)
+    })
+}
+
+/// Whether a RemoteMachine has got its address from a pool. Those of the Go implementation have no annotation.
+pub(crate) fn is_bound(remote: &RemoteMachine) -> bool {
+    let has_provider_id = remote.spec.provider_id.as_deref().is_some_and(|id| !id.is_empty());
+    remote.annotations().contains_key(POOLED_MACHINE)
+        || (remote.spec.wanted_pool().is_some() && has_provider_id)
+}
+
+/// Whether a RemoteMachine has taken this host, whatever the status of either says.
+pub(crate) fn is_bound_to(host: &PooledRemoteMachine, remote: &RemoteMachine) -> bool {
+    is_bound(remote) && is_same_host(host, remote)
+}
+
+pub(crate) fn is_same_host(host: &PooledRemoteMachine, remote: &RemoteMachine) -> bool {
+    Endpoint::of(&remote.spec).is_some_and(|endpoint| Some(endpoint) == Endpoint::of_host(host))
+}
+
+/// Whether a RemoteMachine for which this host is reserved uses another one. That happens if it has reserved a second
+/// host while its cache did not show the first reservation.
+pub(crate) fn is_surplus(host: &PooledRemoteMachine, remote: &RemoteMachine) -> bool {
+    let binding = remote.annotations().get(POOLED_MACHINE);
+    binding.is_some() && binding != host.metadata.name.as_ref() && !is_same_host(host, remote)
+}

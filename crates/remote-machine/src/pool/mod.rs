@@ -1,0 +1,117 @@
+//! Pools of hosts, and the PooledRemoteMachine controller.
+//!
+//! A RemoteMachine reserves and returns its host itself (`machine/pooled.rs`). This controller reports what each host
+//! is doing, repairs reservations, and lets a host back into its pool when the user says that it is clean. It never
+//! contacts a host. It needs no finalizer, because a RemoteMachine has a copy of all fields of its host.
+//!
+//! It watches PooledRemoteMachines and RemoteMachines. Each of them triggers the hosts with the same address, and a
+//! RemoteMachine also those that are reserved for it.
+
+mod decide;
+pub(crate) mod inventory;
+mod observe;
+mod plan;
+mod status;
+pub(crate) mod writes;
+
+use std::convert::Infallible;
+use std::sync::Arc;
+
+use api::{PooledRemoteMachine, PooledRemoteMachineStatus, RemoteMachine};
+use reconcile::{Cache, Change, Context, Controller, Entry, FieldManager, Key, Plan, Reconcile, Triggers};
+
+pub use decide::{Step, decide};
+pub use inventory::HostState;
+use inventory::{Endpoint, is_bound, is_reserved_for, is_same_host};
+pub use observe::Observed;
+pub use plan::plan;
+
+/// Runs the controller until the context stops.
+pub async fn run(context: Context, concurrency: usize) {
+    let hosts = context.primary::<PooledRemoteMachine>();
+    let remotes = context.typed::<RemoteMachine>("");
+    let controller = Arc::new(Pools { hosts: hosts.clone(), remotes: remotes.clone() });
+    let (for_remotes, for_hosts) = (controller.clone(), controller.clone());
+    let triggers = Triggers::new()
+        .by(&remotes, move |change| for_remotes.of_remote(change))
+        .by(&hosts, move |change| for_hosts.duplicates(change));
+    reconcile::run(context, controller, hosts, triggers, concurrency).await;
+}
+
+/// The objects in the entries of a cache.
+pub(crate) fn facts<K>(entries: &[Arc<Entry<K>>]) -> Vec<&K> {
+    entries.iter().map(|entry| &entry.fact).collect()
+}
+
+/// An object before and after a change.
+pub(crate) fn versions<K>(change: &Change<K>) -> impl Iterator<Item = &K> {
+    change.before.iter().chain(&change.after).map(|entry| &entry.fact)
+}
+
+struct Pools {
+    hosts: Cache<PooledRemoteMachine>,
+    /// All of them, because one that the watch filter leaves to another manager occupies its host all the same.
+    remotes: Cache<RemoteMachine>,
+}
+
+impl Pools {
+    fn of_remote(&self, change: &Change<RemoteMachine>) -> Vec<Key> {
+        if !change.differs(|one| (one.meta.uid.clone(), Endpoint::of(&one.fact.spec), is_bound(&one.fact))) {
+            return Vec::new();
+        }
+        self.hosts_that(&change.key, |host| {
+            versions(change).any(|one| is_reserved_for(host, one) || is_same_host(host, one))
+        })
+    }
+
+    fn duplicates(&self, change: &Change<PooledRemoteMachine>) -> Vec<Key> {
+        if !change.differs(|host| Endpoint::of_host(&host.fact)) {
+            return Vec::new();
+        }
+        let endpoints: Vec<_> = versions(change).map(Endpoint::of_host).collect();
+        self.hosts_that(&change.key, |host| endpoints.contains(&Endpoint::of_host(host)))
+    }
+
+    fn hosts_that(&self, changed: &Key, matches: impl Fn(&PooledRemoteMachine) -> bool) -> Vec<Key> {
+        self.hosts
+            .list(&changed.namespace, &[])
+            .iter()
+            .filter(|host| matches(&host.fact))
+            .map(|host| host.key())
+            .collect()
+    }
+}
+
+impl Controller for Pools {
+    type Kind = PooledRemoteMachine;
+    type Observed = Observed;
+    type Status = PooledRemoteMachineStatus;
+    type Action = Infallible;
+
+    const NAME: &'static str = "pooledremotemachine";
+    const FIELD_MANAGER: FieldManager = FieldManager::OPERATOR;
+    const FINALIZER: Option<&'static str> = None;
+
+    async fn observe(&self, reconcile: &Reconcile<PooledRemoteMachine>) -> anyhow::Result<Observed> {
+        observe::observe(self, reconcile).await
+    }
+
+    fn plan(&self, observed: &Observed) -> Plan<PooledRemoteMachineStatus> {
+        plan::plan(observed)
+    }
+
+    /// There are no actions besides Kubernetes writes.
+    async fn act(
+        &self,
+        _: &Reconcile<PooledRemoteMachine>,
+        _: &Observed,
+        action: &Infallible,
+    ) -> anyhow::Result<bool> {
+        match *action {}
+    }
+
+    /// A pool belongs to no Cluster, whatever labels its hosts have.
+    fn cluster_of(&self, _: &PooledRemoteMachine) -> Option<String> {
+        None
+    }
+}

@@ -1,0 +1,47 @@
+//! What a reconcile looks at.
+
+use api::{PooledRemoteMachine, RemoteMachine};
+use reconcile::Reconcile;
+
+use super::inventory::{HostState, Inventory, is_bound_to, is_reserved_for};
+use super::{Pools, facts};
+
+/// Everything that a decision looks at.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Observed {
+    /// The PooledRemoteMachine.
+    pub host: PooledRemoteMachine,
+    /// What it is doing.
+    pub state: HostState,
+    /// The RemoteMachine for which it is reserved, if that exists.
+    pub holder: Option<RemoteMachine>,
+    /// The RemoteMachine that has taken the host, with or without a reservation.
+    pub user: Option<RemoteMachine>,
+}
+
+impl Observed {
+    /// What follows for a host from the hosts and the RemoteMachines of its namespace.
+    pub fn of(
+        host: &PooledRemoteMachine,
+        hosts: &[&PooledRemoteMachine],
+        remotes: &[&RemoteMachine],
+    ) -> Self {
+        Self {
+            host: host.clone(),
+            state: Inventory::new(hosts, remotes).state(host),
+            holder: remotes.iter().copied().find(|remote| is_reserved_for(host, remote)).cloned(),
+            user: remotes.iter().copied().find(|remote| is_bound_to(host, remote)).cloned(),
+        }
+    }
+}
+
+pub(super) async fn observe(
+    controller: &Pools,
+    reconcile: &Reconcile<PooledRemoteMachine>,
+) -> anyhow::Result<Observed> {
+    let namespace = &reconcile.key.namespace;
+    let remotes = reconcile.list_here(&controller.remotes, &[]).await?;
+    // Other hosts affect only conditions, so they are never read live.
+    let hosts = controller.hosts.list(namespace, &[]);
+    Ok(Observed::of(&reconcile.object, &facts(&hosts), &facts(&remotes)))
+}

@@ -1,0 +1,56 @@
+//! What a control plane relies on.
+
+use cluster_api::names::ANNOTATION_CONTROL_PLANE_HOOK;
+use remote_machine::host::Leave;
+use remote_machine::machine::{Step, decide, leave, plan};
+use serde_json::{Value, json};
+
+use crate::{annotated, condition, deleting, task, with};
+
+#[test]
+fn r33_the_address_is_in_the_status_before_the_host_is_contacted() {
+    for change in [json!({"status": null}), json!({"spec": {"address": "10.0.0.2"}})] {
+        let mut observed = with(json!({"remote": change}));
+        let first = plan(&observed);
+        assert_eq!(first.effects, []);
+        observed.remote.status = first.status;
+        assert_eq!(decide(&observed), Step::Provision);
+    }
+}
+
+#[test]
+fn r33_a_controller_whose_machine_is_being_deleted_does_not_begin_and_shows_no_address() {
+    let mut unsent = with(annotated("k0smotron.io/clean-up", &Value::Null));
+    unsent.machine.as_mut().unwrap().of_control_plane = true;
+    let mut unsent = task(unsent, "LogIn", json!("LoggedIn"), 0);
+    assert!(plan(&unsent).disruptive, "the Machine is read live before anything is sent");
+    unsent.machine.as_mut().unwrap().deleting = true;
+    assert_eq!(plan(&unsent).effects, []);
+    assert_eq!(plan(&unsent).status.unwrap().addresses, []);
+
+    let begun = with(json!({"machine": {"ofControlPlane": true, "deleting": true}}));
+    assert_eq!(decide(&begun), Step::Provision);
+    assert_eq!(plan(&begun).status.unwrap().addresses[0].address, "10.0.0.1");
+}
+
+#[test]
+fn r34_only_a_controller_that_no_control_plane_owns_is_taken_out_of_etcd() {
+    for (change, expected) in [
+        (json!({}), Leave::Now),
+        (json!({"machine": {"ofControlPlane": true}}), Leave::IfRequested),
+        (json!({"machine": null}), Leave::IfRequested),
+        (json!({"machine": {"skipEtcdLeave": true}}), Leave::Never),
+        (json!({"cluster": {"deleting": true}}), Leave::Never),
+    ] {
+        assert_eq!(leave(&deleting(change.clone())), expected, "{change}");
+    }
+}
+
+#[test]
+fn r34_a_controller_is_not_cleaned_while_its_control_plane_holds_the_machine() {
+    let mut observed = deleting(json!({"machine": {"annotations": {ANNOTATION_CONTROL_PLANE_HOOK: ""}}}));
+    assert_eq!(plan(&observed).effects, []);
+    assert!(condition(&observed, "Deleting").2.contains("delete the Machine"));
+    observed.machine.as_mut().unwrap().annotations.clear();
+    assert_eq!(decide(&observed), Step::CleanUp);
+}

@@ -1,0 +1,19 @@
+//! RemoteMachines on a real API server, with hosts that run a real sshd: from the first apply to the deletion.
+
+#![allow(
+    clippy::unwrap_used,
+    clippy::expect_used,
+    clippy::panic,
+    clippy::needless_pass_by_value,
+    reason = "a test ends at the first surprise, and passes what it makes"
+)]
+
+mod competition;
+mod deletion;
+mod failures;
+mod lifecycle;
+mod pool;
+mod remote_cluster;
+#[path = "../support/mod.rs"]
+mod support;
+mod world;
