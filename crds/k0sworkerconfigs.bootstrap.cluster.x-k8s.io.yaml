@@ -273,10 +273,10 @@ spec:
                   rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
             type: object
           status:
-            description: Observed state of a K0sWorkerConfig.
+            description: Observed state of a K0sWorkerConfig or K0sControllerConfig.
             properties:
               conditions:
-                description: Conditions of the K0sWorkerConfig.
+                description: Conditions of the config.
                 items:
                   description: >-
                     Condition contains details for one aspect of the current state of this API

@@ -11,7 +11,7 @@ use crate::{
 
 cluster_api::kind! {
     /// Describes how a host becomes a worker node.
-    K0sWorkerConfig { group: "bootstrap.cluster.x-k8s.io", version: "v1beta2", kind: "K0sWorkerConfig", plural: "k0sworkerconfigs", spec: K0sWorkerConfigSpec, status: K0sWorkerConfigStatus }
+    K0sWorkerConfig { group: "bootstrap.cluster.x-k8s.io", version: "v1beta2", kind: "K0sWorkerConfig", plural: "k0sworkerconfigs", spec: K0sWorkerConfigSpec, status: ConfigStatus }
 }
 
 cluster_api::kind! {
@@ -22,7 +22,7 @@ cluster_api::kind! {
 /// Describes how a host becomes a worker node. The bootstrap data is created once; later changes do not affect it.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-#[schemars(transform = cel::worker_spec)]
+#[schemars(transform = cel::config_version, transform = cel::host_spec)]
 pub struct K0sWorkerConfigSpec {
     /// Format of the bootstrap data. Default: cloud-config for Linux.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -150,10 +150,10 @@ pub enum IgnitionVariant {
     Fiot,
 }
 
-/// Observed state of a K0sWorkerConfig.
+/// Observed state of a K0sWorkerConfig or K0sControllerConfig.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
-pub struct K0sWorkerConfigStatus {
+pub struct ConfigStatus {
     /// The `metadata.generation` of the spec that this status is based on.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub observed_generation: Option<i64>,
@@ -163,7 +163,7 @@ pub struct K0sWorkerConfigStatus {
     /// Name of the Secret with the bootstrap data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data_secret_name: Option<String>,
-    /// Conditions of the K0sWorkerConfig.
+    /// Conditions of the config.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub conditions: Vec<Condition>,
 }

@@ -118,8 +118,8 @@ fn given_host_keys_imply_that_they_are_pinned() {
 #[test]
 fn the_join_token_of_a_worker_is_stored_in_its_working_directory() {
     let spec = |value: Value| serde_json::from_value::<K0sWorkerConfigSpec>(value).unwrap();
-    assert_eq!(spec(json!({})).token_path(), "/etc/k0s.token");
-    assert_eq!(spec(json!({"workingDir": "/opt/"})).token_path(), "/opt/k0s.token");
-    assert_eq!(spec(json!({"downloadURL": "https://get.k0s.sh"})).own_download_url(), None);
-    assert_eq!(spec(json!({"k0sInstallDir": ""})).install_dir(), "/usr/local/bin");
+    assert_eq!(spec(json!({})).host().token_path(), "/etc/k0s.token");
+    assert_eq!(spec(json!({"workingDir": "/opt/"})).host().token_path(), "/opt/k0s.token");
+    assert_eq!(spec(json!({"downloadURL": "https://get.k0s.sh"})).host().own_download_url(), None);
+    assert_eq!(spec(json!({"k0sInstallDir": ""})).host().install_dir(), "/usr/local/bin");
 }

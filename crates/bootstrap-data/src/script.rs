@@ -19,6 +19,8 @@ pub const SCRIPT_NAME: &str = "k0smotron-bootstrap.sh";
 pub enum Phase {
     /// Commands of the user that run first (`preK0sCommands`).
     Pre,
+    /// Making sure that the host does not initialize a second cluster.
+    Guard,
     /// Downloading the k0s binary.
     Download,
     /// Installing a systemd unit with which old versions of k0s leave the cluster.
@@ -40,6 +42,7 @@ impl Phase {
     pub fn name(self) -> &'static str {
         match self {
             Self::Pre => "pre",
+            Self::Guard => "guard",
             Self::Download => "download",
             Self::Unit => "unit",
             Self::Ingress => "ingress",

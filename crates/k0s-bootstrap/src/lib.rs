@@ -1,13 +1,19 @@
-//! The bootstrap provider: makes the data with which a host becomes a worker node, and links Nodes to their Machines.
+//! The bootstrap provider: makes the data with which a host becomes a controller or a worker node, and links Nodes to
+//! their Machines.
 //!
 //! Bootstrap data is created once, when everything that it needs exists, and does not change afterwards (C-30). Each
-//! worker has a join token of its own, which is valid only while it may be needed (C-34). The provider ID of a Node is
-//! set once and never changed (C-51). Conditions tell what is missing.
+//! host has a join token of its own, which is valid only while it may be needed (C-34). The provider ID of a Node is
+//! set once and never changed (C-51). Only one controller ever initializes a cluster (C-4). Conditions tell what is
+//! missing.
 //!
-//! This crate does not know how a host is reached, and it does not bootstrap controllers.
+//! This crate does not know how a host is reached, nor when it is safe to add a controller.
 
+pub mod controller;
+mod host;
 pub mod node_link;
 pub mod worker;
+
+pub use host::Options;
 
 /// Label on a Node: the name of its Machine.
 pub const MACHINE_NAME_LABEL: &str = "k0smotron.io/machine-name";

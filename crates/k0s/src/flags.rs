@@ -65,6 +65,12 @@ pub fn is_workerish<S: AsRef<str>>(arguments: &[S]) -> bool {
         .any(|name| all.iter().rfind(|flag| flag.name == *name).is_some_and(Flag::is_true))
 }
 
+/// The directory in which k0s keeps its data when it runs with these arguments.
+pub fn data_dir<S: AsRef<str>>(arguments: &[S]) -> &str {
+    let given = flags(arguments).into_iter().rfind(|flag| flag.name == "--data-dir");
+    given.and_then(|flag| flag.value).filter(|dir| !dir.is_empty()).unwrap_or(crate::names::DATA_DIR)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

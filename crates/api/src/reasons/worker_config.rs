@@ -1,4 +1,4 @@
-//! The kind `K0sWorkerConfig`.
+//! The kind `K0sWorkerConfig`. A `K0sControllerConfig` has most of these reasons too.
 
 reasons! {
     "K0sWorkerConfig"
@@ -8,25 +8,24 @@ reasons! {
 
         AVAILABLE "Available" {
             meaning: "The bootstrap data exists.",
-            next: "The controller extends the join token in it until the Machine has a Node, and then \
+            next: "The controller extends the join token in it until the Machine has joined, and then \
                    deletes the token.",
             remedy: "",
         }
         JOINED "Joined" {
-            meaning: "The bootstrap data no longer exists, and is not needed, because the Machine has a \
-                      Node.",
+            meaning: "The bootstrap data no longer exists, and is not needed, because the Machine has joined.",
             next: "There is nothing to do.",
             remedy: "",
         }
         GENERATING "Generating" {
             meaning: "The bootstrap data is being created.",
-            next: "The controller writes it to a Secret with the name of the K0sWorkerConfig.",
+            next: "The controller writes it to a Secret with the name of the config.",
             remedy: "",
         }
         DATA_SECRET_GENERATION_FAILED "DataSecretGenerationFailed" {
-            meaning: "A Secret with the name of the K0sWorkerConfig exists and belongs to another object.",
+            meaning: "A Secret with the name of the config exists and belongs to another object.",
             next: "The controller leaves that Secret alone.",
-            remedy: "Delete that Secret, or create the K0sWorkerConfig with another name.",
+            remedy: "Delete that Secret, or create the config with another name.",
         }
         WAITING_FOR_CLUSTER "WaitingForCluster" {
             meaning: "The Cluster of the Machine does not exist.",
@@ -98,7 +97,7 @@ reasons! {
 
         VALID "Valid" {
             meaning: "Hosts can join with the token.",
-            next: "The controller extends the token until the Machine has a Node.",
+            next: "The controller extends the token until the Machine has joined.",
             remedy: "",
         }
         EXPIRED "Expired" {
@@ -116,7 +115,7 @@ reasons! {
             remedy: "",
         }
         JOIN_TOKEN_REMOVED "JoinTokenRemoved" {
-            meaning: "The Machine has a Node, so its join token was deleted.",
+            meaning: "The Machine no longer needs its join token, so the token was deleted.",
             next: "There is nothing to do.",
             remedy: "",
         }

@@ -79,7 +79,7 @@ fn infrastructure(spec: &K0sControlPlaneSpec) -> Option<ValidationError> {
         ("apiGroup", reference.api_group, "must be an API group such as infrastructure.cluster.x-k8s.io")
     } else if !reference.kind.ends_with("Template") {
         ("kind", reference.kind, "must be the kind of a template, such as RemoteMachineTemplate")
-    } else if !is_name(&reference.name) {
+    } else if !text::is_name(&reference.name) {
         ("name", reference.name, "must be the name of a template in this namespace")
     } else {
         return None;
@@ -89,7 +89,7 @@ fn infrastructure(spec: &K0sControlPlaneSpec) -> Option<ValidationError> {
 
 fn naming(spec: &K0sControlPlaneSpec) -> Option<ValidationError> {
     let name = |random| spec.uncut_machine_name("a", "a", random);
-    let remedy = if !is_name(&name("b")) {
+    let remedy = if !text::is_name(&name("b")) {
         "must give a DNS name; use lower-case letters, digits, '-', {{ .random }}, {{ .cluster.name }} and \
          {{ .k0sControlPlane.name }}"
     } else if name("b") == name("c") {
@@ -98,12 +98,4 @@ fn naming(spec: &K0sControlPlaneSpec) -> Option<ValidationError> {
         return None;
     };
     Some(ValidationError::new("spec.machineNaming.template", spec.naming_template(), remedy))
-}
-
-/// Whether an object can have this name, apart from its length.
-fn is_name(name: &str) -> bool {
-    name.split('.').all(|label| {
-        let allowed = label.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'));
-        allowed && !label.is_empty() && label.trim_matches('-') == label
-    })
 }

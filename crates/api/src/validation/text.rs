@@ -31,6 +31,14 @@ fn is_number(text: &str) -> bool {
     plain && !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
+/// Whether an object can have this name, apart from its length.
+pub(super) fn is_name(name: &str) -> bool {
+    name.split('.').all(|label| {
+        let allowed = label.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'));
+        allowed && !label.is_empty() && label.trim_matches('-') == label
+    })
+}
+
 /// Whether this is an absolute path without a line break.
 pub(super) fn is_absolute(path: &str) -> bool {
     path.starts_with('/') && !path.contains(['\n', '\r', '\0'])

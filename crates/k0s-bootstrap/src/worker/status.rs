@@ -1,51 +1,12 @@
-//! The conditions and the status that users and Cluster API read.
+//! What users read while a worker waits.
 
-use api::K0sWorkerConfigStatus;
-use api::reasons::worker_config::{data_secret_available as reasons, join_token_valid, ready};
-use api::worker_config::ConfigInitialization;
-use cluster_api::ValidationError;
-use cluster_api::reason::INVALID_SPEC;
-use reconcile::{Condition, ConditionStatus};
+use api::reasons::worker_config::data_secret_available as reasons;
+use reconcile::Condition;
 
 use super::decide::Wait;
-use super::observe::Observed;
-
-pub fn available() -> Condition {
-    Condition::new(reasons::TYPE, true, reasons::AVAILABLE, "")
-}
-
-/// The data does not exist any more, and is not needed.
-pub fn joined() -> Condition {
-    let message = "the Machine has a Node; its bootstrap data no longer exists and is not created again";
-    Condition::new(reasons::TYPE, true, reasons::JOINED, message)
-}
-
-pub fn occupied(observed: &Observed) -> Condition {
-    let message = format!(
-        "Secret {} belongs to another object; delete it, or create the config with another name",
-        observed.config.name
-    );
-    Condition::new(reasons::TYPE, false, reasons::DATA_SECRET_GENERATION_FAILED, message)
-}
-
-pub fn invalid(errors: &[ValidationError]) -> Condition {
-    Condition::new(reasons::TYPE, false, INVALID_SPEC, ValidationError::join(errors))
-}
-
-pub fn generating(observed: &Observed) -> Condition {
-    let message = format!("creating the bootstrap data in Secret {}", observed.config.name);
-    Condition::new(reasons::TYPE, false, reasons::GENERATING, message)
-}
 
 pub fn waiting(wait: Wait) -> Condition {
     let (reason, message) = match wait {
-        Wait::Cluster(name) => (reasons::WAITING_FOR_CLUSTER, format!("waiting for Cluster {name}")),
-        Wait::Infrastructure => {
-            (reasons::WAITING_FOR_INFRASTRUCTURE, "waiting for the infrastructure of the Cluster".to_owned())
-        }
-        Wait::Endpoint => {
-            (reasons::WAITING_FOR_ENDPOINT, "waiting for spec.controlPlaneEndpoint of the Cluster".to_owned())
-        }
         Wait::ControlPlane => (
             reasons::WAITING_FOR_CONTROL_PLANE_INITIALIZATION,
             "waiting until the control plane accepts requests".to_owned(),
@@ -53,11 +14,6 @@ pub fn waiting(wait: Wait) -> Condition {
         Wait::Ca(name) => {
             (reasons::WAITING_FOR_CA, format!("waiting for the CA certificate in Secret {name}"))
         }
-        Wait::Content(missing) => {
-            let missing = missing.iter().map(|one| format!("{}: {} does not exist", one.field, one.what));
-            (reasons::WAITING_FOR_CONTENT, missing.collect::<Vec<_>>().join("; "))
-        }
-        Wait::WorkloadCluster(why) => (reasons::WORKLOAD_CLUSTER_UNREACHABLE, why),
         Wait::WorkerConfiguration => (
             reasons::WAITING_FOR_WORKER_CONFIGURATION,
             "the control plane has not published any worker configuration yet".to_owned(),
@@ -72,41 +28,4 @@ pub fn waiting(wait: Wait) -> Condition {
         ),
     };
     Condition::new(reasons::TYPE, false, reason, message)
-}
-
-/// All conditions; `data` is the one about the bootstrap data.
-pub fn conditions(observed: &Observed, data: &Condition) -> Vec<Condition> {
-    let available = data.status == ConditionStatus::True;
-    let reason = if available { ready::READY } else { ready::NOT_READY };
-    let mut all = vec![data.clone(), Condition::new(ready::TYPE, available, reason, data.message.clone())];
-    all.extend(token(observed));
-    all
-}
-
-/// Whether the join token is valid, if there is one.
-fn token(observed: &Observed) -> Option<Condition> {
-    let expires = observed.data.as_ref()?.token.as_ref()?.expires?;
-    Some(if expires > observed.now {
-        Condition::new(join_token_valid::TYPE, true, join_token_valid::VALID, "")
-    } else {
-        let message = format!(
-            "the join token expired at {expires}; it is extended as soon as the workload cluster answers"
-        );
-        Condition::new(join_token_valid::TYPE, false, join_token_valid::EXPIRED, message)
-    })
-}
-
-/// The status without conditions. It always has both the name of the Secret and `dataSecretCreated`, or neither,
-/// because Cluster API reports an error if the name is missing. The name stays when the Secret is lost: Cluster API has
-/// copied it, and the next Secret has the same one.
-pub fn status(observed: &Observed, data: &Condition) -> K0sWorkerConfigStatus {
-    let before = &observed.status;
-    let created = data.status == ConditionStatus::True && observed.data.is_some();
-    let name = if created { Some(observed.config.name.clone()) } else { before.data_secret_name.clone() };
-    K0sWorkerConfigStatus {
-        observed_generation: observed.config.generation,
-        initialization: name.is_some().then_some(ConfigInitialization { data_secret_created: Some(true) }),
-        data_secret_name: name,
-        conditions: Vec::new(),
-    }
 }

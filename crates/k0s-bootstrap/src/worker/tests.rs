@@ -6,13 +6,17 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use api::K0sWorkerConfigSpec;
-use bootstrap_data::{Command, cloud_config, from_json, shell, to_json};
+use bootstrap_data::{cloud_config, from_json, shell, to_json};
 use cluster_api::Validate as _;
 use pki::SecretBytes;
 use reconcile::{ConditionStatus, Effect, Next};
 use serde_json::{Value, json};
 
-use super::*;
+use super::decide::{Step, Wait, decide};
+use super::plan::plan;
+use super::setup::ours;
+use super::{Action, Observed};
+use crate::host::{decide::HostStep, parts::Parts, setup::setup, testing::merge};
 
 /// A worker that needs nothing more, before its data is created.
 fn ready() -> Value {
@@ -35,23 +39,8 @@ fn with(changes: Value) -> Observed {
     let mut value = ready();
     merge(&mut value, changes);
     let mut observed: Observed = serde_json::from_value(value).unwrap();
-    observed.errors = observed.config.spec.errors();
+    observed.host.errors = observed.host.config.spec.errors();
     observed
-}
-
-fn merge(value: &mut Value, changes: Value) {
-    match (value, changes) {
-        (Value::Object(value), Value::Object(changes)) => {
-            for (key, change) in changes {
-                if change.is_null() {
-                    value.remove(&key);
-                } else {
-                    merge(value.entry(key).or_insert(Value::Null), change);
-                }
-            }
-        }
-        (value, changes) => *value = changes,
-    }
 }
 
 fn data(token: Value) -> Value {
@@ -71,7 +60,7 @@ fn the_data_is_made_when_everything_exists() {
 
 #[test]
 fn rule_1_a_config_that_is_being_deleted_is_left_alone() {
-    assert_eq!(decide(&with(json!({"config": {"deleting": true}}))), Step::Leave);
+    assert_eq!(decide(&with(json!({"config": {"deleting": true}}))), Step::Host(HostStep::Leave));
 }
 
 #[test]
@@ -86,7 +75,7 @@ fn rule_3_the_data_does_not_change_with_the_spec() {
     let mut changes = data(Value::Null);
     merge(&mut changes, json!({"config": {"spec": {"version": "nonsense", "args": ["--debug"]}}}));
     let observed = with(changes);
-    assert_eq!(decide(&observed), Step::Settled { next: Next::OnChange });
+    assert_eq!(decide(&observed), Step::Host(HostStep::Settled { next: Next::OnChange }));
     let status = plan(&observed).status.unwrap();
     assert_eq!(status.data_secret_name.as_deref(), Some("w1"));
     assert_eq!(status.initialization.unwrap().data_secret_created, Some(true));
@@ -96,10 +85,10 @@ fn rule_3_the_data_does_not_change_with_the_spec() {
 #[test]
 fn rule_3_a_token_is_extended_after_half_an_hour_while_the_machine_has_no_node() {
     let at = |expires: &str| decide(&with(data(json!({"id": "abcdef", "expires": expires}))));
-    let settled = Step::Settled { next: Next::In(Duration::from_mins(30)) };
+    let settled = Step::Host(HostStep::Settled { next: Next::In(Duration::from_mins(30)) });
     assert_eq!(at("2026-01-01T01:00:00Z"), settled);
-    assert_eq!(at("2026-01-01T00:30:00Z"), Step::ExtendToken);
-    assert_eq!(at("2025-12-31T00:00:00Z"), Step::ExtendToken, "also after it has expired");
+    assert_eq!(at("2026-01-01T00:30:00Z"), Step::Host(HostStep::ExtendToken));
+    assert_eq!(at("2025-12-31T00:00:00Z"), Step::Host(HostStep::ExtendToken), "also after it has expired");
 }
 
 #[test]
@@ -110,11 +99,14 @@ fn rule_3_a_token_is_removed_when_the_machine_has_a_node_and_never_in_a_pool() {
         decide(&with(changes))
     };
     let token = json!({"id": "abcdef", "expires": "2026-01-01T00:50:00Z"});
-    assert_eq!(joined(false, token.clone()), Step::RemoveToken);
-    assert_eq!(joined(true, token), Step::Settled { next: Next::In(Duration::from_mins(20)) });
+    assert_eq!(joined(false, token.clone()), Step::Host(HostStep::RemoveToken));
+    assert_eq!(
+        joined(true, token),
+        Step::Host(HostStep::Settled { next: Next::In(Duration::from_mins(20)) })
+    );
     assert_eq!(
         joined(false, json!({"id": "abcdef"})),
-        Step::Settled { next: Next::OnChange },
+        Step::Host(HostStep::Settled { next: Next::OnChange }),
         "it was removed before"
     );
 }
@@ -133,14 +125,14 @@ fn rule_3_a_secret_of_somebody_else_is_never_used() {
     let mut changes = data(Value::Null);
     merge(&mut changes, json!({"data": {"ours": false}}));
     let observed = with(changes);
-    assert_eq!(decide(&observed), Step::Occupied);
+    assert_eq!(decide(&observed), Step::Host(HostStep::Occupied));
     assert_eq!(reason(&observed).1, "DataSecretGenerationFailed");
 }
 
 #[test]
 fn rule_4_lost_data_is_not_made_again_for_a_machine_that_has_a_node() {
     let observed = with(json!({"owner": {"joined": true}, "status": {"dataSecretName": "w1"}}));
-    assert_eq!(decide(&observed), Step::Joined);
+    assert_eq!(decide(&observed), Step::Host(HostStep::Joined));
     assert_eq!(reason(&observed).0, ConditionStatus::True);
 }
 
@@ -251,19 +243,27 @@ fn k0s_21_a_worker_waits_for_its_minor_version_and_profile_unless_its_version_is
 fn the_data_is_made_by_one_action_with_one_event() {
     let observed = with(json!({}));
     let plan = plan(&observed);
-    assert_eq!(plan.effects, [Effect::Act(Action::MakeData)]);
+    assert_eq!(plan.effects, [Effect::Act(Action::MakeData(()))]);
     assert_eq!(plan.events[0].reason, "DataSecretCreated");
     assert_eq!(plan.status.unwrap().data_secret_name, None, "the Secret does not exist yet");
 }
 
-fn parts(spec: Value, owner: &Value) -> Parts {
+fn parts(spec: Value, owner: &Value) -> Parts<'static> {
     let spec: K0sWorkerConfigSpec = serde_json::from_value(spec).unwrap();
-    Parts::new(&spec, &serde_json::from_value(owner.clone()).unwrap()).unwrap()
+    Parts::new(
+        &*Box::leak(Box::new(spec)),
+        Box::leak(Box::new(serde_json::from_value(owner.clone()).unwrap())),
+    )
+    .unwrap()
 }
 
 fn install(spec: Value) -> String {
     let parts = parts(spec, &json!({"name": "m1"}));
-    shell(&[Command::run(parts.install)]).trim_end().to_owned()
+    install_of(&parts)
+}
+
+fn install_of(parts: &Parts<'_>) -> String {
+    ours(parts, SecretBytes::new("TOKEN")).start[0].command.to_posix()
 }
 
 #[test]
@@ -288,7 +288,7 @@ fn install_commands_are_written_as_the_go_implementation_writes_them() {
 #[test]
 fn c48_hosts_of_a_pool_keep_their_own_names() {
     let parts = parts(json!({}), &json!({"name": "p1", "pool": true}));
-    let command = parts.install.join(" ");
+    let command = install_of(&parts);
     assert_eq!(command, "/usr/local/bin/k0s install worker --token-file /etc/k0s.token");
 }
 
@@ -303,13 +303,12 @@ fn the_version_is_that_of_the_config_or_else_that_of_its_owner() {
 
 fn commands(spec: &Value, script: bool) -> (bootstrap_data::NodeSetup, String) {
     let parts = parts(spec.clone(), &json!({"name": "m1", "version": "v1.31.2"}));
-    let spec: K0sWorkerConfigSpec = serde_json::from_value(spec.clone()).unwrap();
     let contents: BTreeMap<String, SecretBytes> = [
         ("spec.files[1].contentFrom".to_owned(), "{{ helm }}".to_owned().into()),
         ("spec.provisioner.customUserDataRef".to_owned(), "packages: [c]\n".to_owned().into()),
     ]
     .into();
-    let setup = setup(&spec, &parts, &contents, "TOKEN".to_owned().into(), script).unwrap();
+    let setup = setup(&parts, &contents, ours(&parts, "TOKEN".to_owned().into()), script).unwrap();
     let text = shell(&setup.commands);
     (setup, text)
 }

@@ -55,12 +55,10 @@ impl World {
         let context = Context::new(client, scope, Metrics::default(), stop, SHUTDOWN_GRACE);
         context.watch_clusters();
         let workloads = WorkloadClusters::new(&context, false);
-        let worker = k0s_bootstrap::worker::Options {
-            workloads: workloads.clone(),
-            concurrency: 5,
-            bootstrap_script: true,
-        };
-        context.spawn(k0s_bootstrap::worker::run(context.clone(), worker));
+        let options =
+            k0s_bootstrap::Options { workloads: workloads.clone(), concurrency: 5, bootstrap_script: true };
+        context.spawn(k0s_bootstrap::worker::run(context.clone(), options.clone()));
+        context.spawn(k0s_bootstrap::controller::run(context.clone(), options));
         let link = k0s_bootstrap::node_link::Options { workloads, concurrency: 5 };
         context.spawn(k0s_bootstrap::node_link::run(context.clone(), link));
         Process(context)
@@ -141,8 +139,8 @@ impl World {
 
     pub fn api(&self, namespace: &str, kind: &str) -> Api<DynamicObject> {
         let (group, version) = match kind {
-            "Secret" => ("", "v1"),
-            "K0sWorkerConfig" => ("bootstrap.cluster.x-k8s.io", "v1beta2"),
+            "Secret" | "ConfigMap" => ("", "v1"),
+            "K0sWorkerConfig" | "K0sControllerConfig" => ("bootstrap.cluster.x-k8s.io", "v1beta2"),
             _ => ("cluster.x-k8s.io", "v1beta2"),
         };
         let kind = kube::core::GroupVersionKind::gvk(group, version, kind);
@@ -152,9 +150,20 @@ impl World {
 
     /// Waits until a condition of the config has this reason, and returns its message.
     pub async fn reason(&self, namespace: &str, type_: &str, reason: &str) -> Result<String> {
+        self.reason_of(namespace, ("K0sWorkerConfig", "w1"), type_, reason).await
+    }
+
+    /// The same for any config.
+    pub async fn reason_of(
+        &self,
+        namespace: &str,
+        (kind, name): (&str, &str),
+        type_: &str,
+        reason: &str,
+    ) -> Result<String> {
         let mut seen = Value::Null;
         let found = until(async || {
-            let config = self.get(namespace, "K0sWorkerConfig", "w1").await?.context("no config")?;
+            let config = self.get(namespace, kind, name).await?.context("no config")?;
             seen = config.data["status"]["conditions"].clone();
             let all = seen.as_array().into_iter().flatten();
             let found = all.into_iter().find(|one| one["type"] == type_ && one["reason"] == reason);

@@ -1,4 +1,4 @@
-//! Validation rules of K0sWorkerConfigs (H-3).
+//! Validation rules of K0sWorkerConfigs and K0sControllerConfigs (H-3).
 
 use schemars::Schema;
 
@@ -6,13 +6,16 @@ use super::{VERSION, field_rule, rule};
 
 const ABSOLUTE: &str = r"^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$";
 
-pub(crate) fn worker_spec(schema: &mut Schema) {
+pub(crate) fn config_version(schema: &mut Schema) {
     field_rule(
         schema,
         "version",
         &format!("self == '' || self.matches('{VERSION}')"),
         "version must look like v1.34.1+k0s.0",
     );
+}
+
+pub(crate) fn host_spec(schema: &mut Schema) {
     for (field, message) in [
         ("workingDir", "workingDir must be an absolute path without a line break"),
         ("k0sInstallDir", "k0sInstallDir must be an absolute path without a line break"),
@@ -38,6 +41,17 @@ pub(crate) fn provisioner(schema: &mut Schema) {
         "!has(self.type) || !self.type.startsWith('powershell') || (has(self.platform) && self.platform == 'windows')",
         "provisioner.type powershell and powershell-xml require provisioner.platform windows",
     );
+}
+
+pub(crate) fn tunneling(schema: &mut Schema) {
+    for field in ["serverNodePort", "tunnelingNodePort"] {
+        field_rule(
+            schema,
+            field,
+            "self >= 0 && self <= 65535",
+            &format!("{field} must be between 0 and 65535"),
+        );
+    }
 }
 
 pub(crate) fn file(schema: &mut Schema) {

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
+use k0s::Role;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
@@ -20,7 +21,7 @@ pub const ID_ANNOTATION: &str = "k0smotron.io/join-token-id";
 /// Annotation on the Secret with the data: when the token expires (RFC 3339), or [`REMOVED`].
 pub const EXPIRES_ANNOTATION: &str = "k0smotron.io/join-token-expires";
 
-/// The value when the token was deleted, because the Machine has a Node.
+/// The value when the token was deleted, because the Machine has joined.
 pub const REMOVED: &str = "removed";
 
 /// What the annotations of the Secret record about the token in it.
@@ -74,8 +75,12 @@ pub fn derived_id(uid: &str, attempt: u32) -> String {
 }
 
 /// The description of the token in the workload cluster. It tells people, and this controller, whose token it is.
-pub fn description(namespace: &str, name: &str, uid: &str) -> String {
-    format!("Worker bootstrap token of K0sWorkerConfig {namespace}/{name} ({uid})")
+pub fn description(role: Role, namespace: &str, name: &str, uid: &str) -> String {
+    let role = match role {
+        Role::Worker => "Worker",
+        Role::Controller => "Controller",
+    };
+    format!("{role} bootstrap token of K0s{role}Config {namespace}/{name} ({uid})")
 }
 
 /// Whether a token with this description belongs to the config with this uid.

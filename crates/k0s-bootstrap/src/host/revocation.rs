@@ -1,19 +1,18 @@
 //! Removes the join token of a config that is deleted.
 //!
-//! A K0sWorkerConfig has no finalizer, so its token is remembered while it exists. If it is deleted while no manager
+//! A config has no finalizer, so its token is remembered while it exists. If it is deleted while no manager
 //! runs, the token is left to expire, which takes an hour at most.
 
 use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use api::K0sWorkerConfig;
 use cluster_api::Cluster;
 use kube::Api;
-use reconcile::{Cache, Context, Key, clock};
+use reconcile::{Cache, Context, Key, Primary, clock};
 use workload::{Reach, WorkloadClusters};
 
-use super::observe::Observed;
+use super::observe::HostFacts;
 
 /// Attempts to remove a token.
 const ATTEMPTS: u32 = 3;
@@ -34,7 +33,7 @@ struct IssuedToken {
 
 impl IssuedTokens {
     /// Remembers the token that a config has now.
-    pub fn remember(&self, config: &Key, observed: &Observed) {
+    pub fn remember<S: Default>(&self, config: &Key, observed: &HostFacts<S>) {
         // The Secret of that name may be one of a JoinTokenRequest, which has a token of its own.
         let data = observed.data.as_ref().filter(|data| data.ours);
         let token = data.and_then(|data| data.token.as_ref());
@@ -59,7 +58,7 @@ impl IssuedTokens {
     /// Removes the token of a config that no longer exists, in the background. If its Cluster is paused, the token
     /// stays until it expires: `clusterctl move` pauses the Cluster, copies its objects to another management cluster,
     /// where the token is still needed, and deletes them here.
-    pub fn revoke(
+    pub fn revoke<K: Primary>(
         &self,
         config: &Key,
         clusters: &Cache<Cluster>,
@@ -71,7 +70,7 @@ impl IssuedTokens {
             return;
         }
         let stop = context.stop().clone();
-        let revoking = revoke(context.clone(), workloads.clone(), config.clone(), issued);
+        let revoking = revoke::<K>(context.clone(), workloads.clone(), config.clone(), issued);
         context.spawn(async move {
             stop.run_until_cancelled(revoking).await;
         });
@@ -82,13 +81,13 @@ impl IssuedTokens {
     }
 }
 
-async fn revoke(context: Context, workloads: WorkloadClusters, config: Key, issued: IssuedToken) {
+async fn revoke<K: Primary>(context: Context, workloads: WorkloadClusters, config: Key, issued: IssuedToken) {
     let IssuedToken { cluster, id, .. } = &issued;
     let mut error = String::new();
     for _ in 0..ATTEMPTS {
-        match try_to_revoke(&context, &workloads, &config, &issued).await {
+        match try_to_revoke::<K>(&context, &workloads, &config, &issued).await {
             Ok(Reach::Yes(true)) => {
-                tracing::info!(%config, %cluster, id, "removed the join token of a deleted K0sWorkerConfig");
+                tracing::info!(%config, %cluster, id, "removed the join token of a deleted config");
                 return;
             }
             Ok(Reach::Yes(false)) => return,
@@ -99,12 +98,12 @@ async fn revoke(context: Context, workloads: WorkloadClusters, config: Key, issu
     }
     tracing::warn!(
         %config, %cluster, id, error,
-        "cannot remove the join token of a deleted K0sWorkerConfig; it will expire"
+        "cannot remove the join token of a deleted config; it will expire"
     );
 }
 
 /// `false` if the config still exists.
-async fn try_to_revoke(
+async fn try_to_revoke<K: Primary>(
     context: &Context,
     workloads: &WorkloadClusters,
     config: &Key,
@@ -112,7 +111,7 @@ async fn try_to_revoke(
 ) -> anyhow::Result<Reach<bool>> {
     // With `--watch-filter`, a config that is handed over to another manager looks here as if it were deleted.
     if context.scope().watch_filter.is_some() {
-        let api: Api<K0sWorkerConfig> = Api::namespaced(context.client().clone(), &config.namespace);
+        let api: Api<K> = Api::namespaced(context.client().clone(), &config.namespace);
         let found = api.get_metadata_opt(&config.name).await?;
         if found.is_some_and(|found| found.metadata.uid.as_ref() == Some(&issued.config)) {
             return Ok(Reach::Yes(false));
@@ -130,7 +129,7 @@ mod tests {
 
     use super::*;
 
-    fn observed(ours: bool) -> Observed {
+    fn observed(ours: bool) -> HostFacts<()> {
         serde_json::from_value(json!({
             "now": "2026-01-01T00:00:00Z",
             "config": {"name": "w1", "namespace": "ns", "uid": "u1"},

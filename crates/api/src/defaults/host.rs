@@ -1,0 +1,99 @@
+//! Effective values of the fields that the specs of workers and controllers have in common.
+
+use crate::{
+    controller_config::K0sConfigSpec,
+    shared::{ContentSource, File, LabelsAndAnnotations},
+    worker_config::{K0sWorkerConfigSpec, Platform, Provisioner, ProvisionerType},
+};
+
+/// Default directory of the k0s binary.
+pub const INSTALL_DIR: &str = k0s::names::INSTALL_DIR;
+/// The script that installs k0s. As `downloadURL` it means the same as no value.
+pub const GET_K0S: &str = k0s::names::INSTALL_SCRIPT;
+
+/// The fields that workers and controllers have in common. [`K0sConfigSpec`] describes them.
+#[derive(Clone, Copy, Debug, PartialEq)]
+#[allow(missing_docs)]
+pub struct HostSpec<'a> {
+    pub provisioner: Option<&'a Provisioner>,
+    pub k0s_install_dir: Option<&'a str>,
+    pub use_system_hostname: bool,
+    pub files: &'a [File],
+    pub args: &'a [String],
+    pub pre_k0s_commands: &'a [String],
+    pub post_k0s_commands: &'a [String],
+    pub pre_installed_k0s: bool,
+    pub download_url: Option<&'a str>,
+    pub secret_metadata: Option<&'a LabelsAndAnnotations>,
+    pub fail_on_command_error: Option<bool>,
+    pub working_dir: Option<&'a str>,
+}
+
+macro_rules! host_spec {
+    ($($spec:ty),*) => {$(
+        impl $spec {
+            /// The fields that workers and controllers have in common.
+            pub fn host(&self) -> HostSpec<'_> {
+                HostSpec {
+                    provisioner: self.provisioner.as_ref(),
+                    k0s_install_dir: self.k0s_install_dir.as_deref(),
+                    use_system_hostname: self.use_system_hostname == Some(true),
+                    files: &self.files,
+                    args: &self.args,
+                    pre_k0s_commands: &self.pre_k0s_commands,
+                    post_k0s_commands: &self.post_k0s_commands,
+                    pre_installed_k0s: self.pre_installed_k0s == Some(true),
+                    download_url: self.download_url.as_deref(),
+                    secret_metadata: self.secret_metadata.as_ref(),
+                    fail_on_command_error: self.fail_on_command_error,
+                    working_dir: self.working_dir.as_deref(),
+                }
+            }
+        }
+    )*};
+}
+
+host_spec!(K0sWorkerConfigSpec, K0sConfigSpec);
+
+impl<'a> HostSpec<'a> {
+    /// Format of the bootstrap data.
+    pub fn provisioner_type(&self) -> ProvisionerType {
+        self.provisioner.and_then(|provisioner| provisioner.type_).unwrap_or_default()
+    }
+
+    /// Operating system of the host.
+    pub fn platform(&self) -> Platform {
+        self.provisioner.and_then(|provisioner| provisioner.platform).unwrap_or_default()
+    }
+
+    /// Directory of the k0s binary.
+    pub fn install_dir(&self) -> &'a str {
+        self.k0s_install_dir.filter(|dir| !dir.is_empty()).unwrap_or(INSTALL_DIR)
+    }
+
+    /// The URL from which the binary is downloaded, if it is not the script at `https://get.k0s.sh`.
+    pub fn own_download_url(&self) -> Option<&'a str> {
+        self.download_url.filter(|url| !url.is_empty() && *url != GET_K0S)
+    }
+
+    /// Path of the join token on the host.
+    pub fn token_path(&self) -> String {
+        k0s::names::token_path(self.working_dir)
+    }
+
+    /// The references to Secrets and ConfigMaps, each with the path of its field. `spec` is the path of the spec.
+    pub fn sources(&self, spec: &str) -> Vec<(String, &'a ContentSource)> {
+        let files = self.files.iter().enumerate().filter_map(|(index, file)| {
+            Some((format!("{spec}.files[{index}].contentFrom"), file.content_from.as_ref()?))
+        });
+        let custom = self.provisioner.and_then(|provisioner| provisioner.custom_user_data_ref.as_ref());
+        files.chain(custom.map(|source| (format!("{spec}.provisioner.customUserDataRef"), source))).collect()
+    }
+}
+
+impl K0sConfigSpec {
+    /// The field `k0s` with `apiVersion` and `kind`; an empty configuration if it is not set.
+    pub fn cluster_config(&self) -> Result<k0s::ClusterConfig, k0s::ConfigError> {
+        k0s::ClusterConfig::from_user(self.k0s.as_ref().map(|config| config.0.clone().into()).as_ref())
+    }
+}

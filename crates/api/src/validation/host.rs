@@ -1,0 +1,200 @@
+//! Validation of the specs of K0sWorkerConfigs and K0sControllerConfigs (H-3).
+//!
+//! No change is an error. The bootstrap data is created only once: a change before that is like a new object, and a
+//! later one has no effect.
+
+use std::collections::BTreeMap;
+
+use cluster_api::{Validate, ValidationError};
+
+use crate::{
+    controller_config::{K0sConfigSpec, K0sControllerConfigSpec},
+    defaults::HostSpec,
+    shared::{ContentSource, File},
+    worker_config::{K0sWorkerConfigSpec, Platform, ProvisionerType},
+};
+
+use super::{not_yet, text};
+
+impl Validate for K0sWorkerConfigSpec {
+    fn errors(&self) -> Vec<ValidationError> {
+        version(self.version.as_deref()).into_iter().chain(host("spec", self.host())).collect()
+    }
+
+    fn errors_of_change(&self, _former: &Self) -> Vec<ValidationError> {
+        Vec::new()
+    }
+}
+
+impl Validate for K0sControllerConfigSpec {
+    fn errors(&self) -> Vec<ValidationError> {
+        let wanted = self.version.as_deref();
+        version(wanted).into_iter().chain(self.config.errors("spec", wanted)).collect()
+    }
+
+    fn errors_of_change(&self, _former: &Self) -> Vec<ValidationError> {
+        Vec::new()
+    }
+}
+
+impl K0sConfigSpec {
+    /// The errors of this spec, which is at the path `spec` of its object. Which fields k0s knows depends on its
+    /// version, so they are checked only if that can be read.
+    pub fn errors(&self, spec: &str, version: Option<&str>) -> Vec<ValidationError> {
+        let version =
+            version.and_then(|text| text.parse::<k0s::Version>().ok()).map(|version| version.completed());
+        let common = self.host();
+        let mut errors = host(spec, common);
+        errors.extend(not_yet::controller(spec, self));
+        let of_k0s = match (self.cluster_config(), &version) {
+            (Ok(config), Some(version)) => k0s::unknown_fields(&config.spec(), version),
+            (Ok(_), None) => Vec::new(),
+            (Err(error), _) => vec![error],
+        };
+        for error in of_k0s {
+            errors.push(ValidationError::new(format!("{spec}.k0s.{}", error.path), "", error.why));
+        }
+        let data_dir = k0s::data_dir(&self.args);
+        if !text::is_absolute(data_dir) {
+            let remedy = "the value of --data-dir must be an absolute path without a line break";
+            errors.push(ValidationError::new(format!("{spec}.args"), data_dir, remedy));
+        }
+        let download = k0s::Download::choose(
+            common.pre_installed_k0s,
+            common.download_url,
+            version.as_ref(),
+            common.install_dir(),
+        );
+        let unusable = download.err().filter(|_| version.is_some());
+        let unusable =
+            unusable.map(|why| ValidationError::new(format!("{spec}.downloadURL"), "", why.to_string()));
+        ValidationError::merge(errors, unusable.into_iter().collect())
+    }
+}
+
+fn version(version: Option<&str>) -> Option<ValidationError> {
+    let malformed = version.filter(|version| !version.is_empty() && !text::is_version(version))?;
+    Some(ValidationError::new("spec.version", malformed, "must look like v1.34.1+k0s.0"))
+}
+
+fn host(spec: &str, host: HostSpec<'_>) -> Vec<ValidationError> {
+    let mut errors = Vec::new();
+    let is_absolute = match host.platform() {
+        Platform::Linux => text::is_absolute,
+        Platform::Windows => text::is_absolute_on_windows,
+    };
+    for (field, dir) in [("workingDir", host.working_dir), ("k0sInstallDir", host.k0s_install_dir)] {
+        let dir = dir.unwrap_or_default();
+        if !dir.is_empty() && !is_absolute(dir) {
+            errors.push(ValidationError::new(
+                format!("{spec}.{field}"),
+                dir,
+                "must be an absolute path without a line break",
+            ));
+        }
+    }
+    if let Some(url) = host.own_download_url() {
+        let known = ["https://", "http://", "oci://"].iter().any(|scheme| url.starts_with(scheme));
+        if !known || url.contains(char::is_whitespace) {
+            errors.push(ValidationError::new(
+                format!("{spec}.downloadURL"),
+                url,
+                "must begin with https://, http:// or oci://",
+            ));
+        }
+    }
+    files(spec, host.files, is_absolute, &mut errors);
+    if let Some(provisioner) = host.provisioner {
+        if host.provisioner_type() == ProvisionerType::Ignition && provisioner.ignition.is_none() {
+            errors.push(ValidationError::new(
+                format!("{spec}.provisioner.ignition"),
+                "",
+                "is required with type ignition",
+            ));
+        }
+        if let Some(source) = &provisioner.custom_user_data_ref {
+            // With both, the Secret is used.
+            let config_map_ref = source.config_map_ref.clone().filter(|_| source.secret_ref.is_none());
+            let source = ContentSource { config_map_ref, ..source.clone() };
+            content_source(&format!("{spec}.provisioner.customUserDataRef"), &source, &mut errors);
+        }
+        let powershell =
+            matches!(host.provisioner_type(), ProvisionerType::Powershell | ProvisionerType::PowershellXml);
+        if powershell && host.platform() != Platform::Windows {
+            errors.push(ValidationError::new(
+                format!("{spec}.provisioner.platform"),
+                "",
+                "must be windows with type powershell",
+            ));
+        }
+    }
+    errors.extend(not_yet::host(spec, host));
+    errors
+}
+
+fn files(spec: &str, files: &[File], is_absolute: fn(&str) -> bool, errors: &mut Vec<ValidationError>) {
+    let mut paths = BTreeMap::new();
+    for (index, file) in files.iter().enumerate() {
+        let field = |name: &str| format!("{spec}.files[{index}].{name}");
+        let path = file.path.as_deref().unwrap_or_default();
+        if !is_absolute(path) {
+            errors.push(ValidationError::new(
+                field("path"),
+                path,
+                "must be an absolute path without a line break",
+            ));
+        } else if let Some(other) = paths.insert(path, index) {
+            errors.push(ValidationError::new(
+                field("path"),
+                path,
+                format!("is already used by {spec}.files[{other}]"),
+            ));
+        }
+        match (&file.content, &file.content_from) {
+            (None, None) => {
+                errors.push(ValidationError::new(
+                    format!("{spec}.files[{index}]"),
+                    "",
+                    "requires content or contentFrom",
+                ));
+            }
+            (Some(content), Some(_)) if !content.is_empty() => {
+                errors.push(ValidationError::new(
+                    format!("{spec}.files[{index}]"),
+                    "",
+                    "content and contentFrom cannot both be set; remove one of them",
+                ));
+            }
+            (_, Some(source)) => content_source(&field("contentFrom"), source, errors),
+            (Some(_), None) => {}
+        }
+        if let Some(permissions) = &file.permissions
+            && !permissions.is_empty()
+            && !text::is_octal(permissions)
+        {
+            errors.push(ValidationError::new(
+                field("permissions"),
+                permissions,
+                "must be an octal number such as \"0644\"",
+            ));
+        }
+    }
+}
+
+fn content_source(path: &str, source: &ContentSource, errors: &mut Vec<ValidationError>) {
+    let named = [("secretRef", &source.secret_ref), ("configMapRef", &source.config_map_ref)];
+    let given: Vec<_> =
+        named.iter().filter_map(|(field, key)| key.as_ref().map(|key| (field, key))).collect();
+    if given.len() != 1 {
+        errors.push(ValidationError::new(path, "", "requires exactly one of secretRef and configMapRef"));
+    }
+    for (field, key) in given {
+        if key.name.is_empty() || key.key.is_empty() {
+            errors.push(ValidationError::new(format!("{path}.{field}"), "", "requires name and key"));
+        } else if key.name.len() > 253 || !text::is_name(&key.name) {
+            // The name becomes a part of a URL, where `..` could lead to another namespace.
+            let remedy = "must be the name of an object in the same namespace: lower-case letters, digits, '-' and '.'";
+            errors.push(ValidationError::new(format!("{path}.{field}.name"), &key.name, remedy));
+        }
+    }
+}

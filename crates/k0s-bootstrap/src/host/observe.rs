@@ -1,0 +1,266 @@
+//! What the decisions about workers and controllers both look at, and the reads that find it out.
+
+use api::ConfigStatus;
+use cluster_api::names::{
+    ANNOTATION_CONTROL_PLANE_HOOK, SECRET_KEY_CERTIFICATE, SECRET_KEY_VALUE, ca_secret,
+};
+use cluster_api::{Cluster, ValidationError, machine_owner, machine_pool_owner};
+use jiff::Timestamp;
+use kube::{Resource as _, ResourceExt as _};
+use reconcile::{Entry, Key, Reconcile};
+use serde::{Deserialize, Serialize};
+use workload::SecretFact;
+
+use super::content::{self, Missing};
+use super::token::TokenRecord;
+use super::{Hosts, Spec};
+
+/// The facts that workers and controllers have in common.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct HostFacts<S: Default> {
+    /// The time of the reconcile.
+    pub now: Timestamp,
+    /// The config.
+    pub config: ConfigFacts<S>,
+    /// Its validation errors.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub errors: Vec<ValidationError>,
+    /// Its status as written before.
+    #[serde(default)]
+    pub status: ConfigStatus,
+    /// The Machine or MachinePool that owns it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub owner: Option<OwnerFacts>,
+    /// The Cluster of that owner.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cluster: Option<ClusterFacts>,
+    /// The Secret with the name of the config.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub data: Option<DataFacts>,
+    /// What `contentFrom` and `customUserDataRef` refer to and does not exist. Read only when data is needed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub missing: Option<Vec<Missing>>,
+}
+
+/// What matters of a config.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct ConfigFacts<S: Default> {
+    /// Its name, which the Secret with the data has too.
+    pub name: String,
+    /// Its namespace.
+    pub namespace: String,
+    /// Its uid, from which the id of its token is derived.
+    pub uid: String,
+    /// Its generation.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub generation: Option<i64>,
+    /// It is being deleted.
+    pub deleting: bool,
+    /// The value of its watch-filter label, which the Secret gets too.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub watch_filter: Option<String>,
+    /// Its spec.
+    pub spec: S,
+}
+
+/// What matters of a Machine or MachinePool.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct OwnerFacts {
+    /// It is a MachinePool: hosts are added at any time, and keep their own names.
+    pub pool: bool,
+    /// Its name.
+    pub name: String,
+    /// Its Cluster.
+    pub cluster: String,
+    /// Its Kubernetes version.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub version: Option<String>,
+    /// The Machine has joined its cluster.
+    pub joined: bool,
+    /// It is being deleted.
+    pub deleting: bool,
+    /// It is a controller that is being deleted, and its control plane does not hold it any more.
+    pub released: bool,
+    /// Its infrastructure is a RemoteMachine.
+    pub remote: bool,
+}
+
+/// What matters of a Cluster.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct ClusterFacts {
+    /// Its name.
+    pub name: String,
+    /// Its uid.
+    pub uid: String,
+    /// The id of its workload cluster, once that has answered.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub id: Option<String>,
+    /// Its infrastructure is provisioned.
+    pub infrastructure_provisioned: bool,
+    /// Its endpoint as `host:port`, with brackets around an IPv6 address.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub endpoint: Option<String>,
+    /// Its control plane accepts requests.
+    pub control_plane_initialized: bool,
+    /// Its control plane runs in pods of this management cluster.
+    pub hosted: bool,
+}
+
+/// What matters of the Secret with the data.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct DataFacts {
+    /// Its uid.
+    pub uid: String,
+    /// The config controls it, or nothing does.
+    pub ours: bool,
+    /// It contains data.
+    pub complete: bool,
+    /// The token in it, if we created that.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub token: Option<TokenRecord>,
+}
+
+impl<S: Spec> ConfigFacts<S> {
+    fn new(config: &S::Kind) -> Self {
+        let meta = config.meta();
+        let labels = meta.labels.as_ref();
+        Self {
+            name: meta.name.clone().unwrap_or_default(),
+            namespace: meta.namespace.clone().unwrap_or_default(),
+            uid: meta.uid.clone().unwrap_or_default(),
+            generation: meta.generation,
+            deleting: meta.deletion_timestamp.is_some(),
+            watch_filter: labels.and_then(|all| all.get(reconcile::WATCH_FILTER_LABEL)).cloned(),
+            spec: S::of(config).0.clone(),
+        }
+    }
+}
+
+impl From<&Cluster> for ClusterFacts {
+    fn from(cluster: &Cluster) -> Self {
+        Self {
+            name: cluster.metadata.name.clone().unwrap_or_default(),
+            uid: cluster.uid().unwrap_or_default(),
+            id: cluster.annotations().get(api::records::CLUSTER_ID).cloned(),
+            infrastructure_provisioned: cluster.infrastructure_provisioned(),
+            endpoint: cluster.endpoint().map(ToString::to_string),
+            control_plane_initialized: cluster.control_plane_initialized(),
+            hosted: crate::is_hosted(cluster),
+        }
+    }
+}
+
+impl DataFacts {
+    fn new(secret: &Entry<SecretFact>, config_uid: &str) -> Self {
+        let controller =
+            secret.meta.owner_references.iter().flatten().find(|owner| owner.controller == Some(true));
+        Self {
+            uid: secret.uid().to_owned(),
+            ours: controller.is_none_or(|owner| owner.uid == config_uid),
+            complete: secret.fact.digests.contains_key(SECRET_KEY_VALUE),
+            token: TokenRecord::from_annotations(secret.meta.annotations.as_ref()),
+        }
+    }
+}
+
+impl<S: Default> HostFacts<S> {
+    /// The Cluster. Its name is empty if there is none.
+    pub fn cluster_key(&self) -> Key {
+        let name = self.cluster.as_ref().map(|cluster| cluster.name.as_str()).unwrap_or_default();
+        Key::new(&*self.config.namespace, name)
+    }
+
+    /// The endpoint of the Cluster as `host:port`.
+    pub fn endpoint(&self) -> Option<&str> {
+        self.cluster.as_ref()?.endpoint.as_deref()
+    }
+
+    /// Whether the control plane runs in pods of this management cluster.
+    pub fn hosted(&self) -> bool {
+        self.cluster.as_ref().is_some_and(|cluster| cluster.hosted)
+    }
+}
+
+impl Hosts {
+    /// The facts that are watched.
+    pub async fn observe<S: Spec>(&self, reconcile: &Reconcile<S::Kind>) -> anyhow::Result<HostFacts<S>> {
+        let config = ConfigFacts::<S>::new(&reconcile.object);
+        let owner = self.owner::<S>(reconcile).await?;
+        let cluster = match &owner {
+            Some(owner) => reconcile.get_here(&self.clusters, &owner.cluster).await?,
+            None => None,
+        };
+        let cluster = cluster.map(|entry| ClusterFacts::from(&entry.fact));
+        let data = reconcile.get_here(&self.secrets, &config.name).await?;
+        let data = data.map(|entry| DataFacts::new(&entry, &config.uid));
+        let status = S::of(&reconcile.object).1.cloned().unwrap_or_default();
+        let errors = reconcile.errors.clone();
+        let facts =
+            HostFacts { now: reconcile.now, config, errors, status, owner, cluster, data, missing: None };
+        self.tokens.remember(&reconcile.key, &facts);
+        Ok(facts)
+    }
+
+    /// Adds which content is missing.
+    pub async fn observe_content<S: Spec>(&self, facts: &mut HostFacts<S>) -> anyhow::Result<()> {
+        let ConfigFacts { namespace, spec, .. } = &facts.config;
+        facts.missing = Some(content::missing(&self.client, namespace, spec.common()).await?);
+        Ok(())
+    }
+
+    async fn owner<S: Spec>(&self, reconcile: &Reconcile<S::Kind>) -> anyhow::Result<Option<OwnerFacts>> {
+        let meta = reconcile.object.meta();
+        if let Some(owner) = machine_owner(meta) {
+            let machine = reconcile.get_here(&self.machines, owner.name).await?;
+            return Ok(machine.map(|entry| OwnerFacts {
+                pool: false,
+                name: owner.name.to_owned(),
+                cluster: entry.fact.spec.cluster_name.clone(),
+                version: entry.fact.spec.version.clone(),
+                joined: S::joined(&entry.fact),
+                released: S::ROLE == k0s::Role::Controller
+                    && entry.deleting()
+                    && entry.annotation(ANNOTATION_CONTROL_PLANE_HOOK).is_none(),
+                deleting: entry.deleting(),
+                remote: crate::is_remote(&entry.fact),
+            }));
+        }
+        let Some(owner) = machine_pool_owner(meta) else { return Ok(None) };
+        let pool = reconcile.get_here(&self.pools, owner.name).await?;
+        Ok(pool.map(|entry| OwnerFacts {
+            pool: true,
+            name: owner.name.to_owned(),
+            cluster: entry.fact.spec.cluster_name.clone(),
+            version: entry.fact.spec.template.spec.version.clone(),
+            joined: false,
+            released: false,
+            deleting: entry.deleting(),
+            remote: false,
+        }))
+    }
+
+    /// A Secret with keys of a Cluster.
+    pub async fn key_secret<K>(
+        &self,
+        reconcile: &Reconcile<K>,
+        name: &str,
+    ) -> anyhow::Result<Option<SecretFact>> {
+        if let Some(entry) = reconcile.get_here(&self.secrets, name).await? {
+            return Ok(Some(entry.fact.clone()));
+        }
+        // The Secret of a user's own CA may lack the label by which Secrets are watched.
+        let found = reconcile::read_secret(&self.client, &reconcile.key.namespace, name).await?;
+        Ok(found.as_ref().map(SecretFact::from))
+    }
+
+    /// Whether the certificate of the CA of a Cluster exists, which is a part of each join token.
+    pub async fn has_ca<K>(&self, reconcile: &Reconcile<K>, cluster: &str) -> anyhow::Result<bool> {
+        let found = self.key_secret(reconcile, &ca_secret(cluster, "ca")).await?;
+        Ok(found.is_some_and(|secret| secret.digests.contains_key(SECRET_KEY_CERTIFICATE)))
+    }
+}

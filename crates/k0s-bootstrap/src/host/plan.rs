@@ -1,0 +1,96 @@
+//! What follows from the step: effects, status and events.
+
+use std::time::Duration;
+
+use api::ConfigStatus;
+use api::reasons::worker_config::events;
+use reconcile::{Condition, Effect, Event, Next, Plan};
+
+use super::act::Action;
+use super::decide::{HostStep, Wait};
+use super::observe::HostFacts;
+use super::{Spec, status};
+
+/// When a missing CA or missing content is looked for again: Secrets without the label of a Cluster are not watched,
+/// and neither are ConfigMaps.
+pub const CONTENT_RETRY: Duration = Duration::from_secs(15);
+/// When a workload cluster that does not answer is asked again.
+const WORKLOAD_CLUSTER_RETRY: Duration = Duration::from_secs(15);
+/// When the plan is made again after a token was to be extended or removed, in case that this failed. The first attempt
+/// is half an hour before the token expires.
+const TOKEN_RETRY: Duration = Duration::from_mins(1);
+
+pub type HostPlan<How> = Plan<ConfigStatus, Action<How>>;
+
+/// What follows.
+pub fn plan<S: Spec, How>(facts: &HostFacts<S>, step: HostStep) -> HostPlan<How> {
+    match step {
+        HostStep::Leave => Plan::nothing("Leave", "the config is being deleted"),
+        HostStep::Ownerless => {
+            Plan::nothing("Wait", "waiting for a Machine or MachinePool to own this config")
+        }
+        HostStep::Settled { next } => Plan { next, ..report(facts, "Settled", status::available()) },
+        HostStep::Joined => report(facts, "Joined", status::joined::<S>()),
+        HostStep::Occupied => warn(facts, "Occupied", status::occupied(facts)),
+        HostStep::Reject(errors) => warn(facts, "Reject", status::invalid(&errors)),
+        HostStep::Wait(wait) => {
+            let next = retry(&wait);
+            Plan { next, ..report(facts, "Wait", status::waiting(wait)) }
+        }
+        HostStep::ExtendToken => Plan {
+            effects: vec![Effect::Act(Action::ExtendToken)],
+            next: Next::In(TOKEN_RETRY),
+            ..report(facts, "ExtendToken", status::available())
+        },
+        HostStep::RemoveToken => Plan {
+            effects: vec![Effect::Act(Action::RemoveToken)],
+            next: Next::In(TOKEN_RETRY),
+            events: vec![Event::normal(
+                events::JOIN_TOKEN_REMOVED,
+                format!("{}, so its join token is removed", why_no_token(facts)),
+            )],
+            ..report(facts, "RemoveToken", status::available())
+        },
+    }
+}
+
+fn why_no_token<S: Spec>(facts: &HostFacts<S>) -> &'static str {
+    if facts.owner.as_ref().is_some_and(|owner| owner.joined) {
+        S::JOINED
+    } else {
+        "the Machine is being deleted"
+    }
+}
+
+/// The plan that makes the data.
+pub fn make_data<S: Spec, How>(facts: &HostFacts<S>, how: How) -> HostPlan<How> {
+    let message = format!("the bootstrap data is in Secret {}", facts.config.name);
+    Plan {
+        effects: vec![Effect::Act(Action::MakeData(how))],
+        events: vec![Event::normal(events::DATA_SECRET_CREATED, message)],
+        ..report(facts, "MakeData", status::generating(facts))
+    }
+}
+
+/// When to look again if nothing that is watched changes.
+fn retry(wait: &Wait) -> Next {
+    match wait {
+        Wait::Cluster(_) | Wait::Infrastructure | Wait::Endpoint => Next::OnChange,
+        Wait::Content(_) => Next::In(CONTENT_RETRY),
+        Wait::WorkloadCluster(_) => Next::In(WORKLOAD_CLUSTER_RETRY),
+    }
+}
+
+/// A plan that reports whether the bootstrap data exists.
+pub fn report<S: Spec, How>(facts: &HostFacts<S>, step: &'static str, data: Condition) -> HostPlan<How> {
+    Plan {
+        status: Some(status::status(facts, &data)),
+        conditions: status::conditions(facts, &data),
+        ..Plan::nothing(step, data.message)
+    }
+}
+
+/// The same with a warning event.
+fn warn<S: Spec, How>(facts: &HostFacts<S>, step: &'static str, data: Condition) -> HostPlan<How> {
+    Plan { events: vec![Event::of(&data, true)], ..report(facts, step, data) }
+}

@@ -1,0 +1,82 @@
+//! The files and commands of a host: ours, and around them those of the user.
+
+use anyhow::Context as _;
+use bootstrap_data::{
+    Command, Custom, File, NodeSetup, Permissions, Phase, SENTINEL, ScriptOptions, Step, download_commands,
+    with_bootstrap_script,
+};
+use pki::SecretBytes;
+
+use super::content::Data;
+use super::parts::Parts;
+
+/// What a worker or a controller adds to the parts of its config.
+#[derive(Default)]
+pub struct Ours {
+    /// Files. Those of the user are written later, so they can replace them.
+    pub files: Vec<File>,
+    /// Commands between `preK0sCommands` and the download.
+    pub before_download: Vec<Step>,
+    /// Commands that install and start k0s.
+    pub start: Vec<Step>,
+    /// Commands after `postK0sCommands`.
+    pub last: Vec<Step>,
+}
+
+/// The setup of a host. `contents` is the content of each `contentFrom`, by the path of the field.
+pub fn setup(parts: &Parts<'_>, contents: &Data, mut ours: Ours, script: bool) -> anyhow::Result<NodeSetup> {
+    let mut files = std::mem::take(&mut ours.files);
+    files.extend(files_of_user(parts, contents)?);
+    let steps = steps(parts, ours);
+    let mut setup = if script {
+        let options = ScriptOptions {
+            working_dir: parts.spec.working_dir,
+            fail_on_command_error: parts.fail_on_command_error,
+        };
+        with_bootstrap_script(files, &steps, options)?
+    } else {
+        let commands = steps.into_iter().map(|step| step.command).collect();
+        NodeSetup { files, commands, ..NodeSetup::default() }
+    };
+    setup.custom =
+        contents.get("spec.provisioner.customUserDataRef").map(|text| Custom { text: text.clone() });
+    Ok(setup)
+}
+
+/// The file with the join token, which only root may read.
+pub fn token_file(parts: &Parts<'_>, token: SecretBytes) -> File {
+    File::new(parts.spec.token_path(), Permissions::PRIVATE, token)
+}
+
+fn files_of_user(parts: &Parts<'_>, contents: &Data) -> anyhow::Result<Vec<File>> {
+    let mut files = Vec::new();
+    for (part, given) in parts.files.iter().zip(parts.spec.files) {
+        let content = match &part.source {
+            Some(field) => contents.get(field).with_context(|| format!("{field} was not read"))?.clone(),
+            // The validation has refused files without content.
+            None => given.content.as_deref().unwrap_or_default().to_owned().into(),
+        };
+        let mut file = File::new(&*part.path, part.permissions, content);
+        file.rendering = part.rendering;
+        files.push(file);
+    }
+    Ok(files)
+}
+
+/// The commands in the order in which they run.
+fn steps(parts: &Parts<'_>, ours: Ours) -> Vec<Step> {
+    let users = |phase: Phase, commands: &[String]| -> Vec<Step> {
+        commands.iter().map(|text| Step { phase, command: Command::Script(text.clone()) }).collect()
+    };
+    let download = download_commands(&parts.download)
+        .into_iter()
+        .map(|command| Step { phase: Phase::Download, command });
+    let mut steps = users(Phase::Pre, parts.spec.pre_k0s_commands);
+    steps.extend(ours.before_download);
+    steps.extend(download);
+    steps.extend(ours.start);
+    steps.extend(users(Phase::Post, parts.spec.post_k0s_commands));
+    steps.extend(ours.last);
+    steps.push(Step { phase: Phase::Sentinel, command: Command::Script(SENTINEL.to_owned()) });
+    steps
+}
