@@ -4379,6 +4379,7 @@ rules:
 - apiGroups:
   - bootstrap.cluster.x-k8s.io
   resources:
+  - k0scontrollerconfigs
   - k0sworkerconfigs
   - k0sworkerconfigtemplates
   verbs:
@@ -4388,6 +4389,7 @@ rules:
 - apiGroups:
   - controlplane.cluster.x-k8s.io
   resources:
+  - k0scontrolplanes
   - k0smotroncontrolplanes
   - k0smotroncontrolplanetemplates
   verbs:
@@ -4397,6 +4399,7 @@ rules:
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:
+  - pooledremotemachines
   - remoteclusters
   - remoteclustertemplates
   - remotemachines
@@ -4437,6 +4440,7 @@ rules:
 - apiGroups:
   - bootstrap.cluster.x-k8s.io
   resources:
+  - k0scontrollerconfigs
   - k0sworkerconfigs
   - k0sworkerconfigtemplates
   verbs:
@@ -4451,6 +4455,7 @@ rules:
 - apiGroups:
   - controlplane.cluster.x-k8s.io
   resources:
+  - k0scontrolplanes
   - k0smotroncontrolplanes
   - k0smotroncontrolplanetemplates
   verbs:
@@ -4465,6 +4470,7 @@ rules:
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:
+  - pooledremotemachines
   - remoteclusters
   - remoteclustertemplates
   - remotemachines
@@ -4510,6 +4516,7 @@ rules:
 - apiGroups:
   - bootstrap.cluster.x-k8s.io
   resources:
+  - k0scontrollerconfigs
   - k0sworkerconfigs
   - k0sworkerconfigtemplates
   verbs:
@@ -4524,6 +4531,7 @@ rules:
 - apiGroups:
   - controlplane.cluster.x-k8s.io
   resources:
+  - k0scontrolplanes
   - k0smotroncontrolplanes
   - k0smotroncontrolplanetemplates
   verbs:
@@ -4538,6 +4546,7 @@ rules:
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:
+  - pooledremotemachines
   - remoteclusters
   - remoteclustertemplates
   - remotemachines

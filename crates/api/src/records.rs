@@ -1,10 +1,12 @@
-//! What the controllers of K0sControlPlane and K0sControllerConfig record for each other. Annotations and objects are
-//! used for that, because `clusterctl move` drops the status.
+//! What the controllers of K0sControlPlane, K0sControllerConfig and RemoteMachine record for each other. Annotations
+//! and objects are used for that, because `clusterctl move` drops the status.
 
 /// On a Machine: the time at which its controller was first seen healthy, and in the end [`LEFT`].
 pub const JOINED_AT: &str = "k0smotron.io/joined-at";
 /// The value of [`JOINED_AT`] once the controller has left etcd.
 pub const LEFT: &str = "left";
+/// On a Machine whose k0s has no EtcdMembers: its host was told to leave etcd when it shuts down.
+pub const LEAVES_AT_SHUTDOWN: &str = "k0smotron.io/leaves-at-shutdown";
 /// On a Cluster whose API server has answered: `kube-system:` and the uid of that namespace.
 pub const CLUSTER_ID: &str = "k0sproject.io/cluster-id";
 /// The key in the ConfigMap [`init_lock`] whose value is the name of the Machine.

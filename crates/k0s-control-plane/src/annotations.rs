@@ -14,6 +14,8 @@ pub const DANGLING: &str = "k0smotron.io/dangling";
 pub const RETRY_JOIN: &str = "k0smotron.io/retry-join";
 /// On the control plane: the last value of that which was followed.
 pub const RETRIED_JOIN: &str = "k0smotron.io/retried-join";
+/// On the control plane, by users: the digest of a new address at which the database of this cluster is.
+pub const SAME_DATABASE: &str = "k0smotron.io/same-database";
 /// On a Machine: since when it has had bootstrap data and a host.
 pub const JOINING_SINCE: &str = "k0smotron.io/joining-since";
 /// On a Machine, by users: release it without asking its member to leave.
@@ -24,6 +26,8 @@ pub const CONFIG: &str = "k0s.controlplane.cluster.x-k8s.io/k0s-config";
 pub const CONFIG_HASH: &str = "k0s.controlplane.cluster.x-k8s.io/k0s-config-hash";
 /// On a Machine: the metadata and settings that it got from `machineTemplate`, as JSON.
 pub const TEMPLATE: &str = "k0smotron.io/machine-template";
+/// On a Machine: its storage and network, which its successors must have too, as JSON.
+pub const FIXED: &str = "k0smotron.io/storage-and-network";
 
 type Annotations = BTreeMap<String, String>;
 

@@ -23,7 +23,7 @@ mod tests;
 use std::sync::Arc;
 
 use api::reasons::k0s_control_plane::reconciled;
-use api::{K0sControlPlane, K0sControlPlaneStatus, K0sControllerConfig};
+use api::{K0sControlPlane, K0sControlPlaneStatus};
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use cluster_api::{Cluster, Machine, MachinePool};
 use kube::api::ApiResource;
@@ -48,7 +48,8 @@ struct ControlPlanes {
     /// Of workers only the metadata is kept.
     machines: Cache<Option<Arc<Machine>>>,
     machine_pools: Cache<()>,
-    configs: Cache<Config>,
+    /// Their CRD comes with the bootstrap provider, which need not be installed.
+    configs: Referred<Config>,
     infrastructure: Referred<Infrastructure>,
     /// The `spec.template` of templates for infrastructure machines.
     templates: Referred<serde_json::Value>,
@@ -68,7 +69,7 @@ pub async fn run(context: Context, workloads: WorkloadClusters, concurrency: usi
         clusters: context.typed(""),
         machines: context.cache(ApiResource::erase::<Machine>(&()), "", kept::machine),
         machine_pools: context.cache(ApiResource::erase::<MachinePool>(&()), "", reconcile::nothing),
-        configs: context.cache(ApiResource::erase::<K0sControllerConfig>(&()), "", kept::config),
+        configs: Referred::new(&context, kept::config),
         infrastructure: Referred::new(&context, kept::infrastructure),
         templates: Referred::new(&context, kept::template),
         keys,
@@ -88,7 +89,7 @@ pub async fn run(context: Context, workloads: WorkloadClusters, concurrency: usi
             by_label(&primary, |it| it.after.as_ref().is_none_or(|it| Option::is_some(&it.fact))),
         )
         .by(&controller.machine_pools, by_label(&primary, |change| change.after.is_none()))
-        .by(&controller.configs, by_label(&primary, |_| true))
+        .referred(&controller.configs, by_label(&primary, |_| true))
         .referred(&controller.infrastructure, by_label(&primary, |_| true))
         .referred(&controller.templates, move |change| {
             those(&for_templates, &change.key.namespace, |entry| {

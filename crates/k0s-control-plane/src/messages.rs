@@ -88,13 +88,15 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
         ),
         Cause::AllLost => (
             reasons::ALL_CONTROLLERS_LOST,
-            "no controller of this cluster is left, and restoring one is not supported yet; delete the Cluster and \
-             create it again"
+            "no controller of this cluster is left, and restoring one is not supported yet; if its data survives in a \
+             database or backup, save the Secrets with its CAs, then delete the Cluster and create it again"
                 .to_owned(),
         ),
         Cause::Joining(name) => {
             let mut parts = vec![format!("waiting for Machine {name} to join{}", about(name, &|it| start(observed, it)))];
             if let Some(machine) = observed.machine(name) {
+let holds_others = !machine.can_join() && observed.joined().any(|it| it.object.is_deleting());
+parts.extend(holds_others.then(|| "if it cannot get a host, add one or delete this Machine".to_owned()));
                 parts.extend(is_slow(observed, machine).then(|| advice(name)));
                 parts.extend(machine.object.is_deleting().then(|| {
                     format!(
@@ -116,7 +118,11 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
             ),
         ),
         Cause::Dangling => {
-            let each = annotations::dangling(observed.object.annotations());
+            // A pool may have given the host to a controller that works, which must not be removed.
+let members = || observed.controllers().into_iter().flat_map(|it| it.members.iter().flatten());
+let each = annotations::dangling(observed.object.annotations()).map(|(name, address)| {
+ (name, if members().any(|member| member.peer_address == address) { "" } else { address })
+});
             let each: Vec<_> = each.map(|(name, address)| format!("{} for {name}", leave_command(address))).collect();
             let message = format!(
                 "Machines that never joined may have left members in etcd; if `k0s etcd member-list` on a healthy \

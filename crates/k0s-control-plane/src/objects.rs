@@ -18,9 +18,9 @@ use membership::Facts;
 use serde_json::{Value, json};
 use workload::keys;
 
-use crate::annotations::{CONFIG, CONFIG_HASH, JOINING_SINCE, TEMPLATE};
+use crate::annotations::{CONFIG, CONFIG_HASH, FIXED, JOINING_SINCE, TEMPLATE};
 use crate::observe::{Observed, WORKER_ENABLED};
-use crate::up_to_date::{config_hash, template_record};
+use crate::up_to_date::{config_hash, fixed, template_record};
 
 /// All annotations of an object together may have 256 KiB.
 const LONGEST_RECORD: usize = 100 * 1024;
@@ -106,7 +106,9 @@ pub fn of_machine(observed: &Observed, facts: &Facts, name: &str) -> Option<[Dyn
     set(annotations, ANNOTATION_CONTROL_PLANE_HOOK, "");
     set(annotations, CONFIG_HASH, config_hash(&spec.k0s_config_spec));
     set(annotations, TEMPLATE, template_record(spec));
-    let mut recorded = config_spec.config;
+    set(annotations, FIXED, fixed(spec.storage(), &desired.config).to_string());
+    // The k0s configuration is not compared, and may contain the password of a database.
+    let mut recorded = api::K0sConfigSpec { k0s: None, ..config_spec.config };
     // Its presence tells readers that this is v1beta2.
     recorded.provisioner.get_or_insert_default();
     let recorded = json!(recorded).to_string();

@@ -7,15 +7,15 @@ mod machine;
 
 use std::sync::Arc;
 
-use api::K0sControlPlane;
+use api::{K0sControlPlane, K0sControllerConfig};
 use cluster_api::names::LABEL_CLUSTER_NAME;
-use cluster_api::{Cluster, Machine, ValidationError};
+use cluster_api::{Cluster, ContractVersionedObjectReference as Reference, Machine, ValidationError};
 use jiff::Timestamp;
 use k0s::Controllers;
-use kube::ResourceExt;
 use kube::api::ObjectMeta;
+use kube::{Resource, ResourceExt};
 use membership::Record;
-use reconcile::{Key, Lookup, Reads, Reconcile};
+use reconcile::{Entry, Key, Lookup, Reads, Reconcile};
 use workload::{PushState, Reach, keys};
 
 pub use creation::{InitLock, Part, Template};
@@ -142,7 +142,7 @@ pub async fn observe(
         observed.init_lock = creation::lock(&controller.client, &key.namespace, &key.name).await?;
     }
     if matches!(membership::decide(&observed.facts()), membership::Step::Create(_)) {
-        observed.missing = creation::missing_reference(&controller.client, &observed).await?;
+        observed.missing = creation::missing_reference(controller, &observed).await?;
     }
     Ok(observed)
 }
@@ -165,20 +165,31 @@ async fn read_machines(
             observed.others.push(object);
             continue;
         }
-        let config = object.spec.bootstrap.config_ref.as_ref();
-        let config = config.and_then(|it| controller.configs.get(&Key::new(observed.namespace(), &*it.name)));
+        let config = config_named(object.spec.bootstrap.config_ref.as_ref().map_or("", |it| &it.name));
+        let config = found(controller.configs.get(&cached, &config).await);
         // Whether it has a host decides whether a Machine without a record may go. Nothing else needs a live read.
         let is_new =
             crate::annotations::record(object.annotations()) == Record::None && !observed.is_deleting();
         let reads = if is_new { reconcile } else { &cached };
-        let infrastructure = match controller.infrastructure.get(reads, &object.spec.infrastructure_ref).await
-        {
-            Lookup::Found(_, entry) => Some(entry),
-            Lookup::Absent | Lookup::NoCrd(_) | Lookup::Unknown(_) => None,
-        };
-        observed.machines.push(OwnMachine { object, config, infrastructure });
+        let infrastructure = controller.infrastructure.get(reads, &object.spec.infrastructure_ref).await;
+        let infrastructure_read = matches!(infrastructure, Lookup::Found(..) | Lookup::Absent);
+        observed.machines.push(OwnMachine {
+            object,
+            config,
+            infrastructure: found(infrastructure),
+            infrastructure_read,
+        });
     }
     Ok(())
+}
+
+fn found<F>(lookup: Lookup<F>) -> Option<Arc<Entry<F>>> {
+    if let Lookup::Found(_, entry) = lookup { Some(entry) } else { None }
+}
+
+fn config_named(name: &str) -> Reference {
+    let (api_group, kind) = (K0sControllerConfig::group(&()).into(), K0sControllerConfig::kind(&()).into());
+    Reference { api_group, kind, name: name.to_owned() }
 }
 
 async fn read_workload(

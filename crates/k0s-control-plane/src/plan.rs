@@ -1,7 +1,7 @@
 //! What follows from the step: effects, status and events.
 
 use api::reasons::k0s_control_plane::{events, reconciled};
-use api::records::{JOINED_AT, LEFT};
+use api::records::{JOINED_AT, LEAVES_AT_SHUTDOWN, LEFT};
 use api::{K0sControlPlane, K0sControlPlaneStatus};
 use cluster_api::names::ANNOTATION_CONTROL_PLANE_HOOK as HOOK;
 use cluster_api::{Machine, Reason};
@@ -101,7 +101,10 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
         Step::Delete(name) => vec![delete(machine(name)?)],
         Step::AskToLeave(name) => vec![Effect::Act(Action::SetLeave(name.clone(), true))],
         Step::WithdrawLeave(name, _) => vec![Effect::Act(Action::SetLeave(name.clone(), false))],
-        Step::SignalLeave(name) => vec![Effect::Act(Action::SignalLeave(name.clone()))],
+        Step::SignalLeave(name) => vec![
+            annotate(machine(name)?, &json!({ LEAVES_AT_SHUTDOWN: "true" })),
+            Effect::Act(Action::SignalLeave(name.clone())),
+        ],
         Step::DeleteControlNode(name) => vec![Effect::Act(Action::DeleteControlNode(name.clone()))],
         Step::CleanUp(name) => {
             vec![Effect::Act(Action::CleanUp(name.clone())), annotate(machine(name)?, &json!({ HOOK: null }))]

@@ -84,6 +84,7 @@ fn with_controllers(count: usize) -> Observed {
         observed.machines.push(OwnMachine {
             object: kept::machine(machine).unwrap().unwrap(),
             config: Some(entry(ObjectMeta::default(), kept::config(config).unwrap())),
+            infrastructure_read: true,
             infrastructure: Some(entry(clone.metadata, kept::Infrastructure::default())),
         });
         shown.leases.push(lease(format!("k0s-ctrl-{name}")));
@@ -146,6 +147,7 @@ fn no_controller_is_created_that_would_not_fit_the_running_cluster() {
     let kine = json!({"storage": {"type": "kine", "kine": {"dataSource": "postgres://db"}}});
     for k0s in [kine, json!({"network": {"podCIDR": "10.1.0.0/16"}})] {
         let mut observed = with_controllers(1);
+        observed.machines[0].config = None;
         edit(&mut observed, json!({"k0sConfigSpec": {"k0s": {"spec": k0s}}}));
         let plan = plan(&observed);
         assert_eq!((plan.step, plan.effects.len()), ("NotSupportedYet", 0));
@@ -244,4 +246,48 @@ fn no_configuration_is_pushed_to_a_cluster_that_reads_only_files() {
     assert!(pushes(&observed));
     edit(&mut observed, json!({"k0sConfigSpec": {"args": ["--enable-dynamic-config=false"]}}));
     assert!(!pushes(&observed));
+}
+
+#[test]
+fn no_controller_is_started_on_another_database() {
+    let kine = |source| json!({"k0sConfigSpec": {"k0s": {"spec": {"storage": {"type": "kine", "kine": {"dataSource": source}}}}}});
+    let mut observed = with_controllers(1);
+    edit(&mut observed, kine("postgres://user:old@db/one"));
+    let running = &mut Arc::make_mut(observed.machines[0].config.as_mut().unwrap()).fact;
+    (running.storage, running.k0s) = (k0s::Storage::Shared, observed.desired.clone().map(|it| it.config));
+    edit(&mut observed, kine("postgres://user:new@db/one"));
+    assert_eq!(plan(&observed).step, "Progressing");
+    edit(&mut observed, kine("postgres://user:new@db/two"));
+    let digest = plan(&observed).message.split('"').nth(1).unwrap().to_owned();
+    Arc::make_mut(&mut observed.object)
+        .annotations_mut()
+        .insert(crate::annotations::SAME_DATABASE.into(), digest);
+    assert_eq!(plan(&observed).step, "Progressing");
+    let [.., machine] = objects::of_machine(&observed, &observed.facts(), "m").unwrap();
+    assert!(!json!(machine).to_string().contains("user:new"));
+    edit(&mut observed, kine("postgres://user:new@db/three"));
+    assert_eq!(plan(&observed).step, "NotSupportedYet", "the confirmation was for another address");
+}
+
+#[test]
+fn a_machine_whose_remote_machine_is_gone_cannot_join_but_one_that_is_unknown_may() {
+    let mut observed = with_controllers(1);
+    machine(&mut observed, 0).spec.bootstrap.data_secret_name = Some("m0".into());
+    observed.machines[0].infrastructure = None;
+    assert!(!observed.machines[0].can_join());
+    observed.machines[0].infrastructure_read = false;
+    assert!(observed.machines[0].can_join());
+}
+
+#[test]
+fn a_creation_from_a_former_spec_is_given_up_and_objects_of_others_stay() {
+    let mut observed = with_controllers(1);
+    Arc::make_mut(&mut observed.object)
+        .annotations_mut()
+        .insert(crate::annotations::CREATING.into(), "m@0".into());
+    let id = reconcile::ObjectId::of::<api::K0sControllerConfig>("ns", "m");
+    observed.parts = vec![crate::observe::Part { id, uid: "p".into(), ours: true, deleting: false }];
+    assert!(matches!(plan(&observed).effects[..], [Effect::Delete { .. }, Effect::Patch { .. }]));
+    observed.parts[0].ours = false;
+    assert!(matches!(plan(&observed).effects[..], [Effect::Patch { .. }]));
 }

@@ -2,11 +2,11 @@
 
 use api::{K0sConfigSpec, K0sControlPlaneSpec};
 use cluster_api::names::{ANNOTATION_CLONED_FROM_GROUP_KIND, ANNOTATION_CLONED_FROM_NAME};
-use k0s::{Flag, NODE_LOCAL};
+use k0s::{ClusterConfig, Flag, NODE_LOCAL, Storage};
 use kube::ResourceExt;
-use serde_json::json;
+use serde_json::{Value, json};
 
-use crate::annotations::{CONFIG_HASH, TEMPLATE};
+use crate::annotations::{CONFIG_HASH, FIXED, SAME_DATABASE, TEMPLATE};
 use crate::observe::{Observed, OwnMachine};
 
 /// The digest of what is written to a host only once. It does not depend on whether defaults are spelled out.
@@ -72,23 +72,57 @@ pub fn impossible_change(observed: &Observed) -> Option<String> {
 /// The same for the k0s configuration alone.
 pub fn refused_config(observed: &Observed) -> Option<String> {
     let wanted = &observed.desired.as_ref()?.config;
-    let running = &observed.joined().find_map(|machine| machine.config.as_ref())?.fact;
-    if running.storage != observed.object.spec.storage() {
+    let wanted = fixed(observed.object.spec.storage(), wanted);
+    let recorded: Vec<_> = observed.joined().filter_map(fixed_of).collect();
+    let differs = |key: &str| recorded.first().filter(|_| recorded.iter().all(|is| is[key] != wanted[key]));
+    if differs("storage").is_some() {
         return Some(
             "spec.k0sConfigSpec: the kind of storage (k0s.spec.storage, --single) cannot change in a cluster that \
              exists; set it back"
                 .to_owned(),
         );
     }
-    let refused = k0s::changes_refused(running.k0s.as_ref()?, wanted);
+    let confirmed =
+        observed.object.annotations().get(SAME_DATABASE).is_some_and(|it| wanted["database"] == **it);
+    if differs("database").is_some() && !confirmed {
+        return Some(format!(
+            "spec.k0sConfigSpec.k0s.spec.storage names another database, in which a new controller would found a \
+             second cluster; set it back, or annotate the control plane with {SAME_DATABASE}={} if only its address \
+             has changed",
+            wanted["database"]
+        ));
+    }
+    let network =
+        |of: &Value| ClusterConfig::from_user(Some(&json!({"spec": {"network": of["network"]}}))).ok();
+    let refused = k0s::changes_refused(&network(differs("network")?)?, &network(&wanted)?);
     refused.first().map(|error| format!("spec.k0sConfigSpec.k0s.{error}"))
+}
+
+/// What must be the same for all controllers of a cluster.
+pub fn fixed(storage: Storage, config: &ClusterConfig) -> Value {
+    json!({ "storage": storage, "database": k0s::digest(&database(config)), "network": config.network() })
+}
+
+/// A Machine has its own record, because its config can be deleted while our hook holds it. An adopted one has none.
+fn fixed_of(machine: &OwnMachine) -> Option<Value> {
+    let config = machine.config.as_ref().and_then(|it| Some(fixed(it.fact.storage, it.fact.k0s.as_ref()?)));
+    config.or_else(|| serde_json::from_str(machine.object.annotations().get(FIXED)?).ok())
+}
+
+/// What tells one shared database from another. Credentials may change.
+fn database(config: &ClusterConfig) -> Value {
+    if config.text("storage.type") == Some("kine") {
+        return json!(config.text("storage.kine.dataSource").and_then(|source| source.rsplit('@').next()));
+    }
+    json!(
+        ["endpoints", "etcdPrefix"].map(|field| config.get(&format!("storage.etcd.externalCluster.{field}")))
+    )
 }
 
 /// Whether the file on a host differs from the spec in a part that k0s does not take from the running cluster.
 pub fn has_drifted(observed: &Observed, machine: &OwnMachine) -> bool {
     let dynamic = is_dynamic(observed);
-    let local =
-        |config: &k0s::ClusterConfig| if dynamic { config.cut(&NODE_LOCAL).listed } else { config.spec() };
+    let local = |config: &ClusterConfig| if dynamic { config.cut(&NODE_LOCAL).listed } else { config.spec() };
     let is = machine.config.as_ref().and_then(|config| config.fact.k0s.as_ref());
     is.zip(observed.desired.as_ref())
         .is_some_and(|(is, desired)| local(is) != local(&desired.config_of(machine.name())))

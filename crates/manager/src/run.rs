@@ -170,18 +170,20 @@ fn start_hosted(context: &Context, flags: &Flags, workloads: &WorkloadClusters) 
 
 /// Returns the number of started controllers.
 fn start_with_core(context: &Context, flags: &Flags, workloads: &WorkloadClusters) -> usize {
-    use k0s_bootstrap::{node_link, worker};
+    use k0s_bootstrap::{controller, node_link, worker};
     let mode = flags.enable_controller;
     let concurrency = usize::from(flags.concurrency);
     let mut started = 0;
     if mode.control_plane() {
-        started += 1;
+        started += 2;
+        context.spawn(k0s_control_plane::run(context.of_one_controller(), workloads.clone(), concurrency));
         context.spawn(k0smotron_control_plane::control_plane::run(context.of_one_controller(), concurrency));
     }
     if mode.bootstrap() {
-        started += 1;
+        started += 2;
         let bootstrap_script = flags.bootstrap_script;
-        let options = worker::Options { workloads: workloads.clone(), concurrency, bootstrap_script };
+        let options = k0s_bootstrap::Options { workloads: workloads.clone(), concurrency, bootstrap_script };
+        context.spawn(controller::run(context.of_one_controller(), options.clone()));
         context.spawn(worker::run(context.of_one_controller(), options));
     }
     // Each of the two providers can link Nodes. If both run in this process, it is done once.
@@ -191,10 +193,11 @@ fn start_with_core(context: &Context, flags: &Flags, workloads: &WorkloadCluster
         context.spawn(node_link::run(context.of_one_controller(), options));
     }
     if mode.infrastructure() {
-        started += 2;
+        started += 3;
         let options =
             remote_machine::machine::Options { concurrency, hosts: usize::from(flags.remote_concurrency) };
         context.spawn(remote_machine::machine::run(context.of_one_controller(), options));
+        context.spawn(remote_machine::pool::run(context.of_one_controller(), concurrency));
         context.spawn(remote_machine::cluster::run(
             context.of_one_controller(),
             remote_machine::cluster::Options { concurrency },

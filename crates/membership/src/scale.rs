@@ -66,7 +66,7 @@ fn down(members: &Members, replicas: usize) -> Result<String, Cause> {
     let useless = |one: &&Controller| match one.role {
         Role::Former => true,
         Role::Joiner => is_dispensable(facts, one.machine),
-        Role::Voter => one.is_dead() && members.may_leave(one).is_ok(),
+        Role::Voter => one.is_dead() && !one.machine.skip_leave && members.may_leave(one).is_ok(),
     };
     if let Some(one) =
         active().filter(|one| !one.machine.paused).filter(useless).min_by_key(|one| one.role == Role::Voter)

@@ -7,12 +7,7 @@ use crate::effect::Condition;
 
 /// The conditions as the API server stores them. `lastTransitionTime` stays while the status of a condition is the
 /// same.
-pub(crate) fn conditions(
-    wanted: &[Condition],
-    live: &Value,
-    generation: Option<i64>,
-    now: Timestamp,
-) -> Value {
+pub fn conditions(wanted: &[Condition], live: &Value, generation: Option<i64>, now: Timestamp) -> Value {
     let live = live.get("conditions").and_then(Value::as_array);
     wanted
         .iter()

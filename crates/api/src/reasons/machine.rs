@@ -1,4 +1,4 @@
-//! The kind `Machine` of Cluster API, on which one condition is ours.
+//! The kind `Machine` of Cluster API, on which some conditions are ours.
 
 reasons! {
     "Machine"
@@ -20,6 +20,52 @@ reasons! {
             meaning: "The Node that fits the Machine has another provider ID.",
             next: "The controller leaves the Node as it is, because a provider ID cannot be changed.",
             remedy: "If the Node belongs to this Machine, delete the Node and restart its kubelet.",
+        }
+    }
+
+    condition up_to_date "UpToDate" {
+        tells: "Whether a Machine of a K0sControlPlane was made from its present spec.",
+
+        UP_TO_DATE "UpToDate" {
+            meaning: "It was, or has no record of its spec.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        NOT_UP_TO_DATE "NotUpToDate" {
+            meaning: "The message tells how it differs.",
+            next: "The controller leaves it as it is.",
+            remedy: "Do what the conditions of the control plane say.",
+        }
+    }
+
+    condition api_server_healthy "APIServerHealthy" {
+        tells: "Whether k0s runs on a Machine of a K0sControlPlane; EtcdMemberHealthy says the same if it \
+                runs etcd.",
+
+        HEALTHY "Healthy" {
+            meaning: "It has joined and renews its lease; the message tells why a deleted Machine is held.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        JOINING "Joining" {
+            meaning: "It has not joined yet.",
+            next: "The controller waits.",
+            remedy: "",
+        }
+        NOT_HEALTHY "NotHealthy" {
+            meaning: "It does not renew its lease.",
+            next: "The controller waits.",
+            remedy: "Repair its host, or delete the Machine.",
+        }
+        LEAVING "Leaving" {
+            meaning: "It is leaving or has left.",
+            next: "The controller releases the Machine if that is deleted.",
+            remedy: "",
+        }
+        CONNECTION_DOWN "ConnectionDown" {
+            meaning: "Its cluster does not answer.",
+            next: "The controller keeps trying.",
+            remedy: "Check the load balancer and the hosts.",
         }
     }
 

@@ -2,7 +2,7 @@
 
 use anyhow::Context as _;
 use api::records::{INIT_LOCK_KEY, init_lock};
-use api::{K0sControlPlane, K0sControllerConfig, PooledRemoteMachine};
+use api::{K0sControlPlane, PooledRemoteMachine};
 use cluster_api::ContractVersionedObjectReference as Reference;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{ApiResource, DynamicObject, ListParams};
@@ -10,7 +10,7 @@ use kube::{Api, ResourceExt};
 use reconcile::{Entry, Lookup, ObjectId, Reconcile};
 use serde_json::Value;
 
-use super::Observed;
+use super::{Observed, config_named};
 use crate::{ControlPlanes, annotations};
 
 /// The template of infrastructure machines.
@@ -56,28 +56,29 @@ pub async fn parts(
 ) -> anyhow::Result<Vec<Part>> {
     let object = &*reconcile.object;
     let Some((name, _)) = annotations::creating(object.annotations()) else { return Ok(Vec::new()) };
-    let config = reconcile.get_here(&controller.configs, name).await?;
-    let config = config.map(|entry| part(object, ApiResource::erase::<K0sControllerConfig>(&()), &entry));
-    let mut parts = Vec::from_iter(config);
+    let mut parts =
+        Vec::from_iter(part(object, controller.configs.get(reconcile, &config_named(name)).await)?);
     if let Some((template, _)) = object.spec.infrastructure_ref() {
         let kind = template.kind.trim_end_matches("Template").to_owned();
         let clone = Reference { kind, name: name.to_owned(), ..template };
-        match controller.infrastructure.get(reconcile, &clone).await {
-            Lookup::Found(resource, entry) => parts.push(part(object, resource, &entry)),
-            Lookup::Unknown(why) => anyhow::bail!(why),
-            Lookup::Absent | Lookup::NoCrd(_) => {}
-        }
+        parts.extend(part(object, controller.infrastructure.get(reconcile, &clone).await)?);
     }
     Ok(parts)
 }
 
-fn part<F>(owner: &K0sControlPlane, resource: ApiResource, entry: &Entry<F>) -> Part {
-    Part {
+fn part<F>(owner: &K0sControlPlane, lookup: Lookup<F>) -> anyhow::Result<Option<Part>> {
+    let (resource, entry) = match lookup {
+        Lookup::Found(resource, entry) => (resource, entry),
+        Lookup::Unknown(why) => anyhow::bail!(why),
+        Lookup::Absent | Lookup::NoCrd(_) => return Ok(None),
+    };
+    let owners = entry.meta.owner_references.iter().flatten();
+    Ok(Some(Part {
         id: ObjectId { resource, namespace: owner.namespace(), name: entry.name().to_owned() },
         uid: entry.uid().to_owned(),
-        ours: matches!(entry.meta.owner_references.as_deref(), Some([only]) if Some(&only.uid) == owner.metadata.uid.as_ref()),
+        ours: owners.map(|one| &one.uid).eq(&owner.metadata.uid),
         deleting: entry.deleting(),
-    }
+    }))
 }
 
 pub async fn lock(client: &kube::Client, namespace: &str, cluster: &str) -> anyhow::Result<Option<InitLock>> {
@@ -90,9 +91,17 @@ pub async fn lock(client: &kube::Client, namespace: &str, cluster: &str) -> anyh
     }))
 }
 
-/// A Secret, ConfigMap or pool without which a new Machine would never start.
-pub async fn missing_reference(client: &kube::Client, observed: &Observed) -> anyhow::Result<Option<String>> {
-    let namespace = observed.namespace();
+/// A CRD, Secret, ConfigMap or pool without which a new Machine would never start.
+pub async fn missing_reference(
+    controller: &ControlPlanes,
+    observed: &Observed,
+) -> anyhow::Result<Option<String>> {
+    if controller.configs.resource(&config_named("")).is_none() {
+        return Ok(Some(
+            "the CRD of K0sControllerConfig is missing; install the bootstrap provider of k0smotron".into(),
+        ));
+    }
+    let (client, namespace) = (&controller.client, observed.namespace());
     for (field, source) in observed.object.spec.k0s_config_spec.host().sources("spec.k0sConfigSpec") {
         let (kind, reference) = match (&source.secret_ref, &source.config_map_ref) {
             (Some(reference), _) => (reconcile::Holder::Secret, reference),

@@ -22,6 +22,8 @@ pub struct OwnMachine {
     pub object: Arc<Machine>,
     pub config: Option<Arc<Entry<Config>>>,
     pub infrastructure: Option<Arc<Entry<Infrastructure>>>,
+    /// The infrastructure machine was found, or is known not to exist.
+    pub infrastructure_read: bool,
 }
 
 impl OwnMachine {
@@ -61,7 +63,7 @@ impl OwnMachine {
     pub fn can_join(&self) -> bool {
         let spec = &self.object.spec;
         let without_host = spec.infrastructure_ref.kind == "RemoteMachine"
-            && self.infrastructure.is_some()
+            && self.infrastructure_read
             && spec.provider_id.is_none()
             && self.addresses().next().is_none();
         self.object.data_secret_name().is_some() && !without_host

@@ -14,7 +14,6 @@ const UPDATE: &[&str] = &["update"];
 const READ_PATCH: &[&str] = &["get", "list", "watch", "patch"];
 /// Most other kinds are only read through a watch.
 const WATCH: &[&str] = &["list", "watch"];
-const WATCH_PATCH: &[&str] = &["list", "watch", "patch"];
 /// For objects that the manager creates, maintains and deletes. It writes by server-side apply (patch) and creation,
 /// never by update.
 const OWN: &[&str] = &["get", "list", "watch", "create", "patch", "delete"];
@@ -34,14 +33,17 @@ const COMMON: &[Rule] = &[
 
 const BOOTSTRAP: &[Rule] = &[
     ("", &["secrets"], &["get", "list", "watch", "create", "patch"]),
+    // For the content of files, and for the lock that says which Machine initializes a cluster.
     ("", &["configmaps"], GET),
+    ("", &["configmaps"], CREATE),
     // A hosted control plane is reached through its Service.
     ("", &["services"], LIST),
-    ("cluster.x-k8s.io", &["clusters", "machines", "machinepools"], WATCH),
+    ("cluster.x-k8s.io", &["clusters", "machines"], READ),
+    ("cluster.x-k8s.io", &["machinepools"], WATCH),
     // For the condition NodeLinked.
     ("cluster.x-k8s.io", &["machines/status"], PATCH),
-    ("bootstrap.cluster.x-k8s.io", &["k0sworkerconfigs"], READ),
-    ("bootstrap.cluster.x-k8s.io", &["k0sworkerconfigs/status"], PATCH),
+    ("bootstrap.cluster.x-k8s.io", &["k0scontrollerconfigs", "k0sworkerconfigs"], READ),
+    ("bootstrap.cluster.x-k8s.io", &["k0scontrollerconfigs/status", "k0sworkerconfigs/status"], PATCH),
 ];
 
 const STANDALONE: &[Rule] = &[
@@ -62,13 +64,16 @@ const STANDALONE: &[Rule] = &[
 
 const CONTROL_PLANE: &[Rule] = &[
     ("cluster.x-k8s.io", &["clusters"], READ_PATCH),
-    ("cluster.x-k8s.io", &["machines", "machinepools"], WATCH),
-    ("controlplane.cluster.x-k8s.io", &["k0smotroncontrolplanes"], READ_PATCH),
-    ("controlplane.cluster.x-k8s.io", &["k0smotroncontrolplanes/status"], PATCH),
+    ("cluster.x-k8s.io", &["machinepools"], WATCH),
+    ("cluster.x-k8s.io", &["machines"], &["list", "watch", "create", "patch", "delete"]),
+    ("cluster.x-k8s.io", &["machines/status"], PATCH),
+    ("bootstrap.cluster.x-k8s.io", &["k0scontrollerconfigs"], &["get", "list", "watch", "create", "delete"]),
+    ("controlplane.cluster.x-k8s.io", &["k0smotroncontrolplanes", "k0scontrolplanes"], READ_PATCH),
+    ("controlplane.cluster.x-k8s.io", &["k0smotroncontrolplanes/status", "k0scontrolplanes/status"], PATCH),
     // The k0smotron.io Cluster of a K0smotronControlPlane.
     ("k0smotron.io", &["clusters"], &["create", "delete"]),
-    // The endpoint is written to the infrastructure object of any provider.
-    ("infrastructure.cluster.x-k8s.io", &["*"], WATCH_PATCH),
+    // The endpoint is written to the infrastructure object of any provider, and its machines are made from templates.
+    ("infrastructure.cluster.x-k8s.io", &["*"], OWN),
 ];
 
 const INFRASTRUCTURE: &[Rule] = &[
@@ -76,9 +81,10 @@ const INFRASTRUCTURE: &[Rule] = &[
     ("", &["services"], LIST),
     ("cluster.x-k8s.io", &["clusters"], WATCH),
     // Labels of a RemoteMachine are copied to its Machine.
-    ("cluster.x-k8s.io", &["machines"], WATCH_PATCH),
+    ("cluster.x-k8s.io", &["machines"], READ_PATCH),
     ("cluster.x-k8s.io", &["machines/status"], PATCH),
-    ("infrastructure.cluster.x-k8s.io", &["remotemachines"], READ_PATCH),
+    ("infrastructure.cluster.x-k8s.io", &["remotemachines", "pooledremotemachines"], READ_PATCH),
+    ("infrastructure.cluster.x-k8s.io", &["pooledremotemachines/status"], PATCH),
     ("infrastructure.cluster.x-k8s.io", &["remoteclusters"], READ),
     ("infrastructure.cluster.x-k8s.io", &["remotemachines/status", "remoteclusters/status"], PATCH),
 ];

@@ -74,12 +74,14 @@ fn a_deletion_waits_for_a_minute_after_a_join_and_a_creation_does_not() {
 }
 
 #[test]
-fn a_scale_down_never_deletes_a_working_machine_that_would_skip_its_leave() {
+fn a_scale_down_never_deletes_a_machine_that_would_skip_its_leave() {
     let mut facts = healthy(LeaveLevel::L3, 1, 2);
     facts.machines[0].skip_leave = true;
     assert_eq!(decide(&facts), Step::Delete("m2".into()));
     facts.machines[1].skip_leave = true;
     assert_eq!(decide(&facts), Step::Wait(Cause::SkipsLeave("m1".into())));
+    shown(&mut facts).leases[1].liveness = Liveness::Stale;
+    assert_eq!(decide(&facts), Step::Wait(Cause::Unhealthy("m2".into())), "its etcd may still run");
 }
 
 #[test]

@@ -42,6 +42,13 @@ fn on_host(observed: &Observed) -> Step {
     if !observed.touched_host() {
         return remove_finalizer("nothing was ever sent to the host", false);
     }
+    if observed
+        .machine
+        .as_ref()
+        .is_some_and(|one| one.annotations.contains_key(ANNOTATION_CONTROL_PLANE_HOOK))
+    {
+        return Step::WaitForControlPlane;
+    }
     let skips = observed.requested(SKIP_CLEAN_UP) || spec.effective_clean_up_policy() == CleanUpPolicy::Skip;
     if let Some(Task { state: State::Running { .. }, last, .. }) = &observed.task
         && !skips
@@ -63,13 +70,7 @@ fn on_host(observed: &Observed) -> Step {
         let why = "the host is not cleaned, because spec.provisionJob and spec.jumpHost have no effect in this release yet";
         return remove_finalizer(why, true);
     }
-    if observed
-        .machine
-        .as_ref()
-        .is_some_and(|one| one.annotations.contains_key(ANNOTATION_CONTROL_PLANE_HOOK))
-    {
-        return Step::WaitForControlPlane;
-    }
+
     clean_up(observed)
 }
 
@@ -149,6 +150,10 @@ pub fn leave(observed: &Observed) -> Leave {
         (_, Some(cluster)) if cluster.deleting => Leave::Never,
         (Some(machine), _) if machine.skip_etcd_leave => Leave::Never,
         (Some(machine), Some(_)) if !machine.of_control_plane => Leave::Now,
+        // It has left already or has never joined, so it could not ask its API server.
+        (Some(machine), Some(_)) if !machine.annotations.contains_key(api::records::LEAVES_AT_SHUTDOWN) => {
+            Leave::Never
+        }
         // Only a K0sControlPlane knows whether the quorum allows it. Without a Machine and a Cluster it is not even
         // known that any other member remains.
         _ => Leave::IfRequested,

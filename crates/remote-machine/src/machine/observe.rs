@@ -211,7 +211,7 @@ fn machine_facts(entry: &Entry<Machine>) -> MachineFacts {
         uid: machine.metadata.uid.clone().unwrap_or_default(),
         data_secret: machine.data_secret_name().map(ToOwned::to_owned),
         config_kind: machine.spec.bootstrap.config_ref.as_ref().map(|reference| reference.kind.clone()),
-        skip_etcd_leave: annotations.contains_key(SKIP_ETCD_LEAVE),
+        skip_etcd_leave: annotations.get(SKIP_ETCD_LEAVE).is_some_and(|value| value != "false"),
         of_control_plane: entry.controller("controlplane.cluster.x-k8s.io", "K0sControlPlane").is_some(),
         deleting: entry.deleting(),
         labels: machine.metadata.labels.clone().unwrap_or_default(),

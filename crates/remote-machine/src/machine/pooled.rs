@@ -178,7 +178,7 @@ pub(super) fn return_host(observed: &Observed, why: &str, dirty: bool) -> Option
 
 /// The value that the annotation `last-failure` of a host must have when its RemoteMachine is gone.
 fn last_failure(observed: &Observed, host: &PooledRemoteMachine) -> Option<String> {
-    const NO_LOGIN: [cluster_api::Reason; 8] = [
+    const NO_LOGIN: [cluster_api::Reason; 9] = [
         bootstrap::CONNECT_FAILED,
         bootstrap::TIMEOUT,
         bootstrap::AUTH_FAILED,
@@ -187,6 +187,8 @@ fn last_failure(observed: &Observed, host: &PooledRemoteMachine) -> Option<Strin
         bootstrap::PRIVILEGE_DENIED,
         bootstrap::SSH_KEY_MISSING,
         bootstrap::SSH_KEY_INVALID,
+        // This replaces the others when the Machine of a controller is deleted before its host was touched.
+        bootstrap::DELETING,
     ];
     let remote = &observed.remote;
     if observed.provisioned() {

@@ -37,7 +37,11 @@ fn r33_a_controller_whose_machine_is_being_deleted_does_not_begin_and_shows_no_a
 fn r34_only_a_controller_that_no_control_plane_owns_is_taken_out_of_etcd() {
     for (change, expected) in [
         (json!({}), Leave::Now),
-        (json!({"machine": {"ofControlPlane": true}}), Leave::IfRequested),
+        (json!({"machine": {"ofControlPlane": true}}), Leave::Never),
+        (
+            json!({"machine": {"ofControlPlane": true, "annotations": {api::records::LEAVES_AT_SHUTDOWN: "true"}}}),
+            Leave::IfRequested,
+        ),
         (json!({"machine": null}), Leave::IfRequested),
         (json!({"machine": {"skipEtcdLeave": true}}), Leave::Never),
         (json!({"cluster": {"deleting": true}}), Leave::Never),

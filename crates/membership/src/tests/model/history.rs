@@ -206,7 +206,7 @@ fn follow_advice(world: &mut World, step: &Step) {
             }
             // In a running cluster nothing may depend on this.
             Cause::Deleting(name) if world.deleting || !world.initialized => {
-                world.node(&name).into_iter().for_each(|node| node.host = Host::Stopped)
+                world.node(&name).into_iter().for_each(|node| node.host = Host::Stopped);
             }
             _ => {}
         }

@@ -215,9 +215,8 @@ impl World {
                 }
             }
             (Host::Running, Etcd::Stranger) if !node.founder => {
-                if (accepts() && self.count(Node::serves) == self.voters()) || tolerates() {
-                    self.nodes[at].etcd = Etcd::Requested;
-                }
+                let accepted = (accepts() && self.count(Node::serves) == self.voters()) || tolerates();
+                self.nodes[at].etcd = if accepted { Etcd::Requested } else { Etcd::Stranger };
             }
             (Host::Running, Etcd::Stranger | Etcd::Requested) => {
                 self.nodes[at].etcd = Etcd::Voter;

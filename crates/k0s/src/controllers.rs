@@ -1,0 +1,83 @@
+//! What a cluster shows of its controllers: EtcdMembers, ControlNodes and leases.
+
+/// The lease of each controller has this prefix and the name of its node.
+pub const CONTROLLER_LEASE_PREFIX: &str = "k0s-ctrl-";
+/// The lease of the controller that leads k0s, and so carries out requests to leave.
+pub const LEADER_LEASE: &str = "k0s-endpoint-reconciler";
+
+/// Complete lists, each sorted by name.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Controllers {
+    /// The EtcdMembers; `None` if the cluster does not serve that kind. Learners have no EtcdMember.
+    pub members: Option<Vec<MemberFact>>,
+    /// The ControlNodes; empty if the cluster does not serve that kind.
+    pub control_nodes: Vec<ControlNodeFact>,
+    /// The leases of the controllers, and [`LEADER_LEASE`].
+    pub leases: Vec<LeaseFact>,
+}
+
+/// What matters of an EtcdMember.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct MemberFact {
+    /// Its name.
+    pub name: String,
+    /// Its uid.
+    pub uid: String,
+    /// The IP address for other members.
+    pub peer_address: String,
+    /// The status of the condition `Joined`; `None` while it is not reported.
+    pub joined: Option<bool>,
+    /// It is asked to leave. k0s resets this at each start.
+    pub leave: bool,
+    /// The leader has told the controller to stop (label `k0s.k0sproject.io/shutdown`).
+    pub stopping: bool,
+    /// The name of its lease (label `k0s.k0sproject.io/controller-lease`).
+    pub lease: Option<String>,
+    /// The holder of its lease (label `k0s.k0sproject.io/shutdown-on-leave`).
+    pub holder: Option<String>,
+    /// What k0s says about a request to leave (`status.message`).
+    pub message: String,
+}
+
+/// What matters of a ControlNode.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ControlNodeFact {
+    /// Its name.
+    pub name: String,
+    /// Its uid.
+    pub uid: String,
+    /// Its IP addresses and its host name.
+    pub addresses: Vec<String>,
+    /// The version of k0s that runs; empty if it is not reported.
+    pub version: String,
+    /// It has the annotation that makes its host leave etcd at shutdown.
+    pub leave: bool,
+}
+
+/// What matters of a lease.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct LeaseFact {
+    /// Its name.
+    pub name: String,
+    /// Its uid.
+    pub uid: String,
+    /// Its holder; empty if it was released.
+    pub holder: String,
+    /// Whether it is being renewed.
+    pub liveness: Liveness,
+}
+
+/// Whether a lease is being renewed, which k0s does every five seconds. The clocks of hosts may be wrong, so only
+/// changes count, and they are timed with the clock of the observer.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Liveness {
+    /// It has a holder, and has changed or appeared within the last 20 seconds.
+    Fresh,
+    /// It was last seen to change between 20 and 60 seconds ago.
+    Late,
+    /// It was released, or has not changed for 60 seconds.
+    Stale,
+    /// It has not been observed long enough.
+    #[default]
+    Unknown,
+}
