@@ -19,9 +19,21 @@ const NEXT_VERSION: &str = "v1.36.3+k0s.1";
 fn options(k0s: &K0s, images: &HostImages) -> MachineOptions {
     MachineOptions {
         pod_network: !images.bring_a_pod_network(),
-        mounts: vec![Mount { source: k0s.binary.clone(), target: K0S.into(), read_only: true }],
+        mounts: mounts(k0s),
         worker: true,
         ..MachineOptions::default()
+    }
+}
+
+/// The stand-in is mounted as separate files, because each new node would otherwise unpack 300 MB.
+fn mounts(k0s: &K0s) -> Vec<Mount> {
+    let mount =
+        |source, ending: &str| Mount { source, target: format!("{K0S}{ending}").into(), read_only: true };
+    match &k0s.bundle {
+        Some(bundle) => {
+            ["", ".version", "-parts"].map(|ending| mount(bundle.join(format!("k0s{ending}")), ending)).into()
+        }
+        None => vec![mount(k0s.binary.clone(), "")],
     }
 }
 

@@ -30,7 +30,8 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
     match std::env::var("K0SMOTRON_SCENARIO").unwrap_or_default().as_str() {
         "" => Box::pin(all_scenarios()).await,
         "machines" => Box::pin(only_the_control_plane_on_machines()).await,
-        other => bail!("K0SMOTRON_SCENARIO={other}: set it to `machines`, or unset it to run all scenarios"),
+        "two-controllers" => Box::pin(only_two_controllers()).await,
+        other => bail!("K0SMOTRON_SCENARIO={other}: set it to `machines` or `two-controllers`, or unset it"),
     }
 }
 
@@ -46,6 +47,14 @@ async fn only_the_control_plane_on_machines() -> Result<()> {
     let silence = silence::settled_clusters_cost_no_request_and_a_restart_writes_nothing(&run, window());
     on_machines.explain_failure(silence).await?;
     on_machines.changes_and_is_deleted().await?;
+    rights::no_manager_lacks_a_right(&run)?;
+    fleet.stop().await
+}
+
+async fn only_two_controllers() -> Result<()> {
+    let run = TestRun::start().await?;
+    let fleet = Fleet::start(&run, 3).await?;
+    machines::two_controllers_without_kubelets(&run, &fleet.machines).await?;
     rights::no_manager_lacks_a_right(&run)?;
     fleet.stop().await
 }
@@ -89,6 +98,9 @@ async fn all_scenarios() -> Result<()> {
         etcd::a_hosted_etcd_grows_shrinks_and_recovers_while_a_client_writes(&run).await?;
     }
     etcd::a_hosted_etcd_survives_while_its_manager_is_killed_repeatedly(&run).await?;
+    if testbed::is_long_run() {
+        machines::two_controllers_without_kubelets(&run, &fleet.machines[2..5]).await?;
+    }
 
     rights::no_manager_lacks_a_right_and_none_has_one_that_it_never_uses(&run).await?;
     fleet.stop().await

@@ -12,6 +12,9 @@ use crate::support::{TestRun, kubectl};
 /// All objects can be decoded.
 const UNREADABLE: &str =
     "an object that cannot be decoded; tested in crates/reconcile/tests/driver/unreadable.rs";
+const INTERRUPTED: &str = "a Machine whose creation was interrupted; tested in crates/k0s-control-plane";
+
+const INTERRUPTED: &str = "the creation of a Machine that is interrupted, and then continued or given up";
 
 /// Rights that this test does not use: mode (`*` means any), verb, group and resource, and what needs it.
 const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
@@ -31,7 +34,15 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
     ("bootstrap", "get", "bootstrap.cluster.x-k8s.io/k0sworkerconfigs", UNREADABLE),
     ("control-plane", "get", "k0smotron.io/jointokenrequests", UNREADABLE),
     ("infrastructure", "get", "infrastructure.cluster.x-k8s.io/remoteclusters", UNREADABLE),
-    ("infrastructure", "get", "infrastructure.cluster.x-k8s.io/remotemachines", UNREADABLE),
+    ("control-plane", "get", "bootstrap.cluster.x-k8s.io/k0scontrollerconfigs", INTERRUPTED),
+    ("control-plane", "delete", "bootstrap.cluster.x-k8s.io/k0scontrollerconfigs", INTERRUPTED),
+    ("control-plane", "delete", "infrastructure.cluster.x-k8s.io/*", INTERRUPTED),
+    (
+        "infrastructure",
+        "get",
+        "infrastructure.cluster.x-k8s.io/pooledremotemachines",
+        "a reservation that is lost; tested in crates/remote-machine/tests/story",
+    ),
     (
         "*",
         "patch",

@@ -136,7 +136,7 @@ func (w *worker) watchImages(ctx context.Context, socket string) {
 func (w *worker) importOnce(ctx context.Context, socket, name, sum string, open func() (io.ReadCloser, error)) {
 	marks := filepath.Join(w.DataDir, "containerd")
 	if socket == w.CRISocket {
-		marks = w.RunDir
+		marks = w.RunDir + "-stand-in" // the images of such a runtime outlive `k0s reset`
 	}
 	_ = os.MkdirAll(marks, 0o711)
 	mark := filepath.Join(marks, ".imported-"+strings.Map(plain, name))

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 
 use super::state::name;
 use super::{NAME, OnMachines};
-use crate::support::{CONTROL_PLANE, eventually, kubectl, workload_client};
+use crate::support::{CONTROL_PLANE, REMOTE_MACHINE, eventually, kubectl, workload_client};
 
 /// Not the default. The load balancer passes on no other join port.
 pub const JOIN_PORT: u16 = 9444;
@@ -29,8 +29,10 @@ pub fn customize(mut objects: Vec<Value>) -> Vec<Value> {
                 {"path": "/etc/from-config-map", "contentFrom": {"configMapRef": source("file")}},
             ]);
             spec["provisioner"] = json!({"customUserDataRef": {"configMapRef": source("user-data")}});
-            spec["preK0sCommands"] =
-                json!([r#"sed -i 's/"event-ttl":"41m"/"event-ttl":"42m"/' /etc/k0s.yaml"#, "EARLIER=kept"]);
+            spec["preK0sCommands"] = json!([
+                r#"sed -i 's/"event-ttl":"41m"/"event-ttl":"42m"/' /etc/k0s.yaml"#,
+                "export EARLIER=kept"
+            ]);
             spec["postK0sCommands"] = json!([r#"echo "after $EARLIER" > /run/after-k0s"#]);
         }
     }
@@ -49,14 +51,15 @@ impl OnMachines<'_> {
             let host = self.host_of(&machine).await?;
             let pooled = self.pooled(host).await?;
             ensure!(machine["metadata"]["labels"][RACK] == name(&pooled), "{} lacks {RACK}", name(&machine));
-            let mut wanted = "a $ecret\na setting\ncustom\nafter ".to_owned();
-            if pooled["spec"]["machine"]["commandsAsScript"] == true {
-                wanted += "kept";
-            }
+            // The bootstrap script and the command of the user data are two steps, unless they run as one script.
+            let steps = if pooled["spec"]["machine"]["commandsAsScript"] == true { 1 } else { 2 };
+            let ran = &self.run.get(REMOTE_MACHINE, name(&machine)).await?["status"]["run"];
+            ensure!(ran["steps"] == steps, "{} did not run {steps} steps: {ran}", name(&machine));
+            let wanted = "a $ecret\na setting\ncustom\nafter kept\n";
             let files = host
                 .exec("cat /etc/from-secret /etc/from-config-map /run/from-user-data /run/after-k0s")
                 .await?;
-            ensure!(files.starts_with(&wanted), "{} has {files:?} instead of {wanted:?}", host.name());
+            ensure!(files == wanted, "{} has {files:?} instead of {wanted:?}", host.name());
             host.exec("grep -q -e --event-ttl=42m /proc/$(cat /run/k0s/kube-apiserver.pid)/cmdline").await?;
         }
         self.log("files, user data, commands and the labels of the hosts have had their effect");

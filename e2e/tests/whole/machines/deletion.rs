@@ -28,9 +28,7 @@ impl OnMachines<'_> {
         .await?;
         self.pool.balancer.cut_off()?;
         unreachable.unplug().await?;
-        let began = Instant::now();
-        kubectl(&self.run.kubeconfig(), &["delete", "clusters.cluster.x-k8s.io", NAME, "--wait=false"])
-            .await?;
+        let began = self.start_deletion().await?;
         self.log("the Cluster is being deleted while a controller joins and the API is cut off");
 
         let parts = [&unreachable.address().to_string(), "k0smotron.io/skip-clean-up"];
@@ -40,7 +38,17 @@ impl OnMachines<'_> {
             .await?;
         self.log(&format!("a host that cannot be reached is named: {message}"));
         unreachable.plug().await?;
+        self.nothing_is_left(began).await
+    }
 
+    pub(super) async fn start_deletion(&self) -> Result<Instant> {
+        let began = Instant::now();
+        kubectl(&self.run.kubeconfig(), &["delete", "clusters.cluster.x-k8s.io", NAME, "--wait=false"])
+            .await?;
+        Ok(began)
+    }
+
+    pub(super) async fn nothing_is_left(&self, began: Instant) -> Result<()> {
         self.run.until_deleted(CONTROL_PLANE, NAME).await?;
         answer("only the pool and the user's Secrets and ConfigMap are left", || async {
             let mut left = objects(self.run).await?;
@@ -77,7 +85,7 @@ pub async fn ensure_clean(host: &Machine) -> Result<()> {
     Ok(())
 }
 
-/// Removes all objects of this scenario. A test bed that was kept may have those of a failed run, whose hosts no longer
+/// Removes all objects of this scenario. A test bed that was kept may have those of a killed run, whose hosts no longer
 /// exist, so their finalizers are removed.
 pub async fn remove_objects(run: &TestRun) -> Result<()> {
     answer("the objects of the scenario are removed", || async {

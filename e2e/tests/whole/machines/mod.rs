@@ -6,6 +6,7 @@ mod failures;
 mod scaling;
 mod shown;
 mod state;
+mod two_controllers;
 
 use anyhow::Result;
 use e2e::demo::Demo;
@@ -14,6 +15,8 @@ use serde_json::Value;
 use testbed::machine::fleet::FleetMachine;
 
 use crate::support::{CONTROL_PLANE, TestRun};
+
+pub use two_controllers::two_controllers_without_kubelets;
 
 /// The name of the Cluster and its control plane, with which the names of all other objects begin.
 const NAME: &str = "metal";
@@ -36,15 +39,26 @@ pub struct OnMachines<'a> {
 impl<'a> OnMachines<'a> {
     /// Ends with three controllers and a worker that are settled.
     pub async fn comes_up(run: &'a TestRun, hosts: &[FleetMachine]) -> Result<Self> {
+        let this = Self::apply(run, hosts, configuration::JOIN_PORT, configuration::customize).await?;
+        this.explain_failure(Box::pin(this.first_steps())).await?;
+        Ok(this)
+    }
+
+    /// Applies the template, after `edit` has changed its objects.
+    async fn apply(
+        run: &'a TestRun,
+        hosts: &[FleetMachine],
+        join_port: u16,
+        edit: fn(Vec<Value>) -> Vec<Value>,
+    ) -> Result<Self> {
         deletion::remove_objects(run).await?;
-        let pool = Pool::start(&run.bed.cluster.dir(), hosts, configuration::JOIN_PORT).await?;
+        let pool = Pool::start(&run.bed.cluster.dir(), hosts, join_port).await?;
         let demo = Demo { name: NAME.into(), namespace: "default".into() };
-        let mut objects = configuration::customize(pool.cluster(&run.bed, &demo)?);
-        let spare = objects.split_off(objects.len() - (hosts.len() - 4));
+        let mut objects = edit(pool.cluster(&run.bed, &demo)?);
+        let spare = objects.split_off(objects.len() - hosts.len().saturating_sub(4));
         demo.apply_objects(&run.bed, &objects)?;
         let this = Self { run, demo, pool, spare };
         this.log("the template is applied");
-        this.explain_failure(Box::pin(this.first_steps())).await?;
         Ok(this)
     }
 

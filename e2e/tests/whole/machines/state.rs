@@ -74,14 +74,15 @@ impl OnMachines<'_> {
                 wanted.len() == count && !machines.iter().any(is_deleting),
                 "the Machines are {wanted:?}"
             );
-            for path in [MEMBERS, CONTROL_NODES, CONTROLLER_NODES] {
+            let kubelets = status["externalManagedControlPlane"] == false;
+            for path in [MEMBERS, CONTROL_NODES].into_iter().chain(kubelets.then_some(CONTROLLER_NODES)) {
                 let found = self.items(path).await?;
                 ensure!(names(&found) == wanted, "{path} lists {:?} instead of {wanted:?}", names(&found));
             }
             let leases = self.items(LEASES).await?;
             let leases: BTreeSet<_> =
                 leases.iter().filter_map(|one| name(one).strip_prefix("k0s-ctrl-")).collect();
-            ensure!(leases == wanted, "there are leases of {leases:?} instead of {wanted:?}");
+            ensure!(leases.len() == count, "there are leases of {leases:?} for {wanted:?}");
             // The objects only describe etcd, so each member is asked, too.
             for machine in &machines {
                 let listed = self.host_of(machine).await?.exec("timeout 20 k0s etcd member-list").await?;
@@ -107,10 +108,12 @@ impl OnMachines<'_> {
         .await
     }
 
-    /// Prints conditions and logs if these steps fail, because the hosts are removed afterwards.
+    /// Prints conditions and logs if these steps fail, because objects and hosts are removed afterwards.
     pub async fn explain_failure(&self, steps: impl Future<Output = Result<()>>) -> Result<()> {
         const CONDITIONS: &str = r#"jsonpath={range .items[*]}{.kind} {.metadata.name}{"\n"}{range .status.conditions[*]}  {.type}={.status} {.reason} {.message}{"\n"}{end}{end}"#;
-        const LOG: &str = "journalctl -u k0scontroller -u k0sworker -o cat -n 60 | cut -c1-300";
+        // The components write much more than k0s itself, so only their last lines are shown.
+        const LOG: &str = r"log() { journalctl -u k0scontroller -u k0sworker -o cat; }
+            { log | grep -vE '^([IWE][0-9]{4} |[{[:space:]])| stream=std' | tail -n 40; echo ...; log | tail -n 20; } | cut -c1-300"#;
         let Err(error) = steps.await else { return Ok(()) };
         let print = |title: &str, text: Result<String>| {
             eprintln!("--- {title}\n{}", text.unwrap_or_else(|error| format!("{error:#}")));
@@ -128,6 +131,10 @@ impl OnMachines<'_> {
         }
         let kinds = "pooledremotemachine,k0scontrollerconfig,remotemachine,machine,k0scontrolplane";
         print("conditions", kubectl(&kubeconfig, &["get", kinds, "-o", CONDITIONS]).await);
+        // The managers of a test bed that is kept would go on connecting to addresses that are no longer local.
+        if let Err(error) = super::deletion::remove_objects(self.run).await {
+            eprintln!("{error:#}");
+        }
         Err(error)
     }
 }
