@@ -14,8 +14,6 @@ const UNREADABLE: &str =
     "an object that cannot be decoded; tested in crates/reconcile/tests/driver/unreadable.rs";
 const INTERRUPTED: &str = "a Machine whose creation was interrupted; tested in crates/k0s-control-plane";
 
-const INTERRUPTED: &str = "the creation of a Machine that is interrupted, and then continued or given up";
-
 /// Rights that this test does not use: mode (`*` means any), verb, group and resource, and what needs it.
 const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
     (

@@ -113,7 +113,7 @@ impl OnMachines<'_> {
         const CONDITIONS: &str = r#"jsonpath={range .items[*]}{.kind} {.metadata.name}{"\n"}{range .status.conditions[*]}  {.type}={.status} {.reason} {.message}{"\n"}{end}{end}"#;
         // The components write much more than k0s itself, so only their last lines are shown.
         const LOG: &str = r"log() { journalctl -u k0scontroller -u k0sworker -o cat; }
-            { log | grep -vE '^([IWE][0-9]{4} |[{[:space:]])| stream=std' | tail -n 40; echo ...; log | tail -n 20; } | cut -c1-300"#;
+            { log | grep -vE '^([IWE][0-9]{4} |[{[:space:]])| stream=std' | tail -n 40; echo ...; log | tail -n 20; } | cut -c1-300";
         let Err(error) = steps.await else { return Ok(()) };
         let print = |title: &str, text: Result<String>| {
             eprintln!("--- {title}\n{}", text.unwrap_or_else(|error| format!("{error:#}")));
