@@ -75,5 +75,7 @@ fn problem(object: &DynamicObject) -> Option<String> {
         let found = conditions.iter().find(|it| it["type"] == type_ && it["status"] == bad)?;
         found["message"].as_str().filter(|message| !message.is_empty())
     };
-    Some(message("Deleting", "True").or_else(|| message("Ready", "False"))?.chars().take(LONGEST).collect())
+    let message = message("Deleting", "True").or_else(|| message("Ready", "False"))?;
+    // Summaries are bulleted lists, and a column of kubectl shows only one line.
+    Some(message.trim_start_matches("* ").replace("\n* ", "; ").chars().take(LONGEST).collect())
 }

@@ -168,6 +168,9 @@ fn r14_a_host_where_the_login_has_failed_comes_last_until_it_has_been_bootstrapp
     };
     let mut unreachable = bound(json!({}));
     unreachable["remote"]["metadata"]["annotations"]["k0smotron.io/clean-up"] = Value::Null;
+    unreachable["remote"]["status"] = status_with("BootstrapExecSucceeded", "False", "Deleting");
+    let of_controller = [returned(deleting(unreachable.clone()), host(1, json!({}))), host(2, json!({}))];
+    assert_eq!(among(waiting("n"), &of_controller, &[]).pool.choice.unwrap(), of_controller[1]);
     unreachable["remote"]["status"] = status_with("BootstrapExecSucceeded", "False", "ConnectFailed");
     let mut hosts = [returned(deleting(unreachable), host(1, json!({}))), host(2, json!({}))];
     assert_eq!(among(waiting("n"), &hosts, &[]).pool.choice.unwrap(), hosts[1]);
