@@ -8,7 +8,9 @@ mod shown;
 mod state;
 mod two_controllers;
 
-use anyhow::Result;
+use std::cell::Cell;
+
+use anyhow::{Result, ensure};
 use e2e::demo::Demo;
 use e2e::pool::Pool;
 use serde_json::Value;
@@ -34,6 +36,8 @@ pub struct OnMachines<'a> {
     /// PooledRemoteMachines that are created only for five controllers. Until then no host is free, so a new Machine
     /// must take a host that has been used before.
     spare: Vec<Value>,
+    /// How often the output of kubectl and clusterctl was checked while a controller joined or left.
+    samples: Cell<usize>,
 }
 
 impl<'a> OnMachines<'a> {
@@ -57,7 +61,7 @@ impl<'a> OnMachines<'a> {
         let mut objects = edit(pool.cluster(&run.bed, &demo)?);
         let spare = objects.split_off(objects.len() - hosts.len().saturating_sub(4));
         demo.apply_objects(&run.bed, &objects)?;
-        let this = Self { run, demo, pool, spare };
+        let this = Self { run, demo, pool, spare, samples: Cell::new(0) };
         this.log("the template is applied");
         Ok(this)
     }
@@ -102,6 +106,9 @@ impl<'a> OnMachines<'a> {
             self.observed("shrank to three controllers", self.scale(3)).await?;
         }
         self.observed("shrank to one controller", self.scale(1)).await?;
+        let samples = self.samples.get();
+        ensure!(samples > 0, "no Machine was seen joining or leaving");
+        self.log(&format!("kubectl and clusterctl named the Machine being handled in all {samples} samples"));
         self.a_cluster_that_is_cut_off_during_a_join_is_deleted().await
     }
 

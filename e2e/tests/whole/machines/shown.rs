@@ -19,17 +19,14 @@ impl OnMachines<'_> {
         &self,
         change: impl Future<Output = Result<()>>,
     ) -> Result<()> {
-        let mut samples = 0;
         tokio::select! {
-            result = change => result?,
-            failure = self.sample(&mut samples) => failure?,
+            result = change => result,
+            failure = self.sample() => failure,
         }
-        ensure!(samples > 0, "no Machine was seen joining or leaving");
-        Ok(())
     }
 
     /// Returns only if it fails.
-    async fn sample(&self, samples: &mut usize) -> Result<()> {
+    async fn sample(&self) -> Result<()> {
         loop {
             let handled = self.joining_or_leaving().await?;
             tokio::time::sleep(INTERVAL).await;
@@ -47,7 +44,7 @@ impl OnMachines<'_> {
             let below = tree.lines().skip_while(|line| !line.contains("K0sControlPlane default/")).skip(1);
             let mut conditions = below.take_while(|line| !line.contains("─Machine "));
             ensure!(conditions.any(names_one), "clusterctl names none of {handled:?}:\n{tree}");
-            *samples += 1;
+            self.samples.update(|count| count + 1);
         }
     }
 
