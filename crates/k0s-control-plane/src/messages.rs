@@ -95,8 +95,8 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
         Cause::Joining(name) => {
             let mut parts = vec![format!("waiting for Machine {name} to join{}", about(name, &|it| start(observed, it)))];
             if let Some(machine) = observed.machine(name) {
-let holds_others = !machine.can_join() && observed.joined().any(|it| it.object.is_deleting());
-parts.extend(holds_others.then(|| "if it cannot get a host, add one or delete this Machine".to_owned()));
+                let holds_others = !machine.can_join() && observed.joined().any(|it| it.object.is_deleting());
+                parts.extend(holds_others.then(|| "if it cannot get a host, add one or delete this Machine".to_owned()));
                 parts.extend(is_slow(observed, machine).then(|| advice(name)));
                 parts.extend(machine.object.is_deleting().then(|| {
                     format!(
@@ -119,10 +119,10 @@ parts.extend(holds_others.then(|| "if it cannot get a host, add one or delete th
         ),
         Cause::Dangling => {
             // A pool may have given the host to a controller that works, which must not be removed.
-let members = || observed.controllers().into_iter().flat_map(|it| it.members.iter().flatten());
-let each = annotations::dangling(observed.object.annotations()).map(|(name, address)| {
- (name, if members().any(|member| member.peer_address == address) { "" } else { address })
-});
+            let members = || observed.controllers().into_iter().flat_map(|it| it.members.iter().flatten());
+            let each = annotations::dangling(observed.object.annotations()).map(|(name, address)| {
+                (name, if members().any(|member| member.peer_address == address) { "" } else { address })
+            });
             let each: Vec<_> = each.map(|(name, address)| format!("{} for {name}", leave_command(address))).collect();
             let message = format!(
                 "Machines that never joined may have left members in etcd; if `k0s etcd member-list` on a healthy \

@@ -88,7 +88,10 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
         Step::RecordJoined(name) => {
             vec![annotate(machine(name)?, &json!({ JOINED_AT: now, JOINING_SINCE: null }))]
         }
-        Step::RecordLeft(name) => vec![annotate(machine(name)?, &json!({ JOINED_AT: LEFT }))],
+        Step::RecordLeft(name) => {
+            let at_shutdown = (facts.storage == membership::Storage::EtcdWithoutMembers).then_some("true");
+            vec![annotate(machine(name)?, &json!({ JOINED_AT: LEFT, LEAVES_AT_SHUTDOWN: at_shutdown }))]
+        }
         Step::RecordDangling(name) => {
             let address = observed.machine(name)?.peer_address();
             let new = address.map_or_else(|| name.clone(), |address| format!("{name}={address}"));
@@ -101,10 +104,7 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
         Step::Delete(name) => vec![delete(machine(name)?)],
         Step::AskToLeave(name) => vec![Effect::Act(Action::SetLeave(name.clone(), true))],
         Step::WithdrawLeave(name, _) => vec![Effect::Act(Action::SetLeave(name.clone(), false))],
-        Step::SignalLeave(name) => vec![
-            annotate(machine(name)?, &json!({ LEAVES_AT_SHUTDOWN: "true" })),
-            Effect::Act(Action::SignalLeave(name.clone())),
-        ],
+        Step::SignalLeave(name) => vec![Effect::Act(Action::SignalLeave(name.clone()))],
         Step::DeleteControlNode(name) => vec![Effect::Act(Action::DeleteControlNode(name.clone()))],
         Step::CleanUp(name) => {
             vec![Effect::Act(Action::CleanUp(name.clone())), annotate(machine(name)?, &json!({ HOOK: null }))]

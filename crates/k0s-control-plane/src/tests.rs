@@ -167,15 +167,20 @@ fn the_version_that_runs_decides_how_a_member_leaves() {
     assert!(plan.effects.is_empty() && plan.message.contains("v1.35.2"), "{}", plan.message);
 }
 
-#[test]
-fn a_member_leaves_after_the_hooks_of_others() {
-    let mut observed = with_controllers(3);
+/// Deletes and drains m0.
+fn delete_first(observed: &mut Observed) {
     let now = observed.now;
     let deleting = json!({
         "type": "Deleting", "status": "True", "reason": "WaitingForPreTerminateHook", "message": "", "lastTransitionTime": now,
     });
-    machine(&mut observed, 0).metadata.deletion_timestamp = Some(Time(now));
-    machine(&mut observed, 0).status = from_value(json!({"conditions": [deleting]})).unwrap();
+    machine(observed, 0).metadata.deletion_timestamp = Some(Time(now));
+    machine(observed, 0).status = from_value(json!({"conditions": [deleting]})).unwrap();
+}
+
+#[test]
+fn a_member_leaves_after_the_hooks_of_others() {
+    let mut observed = with_controllers(3);
+    delete_first(&mut observed);
     assert_eq!(plan(&observed).effects, [Effect::Act(crate::Action::SetLeave("m0".into(), true))]);
     let hook = "pre-terminate.delete.hook.machine.cluster.x-k8s.io/backup";
     machine(&mut observed, 0).annotations_mut().insert(hook.into(), String::new());
@@ -255,9 +260,9 @@ fn no_controller_is_started_on_another_database() {
     edit(&mut observed, kine("postgres://user:old@db/one"));
     let running = &mut Arc::make_mut(observed.machines[0].config.as_mut().unwrap()).fact;
     (running.storage, running.k0s) = (k0s::Storage::Shared, observed.desired.clone().map(|it| it.config));
-    edit(&mut observed, kine("postgres://user:new@db/one"));
+    edit(&mut observed, kine("postgres://user:new@db/one?user=a@b"));
     assert_eq!(plan(&observed).step, "Progressing");
-    edit(&mut observed, kine("postgres://user:new@db/two"));
+    edit(&mut observed, kine("postgres://user:new@db/two?user=a@b"));
     let digest = plan(&observed).message.split('"').nth(1).unwrap().to_owned();
     Arc::make_mut(&mut observed.object)
         .annotations_mut()
@@ -265,7 +270,7 @@ fn no_controller_is_started_on_another_database() {
     assert_eq!(plan(&observed).step, "Progressing");
     let [.., machine] = objects::of_machine(&observed, &observed.facts(), "m").unwrap();
     assert!(!json!(machine).to_string().contains("user:new"));
-    edit(&mut observed, kine("postgres://user:new@db/three"));
+    edit(&mut observed, kine("postgres://user:new@db/three?user=a@b"));
     assert_eq!(plan(&observed).step, "NotSupportedYet", "the confirmation was for another address");
 }
 
@@ -290,4 +295,22 @@ fn a_creation_from_a_former_spec_is_given_up_and_objects_of_others_stay() {
     assert!(matches!(plan(&observed).effects[..], [Effect::Delete { .. }, Effect::Patch { .. }]));
     observed.parts[0].ours = false;
     assert!(matches!(plan(&observed).effects[..], [Effect::Patch { .. }]));
+}
+
+#[test]
+fn a_host_without_an_etcd_member_leaves_at_shutdown_whatever_the_spec_says_now() {
+    let mut observed = with_controllers(3);
+    observed.machines.iter_mut().for_each(|machine| machine.config = None);
+    edit(&mut observed, json!({"k0sConfigSpec": {"k0s": {"spec": {"storage": {"type": "kine"}}}}}));
+    shown(&mut observed).members = None;
+    let node = ControlNodeFact {
+        name: "m0".into(),
+        version: "v1.29.9+k0s.0".into(),
+        leave: true,
+        ..ControlNodeFact::default()
+    };
+    shown(&mut observed).control_nodes.push(node);
+    delete_first(&mut observed);
+    let [Effect::Patch { patch, .. }] = &plan(&observed).effects[..] else { panic!("it is not recorded") };
+    assert_eq!(patch["metadata"]["annotations"][api::records::LEAVES_AT_SHUTDOWN], "true");
 }

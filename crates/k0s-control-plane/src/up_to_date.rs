@@ -103,6 +103,11 @@ pub fn fixed(storage: Storage, config: &ClusterConfig) -> Value {
     json!({ "storage": storage, "database": k0s::digest(&database(config)), "network": config.network() })
 }
 
+/// The storage with which a Machine was created.
+pub fn storage_of(machine: &OwnMachine) -> Option<Storage> {
+    serde_json::from_value(fixed_of(machine)?.get("storage")?.clone()).ok()
+}
+
 /// A Machine has its own record, because its config can be deleted while our hook holds it. An adopted one has none.
 fn fixed_of(machine: &OwnMachine) -> Option<Value> {
     let config = machine.config.as_ref().and_then(|it| Some(fixed(it.fact.storage, it.fact.k0s.as_ref()?)));
@@ -112,7 +117,12 @@ fn fixed_of(machine: &OwnMachine) -> Option<Value> {
 /// What tells one shared database from another. Credentials may change.
 fn database(config: &ClusterConfig) -> Value {
     if config.text("storage.type") == Some("kine") {
-        return json!(config.text("storage.kine.dataSource").and_then(|source| source.rsplit('@').next()));
+        let source = config.text("storage.kine.dataSource").unwrap_or_default();
+        let (address, query) = source.split_once('?').unwrap_or((source, ""));
+        let locates = |pair: &&str| {
+            matches!(pair.split('=').next(), Some("host" | "port" | "dbname" | "search_path" | "bucket"))
+        };
+        return json!([address.rsplit('@').next(), query.split('&').filter(locates).collect::<Vec<_>>()]);
     }
     json!(
         ["endpoints", "etcdPrefix"].map(|field| config.get(&format!("storage.etcd.externalCluster.{field}")))

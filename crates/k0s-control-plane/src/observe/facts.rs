@@ -64,8 +64,7 @@ impl Observed {
     /// What exists counts, not the spec: an edit must not release Machines that are members of etcd.
     fn storage(&self) -> Storage {
         let has_members = self.controllers().is_some_and(|it| it.members.iter().flatten().next().is_some());
-        let of_machines =
-            self.joined().chain(&self.machines).find_map(|it| Some(it.config.as_ref()?.fact.storage));
+        let of_machines = self.joined().chain(&self.machines).find_map(up_to_date::storage_of);
         let is_old =
             |it| self.running_version(it).is_some_and(|version| !Feature::EtcdMember.in_version(&version));
         match of_machines.unwrap_or_else(|| self.object.spec.storage()) {

@@ -194,6 +194,8 @@ fn needs_live_reads(observed: &Observed, step: &Step) -> bool {
         Step::RemoveFinalizer { .. } => pooled::uses_pool(&observed.remote),
         // The control plane may have let the Machine go just before the address was in the status.
         Step::RecordCleanUp { .. } | Step::WaitForDeletion => observed.of_control_plane(),
+        // A Machine that the cache does not show yet may still be a member of etcd.
+        Step::CleanUp => observed.machine.is_none(),
         _ => false,
     }
 }

@@ -58,3 +58,8 @@ fn r34_a_controller_is_not_cleaned_while_its_control_plane_holds_the_machine() {
     observed.machine.as_mut().unwrap().annotations.clear();
     assert_eq!(decide(&observed), Step::CleanUp);
 }
+
+#[test]
+fn r34_a_host_is_not_cleaned_only_because_the_cache_lacks_its_machine() {
+    assert!(plan(&deleting(json!({"machine": null}))).disruptive);
+}
