@@ -90,7 +90,8 @@ async fn substitute(machine: &Machine, k0s: &K0s) -> Result<()> {
     let there = machine.exec("ctr -n k8s.io images ls -q").await?;
     for name in listed.stdout.lines() {
         let repository = repository(name);
-        if repository.ends_with(METRICS_SERVER) {
+        // Older versions also list the images of network providers that are not used.
+        if [METRICS_SERVER, "/calico-", "/cni-node"].iter().any(|unused| repository.contains(unused)) {
             continue;
         }
         let Some(ours) = there.lines().find(|ours| self::repository(ours) == repository) else {

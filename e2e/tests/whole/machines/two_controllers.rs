@@ -29,8 +29,7 @@ fn without_kubelets(mut objects: Vec<Value>) -> Vec<Value> {
     });
     for object in objects.iter_mut().filter(|object| object["kind"] == "K0sControlPlane") {
         object["spec"]["replicas"] = json!(1);
-        object["spec"]["k0sConfigSpec"]["args"] =
-            json!(["--ignore-pre-flight-checks", "--disable-components=metrics-server"]);
+        object["spec"]["k0sConfigSpec"]["args"] = json!(["--disable-components=metrics-server"]);
     }
     objects
 }
