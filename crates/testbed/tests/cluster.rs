@@ -125,6 +125,11 @@ async fn a_pod_with_a_pvc_can_be_reached_in_all_ways_and_leaves_nothing_behind()
     apply(&bed.client().await?, &web()).await?;
     bed.kubectl(&["wait", "--for=condition=Ready", "pod/web", "--timeout=60s"])?;
     assert_eq!(bed.kubectl(&["logs", "web"])?, "logged\n");
+    assert_eq!(
+        output("ip", &["route", "get", "10.213.255.1"])?,
+        "",
+        "there is no route to a machine that is gone"
+    );
 
     let path = "jsonpath={.spec.clusterIP} {.status.loadBalancer.ingress[0].ip}";
     let addresses = eventually("waiting for an address of the load balancer", || {

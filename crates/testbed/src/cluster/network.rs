@@ -21,6 +21,8 @@ pub const SERVICE_SUBNET: &str = "10.211.0.0/16";
 pub const KUBERNETES_SERVICE_IP: &str = "10.211.0.1";
 /// The addresses of load balancers.
 pub const LOAD_BALANCER_SUBNET: &str = "10.212.0.0/24";
+/// The addresses of load balancers and machines together.
+const LOAD_BALANCERS_AND_MACHINES: &str = "10.212.0.0/15";
 /// The bridge to which pods are connected.
 pub const BRIDGE: &str = "k0stestbed0";
 /// The nftables table of the test bed.
@@ -52,6 +54,8 @@ pub fn up() -> Result<()> {
     run("ip", &["link", "set", BRIDGE, "up"])?;
     // This computer accepts packets for load balancers, and kube-proxy forwards them to the pods.
     run("ip", &["route", "add", "local", LOAD_BALANCER_SUBNET, "dev", "lo"])?;
+    // Managers go on calling machines that have been removed. That must not leave this computer by its default route.
+    run("ip", &["route", "replace", "unreachable", LOAD_BALANCERS_AND_MACHINES])?;
     if forwarding().contains("policy drop") {
         for rule in ACCEPT_RULES {
             run("iptables", &[&["-w", "-I", "FORWARD"][..], &rule].concat())?;
@@ -69,6 +73,7 @@ pub fn up() -> Result<()> {
 pub fn down() {
     let _ = run("ip", &["link", "delete", BRIDGE]);
     let _ = run("ip", &["route", "delete", "local", LOAD_BALANCER_SUBNET, "dev", "lo"]);
+    let _ = run("ip", &["route", "delete", "unreachable", LOAD_BALANCERS_AND_MACHINES]);
     if forwarding().contains(BRIDGE) {
         for rule in ACCEPT_RULES {
             let _ = run("iptables", &[&["-w", "-D", "FORWARD"][..], &rule].concat());
