@@ -36,7 +36,14 @@ impl World {
         management.apply_crds(&testbed::cluster_api::crds()?).await?;
         management.apply_crds_dir(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../crds")).await?;
         let (client, workload_client) = (management.client().await?, workload.client().await?);
-        Ok(Self { management, workload, client, workload_client })
+        let world = Self { management, workload, client, workload_client };
+        // The API server sets up the storage of a kind at its first use, and has clients retry until then. Otherwise
+        // the controller that a test does not wait for would still be starting when the test expects silence.
+        for kind in ["K0sWorkerConfig", "K0sControllerConfig"] {
+            let (api, selected) = (world.api("default", kind), ListParams::default().labels("any").limit(1));
+            until(async || Ok(api.list(&selected).await.ok())).await?;
+        }
+        Ok(world)
     }
 
     pub async fn apply(&self, objects: &[Value]) -> Result<()> {
