@@ -27,81 +27,81 @@ use support::{Fleet, TestRun};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
-    match std::env::var("K0SMOTRON_SCENARIO").unwrap_or_default().as_str() {
-        "" => Box::pin(all_scenarios()).await,
-        "machines" => Box::pin(only_the_control_plane_on_machines()).await,
-        "two-controllers" => Box::pin(only_two_controllers()).await,
-        other => bail!("K0SMOTRON_SCENARIO={other}: set it to `machines` or `two-controllers`, or unset it"),
+    let scenario = std::env::var("K0SMOTRON_SCENARIO").unwrap_or_default();
+    let run = TestRun::start().await?;
+    match scenario.as_str() {
+        "" => Box::pin(all_scenarios(&run)).await?,
+        "hosted" => Box::pin(hosted(&run)).await?,
+        "machines" => Box::pin(on_machines(&run)).await?,
+        "two-controllers" => Box::pin(two_controllers(&run)).await?,
+        other => {
+            bail!("K0SMOTRON_SCENARIO={other}: use `hosted`, `machines` or `two-controllers`, or unset it")
+        }
     }
+    rights::no_manager_lacks_a_right(&run)
+}
+
+/// One after the other: with a dozen API servers on two cores, gaps between writes would say nothing about the managers.
+async fn all_scenarios(run: &TestRun) -> Result<()> {
+    Box::pin(hosted(run)).await?;
+    Box::pin(on_machines(run)).await?;
+    if testbed::is_long_run() {
+        Box::pin(two_controllers(run)).await?;
+    }
+    rights::no_manager_lacks_a_right_and_none_has_one_that_it_never_uses(run).await
+}
+
+async fn hosted(run: &TestRun) -> Result<()> {
+    let fleet = Fleet::start(run, 2).await?;
+    let demo = Demo { name: "first".into(), namespace: "default".into() };
+
+    template::a_cluster_comes_up_from_the_template(run, &fleet, &demo).await?;
+    shown::clusterctl_and_kubectl_show_a_healthy_cluster(run, &demo).await?;
+    template::pods_logs_exec_and_services_work_through_the_hosted_control_plane(run, &demo).await?;
+    let storages = Storages::come_up(run).await?;
+    storages.keep_their_data(run).await?;
+    template::the_pods_of_k0s_are_ready_and_names_resolve(run, &demo).await?;
+    silence::settled_clusters_cost_no_request_and_a_restart_writes_nothing(run, window()).await?;
+
+    tokio::try_join!(
+        troubles::hosted_clusters_report_their_errors_and_recover(run),
+        joining::a_worker_joins_by_hand_with_a_token(run, &fleet),
+    )?;
+
+    // The scenario with errors of a host mostly waits, so scenarios of control planes run at the same time.
+    let control_planes = async {
+        storages.delete(run).await?;
+        // The first scenario is a part of the second one, in which the manager is also killed.
+        if testbed::is_long_run() {
+            etcd::a_hosted_etcd_grows_shrinks_and_recovers_while_a_client_writes(run).await?;
+        }
+        etcd::a_hosted_etcd_survives_while_its_manager_is_killed_repeatedly(run).await
+    };
+    tokio::try_join!(
+        control_planes,
+        hosts::the_errors_of_a_host_are_reported_and_it_recovers(run, &fleet, &demo)
+    )?;
+
+    template::a_deleted_cluster_leaves_nothing_and_its_host_joins_another(run, &fleet, &demo).await?;
+    fleet.stop().await
+}
+
+async fn on_machines(run: &TestRun) -> Result<()> {
+    let fleet = Fleet::start(run, machines::hosts()).await?;
+    let on_machines = OnMachines::comes_up(run, &fleet.machines).await?;
+    let silence = silence::settled_clusters_cost_no_request_and_a_restart_writes_nothing(run, window());
+    on_machines.explain_failure(silence).await?;
+    on_machines.changes_and_is_deleted().await?;
+    fleet.stop().await
+}
+
+async fn two_controllers(run: &TestRun) -> Result<()> {
+    let fleet = Fleet::start(run, 3).await?;
+    machines::two_controllers_without_kubelets(run, &fleet.machines).await?;
+    fleet.stop().await
 }
 
 /// How long settled clusters are watched: longer than all timers of up to a minute.
 fn window() -> Duration {
     Duration::from_secs(if testbed::is_long_run() { 300 } else { 60 })
-}
-
-async fn only_the_control_plane_on_machines() -> Result<()> {
-    let run = TestRun::start().await?;
-    let fleet = Fleet::start(&run, machines::hosts()).await?;
-    let on_machines = OnMachines::comes_up(&run, &fleet.machines).await?;
-    let silence = silence::settled_clusters_cost_no_request_and_a_restart_writes_nothing(&run, window());
-    on_machines.explain_failure(silence).await?;
-    on_machines.changes_and_is_deleted().await?;
-    rights::no_manager_lacks_a_right(&run)?;
-    fleet.stop().await
-}
-
-async fn only_two_controllers() -> Result<()> {
-    let run = TestRun::start().await?;
-    let fleet = Fleet::start(&run, 3).await?;
-    machines::two_controllers_without_kubelets(&run, &fleet.machines).await?;
-    rights::no_manager_lacks_a_right(&run)?;
-    fleet.stop().await
-}
-
-async fn all_scenarios() -> Result<()> {
-    let run = TestRun::start().await?;
-    let fleet = Fleet::start(&run, 2 + machines::hosts()).await?;
-    let demo = Demo { name: "first".into(), namespace: "default".into() };
-
-    template::a_cluster_comes_up_from_the_template(&run, &fleet, &demo).await?;
-    shown::clusterctl_and_kubectl_show_a_healthy_cluster(&run, &demo).await?;
-    template::pods_logs_exec_and_services_work_through_the_hosted_control_plane(&run, &demo).await?;
-    let storages = async {
-        let storages = Storages::come_up(&run).await?;
-        storages.keep_their_data(&run).await?;
-        Ok(storages)
-    };
-    let (storages, on_machines) =
-        tokio::try_join!(storages, OnMachines::comes_up(&run, &fleet.machines[2..]))?;
-    template::the_pods_of_k0s_are_ready_and_names_resolve(&run, &demo).await?;
-    silence::settled_clusters_cost_no_request_and_a_restart_writes_nothing(&run, window()).await?;
-
-    // The scenarios of hosts mostly wait, so scenarios of control planes run at the same time.
-    let hosts = async {
-        joining::a_worker_joins_by_hand_with_a_token(&run, &fleet).await?;
-        tokio::try_join!(
-            storages.delete(&run),
-            hosts::the_errors_of_a_host_are_reported_and_it_recovers(&run, &fleet, &demo)
-        )?;
-        template::a_deleted_cluster_leaves_nothing_and_its_host_joins_another(&run, &fleet, &demo).await
-    };
-    tokio::try_join!(
-        hosts,
-        troubles::hosted_clusters_report_their_errors_and_recover(&run),
-        on_machines.changes_and_is_deleted(),
-    )?;
-
-    // These run alone, because they allow only short gaps between writes.
-    // The first scenario is a part of the second one, in which the manager is also killed.
-    if testbed::is_long_run() {
-        etcd::a_hosted_etcd_grows_shrinks_and_recovers_while_a_client_writes(&run).await?;
-    }
-    etcd::a_hosted_etcd_survives_while_its_manager_is_killed_repeatedly(&run).await?;
-    if testbed::is_long_run() {
-        machines::two_controllers_without_kubelets(&run, &fleet.machines[2..5]).await?;
-    }
-
-    rights::no_manager_lacks_a_right_and_none_has_one_that_it_never_uses(&run).await?;
-    fleet.stop().await
 }
