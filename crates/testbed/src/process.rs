@@ -11,6 +11,10 @@ use anyhow::{Context, Result, anyhow, bail};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
+/// The value of `GOGC`. Most programs of the test bed are written in Go. Tests are short of CPU, not of memory, so garbage
+/// is collected less often.
+pub const GOGC: &str = "300";
+
 /// How long a program runs if nobody stops it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Lifetime {
@@ -45,9 +49,7 @@ impl Program {
                 command
             }
         };
-        // Most of these programs are written in Go. Tests are short of CPU, not of memory, so garbage is collected less
-        // often.
-        command.env("GOGC", "300");
+        command.env("GOGC", GOGC);
         Self { name: name.to_owned(), command, life }
     }
 

@@ -88,6 +88,6 @@ async fn the_kinds_of_cluster_api_are_served_without_its_webhooks() -> Result<()
     let crds: Api<
         k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition,
     > = Api::all(bed.client().await?);
-    assert!(crds.list(&ListParams::default()).await?.items.len() > 10);
+    assert_eq!(crds.list(&ListParams::default()).await?.items.len(), 3);
     Ok(())
 }

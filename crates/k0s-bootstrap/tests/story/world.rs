@@ -1,6 +1,5 @@
 //! A management cluster with Cluster API's kinds and ours, a workload cluster, and the controllers.
 
-use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
@@ -34,7 +33,7 @@ impl World {
         let both = (ControlPlaneOnly::start(), ControlPlaneOnly::start_with(bootstrap_tokens));
         let (management, workload) = tokio::try_join!(both.0, both.1)?;
         management.apply_crds(&testbed::cluster_api::crds()?).await?;
-        management.apply_crds_dir(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../crds")).await?;
+        management.apply_our_crds(&["k0sworkerconfigs", "k0scontrollerconfigs"]).await?;
         let (client, workload_client) = (management.client().await?, workload.client().await?);
         let world = Self { management, workload, client, workload_client };
         // The API server sets up the storage of a kind at its first use, and has clients retry until then. Otherwise

@@ -3,16 +3,19 @@
 use std::time::Duration;
 
 use anyhow::Result;
+use cluster_api::names::LABEL_WATCH_FILTER;
 use serde_json::json;
+use testbed::ControlPlaneOnly;
 
 use crate::actor::State::{Gone, Joining, Voting};
 use crate::actor::condition;
 use crate::objects::is_deleting;
-use crate::world::{World, api_server, template};
+use crate::world::{KIND, World, api_server, template};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_control_plane_is_created_changed_and_deleted() -> Result<()> {
     let server = api_server().await?;
+    a_watch_filter_selects_the_control_plane_and_is_passed_on(&server).await?;
     let world = &mut World::new(&server, "lifecycle", 1, "v1.36.3").await?;
     what_is_missing_is_named_before_any_machine_is_created(world).await?;
     a_paused_control_plane_is_not_scaled(world).await?;
@@ -22,6 +25,25 @@ async fn a_control_plane_is_created_changed_and_deleted() -> Result<()> {
     nothing_is_sent_at_rest_and_nothing_is_written_after_a_restart(world).await?;
     no_machine_is_created_with_another_version_or_without_a_ca(world).await?;
     a_deletion_needs_neither_the_workload_cluster_nor_the_end_of_a_join(world).await
+}
+
+async fn a_watch_filter_selects_the_control_plane_and_is_passed_on(server: &ControlPlaneOnly) -> Result<()> {
+    let mut world = World::new(server, "filtered", 1, "v1.36.3").await?;
+    world.watch_filter = Some("blue".to_owned());
+    let label = |value: &str| json!({"metadata": {"labels": {LABEL_WATCH_FILTER: value}}});
+    world.objects.patch(KIND, "cp", label("blue")).await?;
+    world.settles(1).await?;
+    // Otherwise the other providers, which have the same filter, would ignore these objects.
+    for kind in ["Machine", "RemoteMachine", "K0sControllerConfig"] {
+        let object = world.objects.get(kind, &world.machine(0)).await?;
+        assert_eq!(object["metadata"]["labels"][LABEL_WATCH_FILTER], "blue", "{kind}");
+    }
+    world.objects.patch(KIND, "cp", label("green")).await?;
+    world.edit(json!({"replicas": 2})).await?;
+    world.pass(Duration::from_secs(1)).await?;
+    world.stays(&[Voting]).await?;
+    world.objects.patch(KIND, "cp", label("blue")).await?;
+    world.settles(2).await.map(drop)
 }
 
 async fn what_is_missing_is_named_before_any_machine_is_created(world: &mut World<'_>) -> Result<()> {

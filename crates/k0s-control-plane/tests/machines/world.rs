@@ -25,15 +25,10 @@ pub const KIND: &str = "K0sControlPlane";
 pub async fn api_server() -> Result<ControlPlaneOnly> {
     let server = ControlPlaneOnly::start().await?;
     let mut crds = testbed::cluster_api::crds()?;
-    crds.extend(yaml::read_dir(Path::new("../../crds"))?);
     crds.extend(yaml::read(Path::new("../../e2e/k0s-stand-in/internal/controlplane/manifests/crds.yaml"))?);
-    let needed = "Cluster Machine MachinePool K0sControlPlane K0sControllerConfig RemoteMachine RemoteMachineTemplate \
-                  PooledRemoteMachine EtcdMember ControlNode ClusterConfig";
-    crds.retain(|crd| {
-        crd["spec"]["group"] != "k0smotron.io"
-            && needed.split(' ').any(|kind| crd["spec"]["names"]["kind"] == kind)
-    });
     server.apply_crds(&crds).await?;
+    server.apply_our_crds(&["k0scontrolplanes", "k0scontrollerconfigs"]).await?;
+    server.apply_our_crds(&["remotemachines", "remotemachinetemplates", "pooledremotemachines"]).await?;
     Ok(server)
 }
 
@@ -46,6 +41,7 @@ pub struct World<'a> {
     /// The faults of the manager that runs.
     pub faults: FaultHandle,
     pub starts: usize,
+    pub watch_filter: Option<String>,
     manager: Option<Context>,
 }
 
@@ -99,7 +95,7 @@ impl<'a> World<'a> {
             teardown: false,
         };
         let (prepare, faults) = (Box::new(|_: &FaultHandle| ()), FaultHandle::new());
-        Ok(Self { server, objects, actor, prepare, faults, starts: 0, manager: None })
+        Ok(Self { server, objects, actor, prepare, faults, starts: 0, watch_filter: None, manager: None })
     }
 
     /// Starts a manager that shares nothing with the one before.
@@ -111,7 +107,10 @@ impl<'a> World<'a> {
         self.faults = FaultHandle::new();
         (self.prepare)(&self.faults);
         let client = self.server.faulty_client(USERS[0], &["system:masters"], &self.faults).await?;
-        let scope = Scope { namespaces: vec![self.objects.namespace.clone()], watch_filter: None };
+        let scope = Scope {
+            namespaces: vec![self.objects.namespace.clone()],
+            watch_filter: self.watch_filter.clone(),
+        };
         let context =
             Context::new(client, scope, Metrics::default(), CancellationToken::new(), Duration::ZERO);
         context.watch_clusters();

@@ -1,7 +1,6 @@
 //! What the tests need: an API server with CRDs and controller manager, a namespace, managers, and a kubelet that runs
 //! no pods but reports that they are Ready.
 
-use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
@@ -46,14 +45,8 @@ impl World {
     /// With the CRDs of Cluster API, and with the controller of K0smotronControlPlanes.
     pub async fn with_cluster_api() -> Result<Self> {
         let server = server().await?;
-        let watched =
-            ["clusters.", "machines.", "machinepools."].map(|kind| format!("{kind}cluster.x-k8s.io"));
-        let crds = testbed::cluster_api::crds()?;
-        let crds: Vec<_> = crds
-            .into_iter()
-            .filter(|crd| watched.iter().any(|name| crd["metadata"]["name"] == name.as_str()))
-            .collect();
-        server.apply_crds(&crds).await?;
+        server.apply_crds(&testbed::cluster_api::crds()?).await?;
+        server.apply_our_crds(&["k0smotroncontrolplanes", "remoteclusters"]).await?;
         Self::on(Arc::new(server), NAMESPACE, true).await
     }
 
@@ -205,7 +198,7 @@ async fn server() -> Result<ControlPlaneOnly> {
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     let options = ControlPlaneOptions { controller_manager: true, ..ControlPlaneOptions::default() };
     let server = ControlPlaneOnly::start_with(options).await?;
-    server.apply_crds_dir(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../crds")).await?;
+    server.apply_our_crds(&["clusters", "jointokenrequests"]).await?;
     Ok(server)
 }
 

@@ -1,6 +1,5 @@
 //! A management cluster and a workload cluster, and what the controller of hosted control planes would write.
 
-use std::path::Path;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
@@ -38,7 +37,7 @@ pub async fn a_workload_cluster() -> Result<ControlPlaneOnly> {
 impl World {
     pub async fn new() -> Result<Self> {
         let (management, workload) = tokio::try_join!(ControlPlaneOnly::start(), a_workload_cluster())?;
-        management.apply_crds_dir(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../../crds")).await?;
+        management.apply_our_crds(&["clusters", "jointokenrequests"]).await?;
         let (client, workload_client) = (management.client().await?, workload.client().await?);
         Ok(Self { management, workload, client, workload_client })
     }

@@ -28,6 +28,14 @@ fn crd(served: &str) -> Value {
     })
 }
 
+async fn with_racks() -> Result<Bed> {
+    let bed = Bed::with(Bundle::ControlPlane).await?;
+    bed.install_cluster_api().await?;
+    bed.server.apply_crds(&[crd("v1")]).await?;
+    bed.namespace("racks").await?;
+    Ok(bed)
+}
+
 /// Creates a Cluster with its infrastructure object and its control plane. The Cluster refers to the former as `kind`.
 async fn create(bed: &Bed, name: &str, kind: &str, version: &str) -> Result<()> {
     let metadata =
@@ -66,10 +74,7 @@ async fn until_it_has_an_endpoint(bed: &Bed, name: &str, version: &str) -> Resul
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn k_25_infrastructure_gets_the_address_after_its_provider_has_changed_the_api_version() -> Result<()> {
-    let bed = Bed::with(Bundle::ControlPlane).await?;
-    bed.install_cluster_api().await?;
-    bed.server.apply_crds(&[crd("v1")]).await?;
-    bed.namespace("racks").await?;
+    let bed = with_racks().await?;
     let manager = bed.manager("racks", Bundle::ControlPlane, &[])?;
     manager.until_ready().await?;
     create(&bed, "before", "Rack", "v1").await?;
@@ -86,10 +91,7 @@ async fn k_25_infrastructure_gets_the_address_after_its_provider_has_changed_the
 /// A kind has thousands of spellings, and a cache for each would exhaust the memory of the manager.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn another_spelling_of_an_infrastructure_kind_starts_no_watch() -> Result<()> {
-    let bed = Bed::with(Bundle::ControlPlane).await?;
-    bed.install_cluster_api().await?;
-    bed.server.apply_crds(&[crd("v1")]).await?;
-    bed.namespace("racks").await?;
+    let bed = with_racks().await?;
     let _manager = bed.manager("racks", Bundle::ControlPlane, &[])?;
     create(&bed, "wrong", "rAck", "v1").await?;
     eventually("its control plane is created", || async { Ok(bed.secrets("racks").await? > 0) }).await?;

@@ -57,8 +57,7 @@ impl World {
     pub async fn new() -> Self {
         let bed = ControlPlaneOnly::start().await.unwrap();
         bed.apply_crds(&testbed::cluster_api::crds().unwrap()).await.unwrap();
-        let crds = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../../crds");
-        bed.apply_crds_dir(&crds).await.unwrap();
+        bed.apply_our_crds(&["remotemachines", "pooledremotemachines", "remoteclusters"]).await.unwrap();
         let client = bed.client().await.unwrap();
         let world = Self { bed, client };
         let namespace = Namespace {

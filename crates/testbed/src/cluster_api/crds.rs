@@ -6,19 +6,20 @@ use serde_json::{Value, json};
 use crate::tools::{self, Files};
 use crate::yaml;
 
-/// The CRDs of Cluster API without conversion webhooks. Only the storage version is served, because without
-/// conversion other versions would have fields with wrong names.
+/// The CRDs of Cluster API that our controllers read. They have only their storage version, because without conversion
+/// webhooks other versions would have fields with wrong names.
 pub fn crds() -> Result<Vec<Value>> {
     let root = tools::files(Files::ClusterApi)?.join("core/config/crd");
     let labels = labels(&root)?;
-    let mut crds = yaml::read_dir(&root.join("bases"))?;
+    let mut crds = Vec::new();
+    for plural in ["clusters", "machines", "machinepools"] {
+        crds.extend(yaml::read(&root.join(format!("bases/cluster.x-k8s.io_{plural}.yaml")))?);
+    }
     for crd in &mut crds {
         let spec = crd["spec"].as_object_mut().context("a CustomResourceDefinition without spec")?;
         spec.remove("conversion");
         let versions = spec.get_mut("versions").and_then(Value::as_array_mut).context("spec.versions")?;
-        for version in versions {
-            version["served"] = version["storage"].clone();
-        }
+        versions.retain(|version| version["storage"] == true);
         for (name, value) in &labels {
             crd["metadata"]["labels"][name] = json!(value);
         }

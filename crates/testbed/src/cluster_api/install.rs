@@ -7,6 +7,9 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
+use k8s_openapi::api::apps::v1::Deployment;
+use kube::api::ListParams;
+use kube::{Api, ResourceExt};
 use serde_json::json;
 
 use crate::Cluster;
@@ -174,17 +177,20 @@ pub fn clusterctl(cluster: &Cluster, args: &[&str]) -> Result<String> {
 
 /// Waits until the Deployments of a namespace are Available.
 pub async fn available(cluster: &Cluster, namespace: &str) -> Result<()> {
+    let deployments: Api<Deployment> = Api::namespaced(cluster.client().await?, namespace);
+    let is_available = |one: &Deployment| {
+        let mut conditions = one.status.iter().flat_map(|status| status.conditions.iter().flatten());
+        conditions.any(|it| it.type_ == "Available" && it.status == "True")
+    };
     let start = Instant::now();
     loop {
-        let path =
-            "{range .items[*]}{.metadata.name}={.status.conditions[?(@.type==\"Available\")].status} {end}";
-        let query = format!("jsonpath={path}");
-        let found = cluster.kubectl(&["get", "deployments", "-n", namespace, "-o", &query])?;
-        if !found.trim().is_empty() && found.split_whitespace().all(|one| one.ends_with("=True")) {
+        let all = deployments.list(&ListParams::default()).await?.items;
+        let others: Vec<_> = all.iter().filter(|one| !is_available(one)).map(ResourceExt::name_any).collect();
+        if !all.is_empty() && others.is_empty() {
             return Ok(());
         }
         if start.elapsed() > Duration::from_mins(3) {
-            bail!("Deployments in namespace {namespace} are not Available: {found}");
+            bail!("Deployments in namespace {namespace} are not Available: {others:?}");
         }
         tokio::time::sleep(Duration::from_millis(250)).await;
     }
@@ -198,6 +204,7 @@ fn core_image() -> Result<PathBuf> {
     let manager = tools::path(Tool::ClusterApiManager)?;
     ImageBuilder::new(CORE_IMAGE)
         .file(&manager, "/manager", 0o755)
+        .env("GOGC", crate::process::GOGC)
         .directory("/tmp", 0o1777)
         .entrypoint(["/manager"])
         .user("65532:65532")

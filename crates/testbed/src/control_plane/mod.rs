@@ -115,6 +115,20 @@ impl ControlPlaneOnly {
         self.apply_crds(&yaml::read_dir(dir)?).await
     }
 
+    /// Applies those CRDs of this project that have one of these plurals. A large CRD costs the API server about as much
+    /// as its own start, so tests name what they need.
+    pub async fn apply_our_crds(&self, plurals: &[&str]) -> Result<()> {
+        let mut crds = Vec::new();
+        for entry in std::fs::read_dir(concat!(env!("CARGO_MANIFEST_DIR"), "/../../crds"))? {
+            let file = entry?.path();
+            if plurals.iter().any(|plural| file.file_prefix().is_some_and(|prefix| prefix == *plural)) {
+                crds.extend(yaml::read(&file)?);
+            }
+        }
+        anyhow::ensure!(crds.len() == plurals.len(), "crds/ lacks one of {plurals:?}");
+        self.apply_crds(&crds).await
+    }
+
     /// Applies CRDs and waits until they are served.
     pub async fn apply_crds(&self, crds: &[Value]) -> Result<()> {
         apply_crds(&self.client().await?, crds).await

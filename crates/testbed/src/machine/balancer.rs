@@ -88,6 +88,8 @@ fn config(address: Ipv4Addr, ports: &[u16], hosts: &[Ipv4Addr]) -> String {
 /// The package starts a service and enables it for the next boot; both are undone. An HAProxy that was there before
 /// is left alone.
 fn install() -> Result<()> {
+    static ONE_AT_A_TIME: std::sync::Mutex<()> = std::sync::Mutex::new(());
+    let _turn = ONE_AT_A_TIME.lock();
     if Path::new(HAPROXY).exists() {
         return Ok(());
     }

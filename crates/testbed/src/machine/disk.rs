@@ -45,6 +45,8 @@ pub(super) fn write_files(
     disk.write("/etc/hosts", &hosts(record), 0o644)?;
     disk.write("/etc/machine-id", "", 0o444)?;
     disk.write("/etc/resolv.conf", &resolver(network)?, 0o644)?;
+    let environment = format!("[Manager]\nDefaultEnvironment=GOGC={}\n", crate::process::GOGC);
+    disk.write("/etc/systemd/system.conf.d/go.conf", &environment, 0o644)?;
     if !options.authorized_keys.is_empty() {
         let lines = options.authorized_keys.join("\n") + "\n";
         disk.write("/root/.ssh/authorized_keys", &lines, 0o600)?;

@@ -78,8 +78,9 @@ pub async fn up(
     list(state)
 }
 
-/// Removes the fleet in `state`, if there is one.
+/// Removes the fleet in `state`, if there is one, and the machines of processes that were killed.
 pub async fn down(state: &Path) -> Result<()> {
+    super::sweep().await?;
     let name = network_name(state)?;
     if registry::find(&name)?.is_some() {
         Network::attach(&name)?.remove().await?;

@@ -24,7 +24,7 @@ pub(super) fn generate(file: &Path, kind: &str, comment: &str) -> Result<()> {
 }
 
 /// Generates the key pair unless it exists, and returns the public key.
-pub(super) fn ensure_pair(file: &Path) -> Result<String> {
+pub fn ensure_pair(file: &Path) -> Result<String> {
     if !file.exists() {
         generate(file, "ed25519", "testbed")?;
     }

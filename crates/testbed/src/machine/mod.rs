@@ -15,7 +15,7 @@ mod firewall;
 pub mod fleet;
 mod host;
 mod inside;
-mod keys;
+pub mod keys;
 mod mounts;
 mod network;
 mod oci;
