@@ -156,6 +156,7 @@ fn undo(job: &Job, leave: Leave) -> CleanUp {
         working_dir: "/etc/k0smotron".to_owned(),
         facts: job.payload.facts.clone(),
         commands: None,
+        pooled: false,
         leave,
         limit: Duration::from_mins(1),
     }

@@ -441,3 +441,39 @@ async fn r4_data_that_the_commands_of_the_user_leave_behind_is_noticed() {
     // A manager that was restarted comes to the same conclusion.
     assert!(matches!(clean_up(&access, &partial).await, Ok(CleanedUp::NotOurs { in_use: true, .. })));
 }
+
+#[tokio::test]
+async fn r4_a_pooled_host_keeps_no_file_of_the_bootstrap_after_the_commands_of_the_user() {
+    let host = Host::start();
+    host.add_k0s();
+    let (access, job) = (access(&host, host.port), job_of("uid-1", worker("")));
+    for pooled in [true, false] {
+        run(&access, &job).await.unwrap();
+        let commands = Some(vec!["k0s stop; k0s reset".to_owned()]);
+        clean_up(&access, &CleanUp { commands, pooled, ..undo(&job) }).await.unwrap();
+        assert_eq!(host.test("[ -e /etc/k0s.token ]"), !pooled);
+    }
+}
+
+#[tokio::test]
+async fn a_host_with_the_database_of_a_former_cluster_is_used_only_after_a_reset() {
+    let host = Host::start();
+    host.add_k0s();
+    host.sh("mkdir -p /var/lib/k0s/etcd/member");
+    let (access, job) = (access(&host, host.port), job_of("uid-1", worker("")));
+    let failure = run(&access, &job).await.unwrap_err();
+    assert_eq!(failure.reason, Reason::HostNotClean);
+    assert!(failure.message.contains("k0s reset --data-dir /var/lib/k0s"), "{failure}");
+    run(&access, &forced(&access, job).await).await.unwrap();
+    assert!(!host.test("[ -e /var/lib/k0s/etcd ]"));
+}
+
+#[tokio::test]
+async fn a_database_that_the_reset_of_another_data_directory_leaves_is_not_used() {
+    let host = Host::start();
+    host.add_k0s();
+    host.sh("mkdir -p /var/lib/k0s/etcd/member; /usr/local/bin/k0s install worker --data-dir /opt/other");
+    let access = access(&host, host.port);
+    let job = forced(&access, job_of("uid-1", worker(""))).await;
+    assert!(run(&access, &job).await.unwrap_err().message.contains("database of a former cluster"));
+}

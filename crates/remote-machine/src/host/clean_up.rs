@@ -33,6 +33,9 @@ pub struct CleanUp {
     pub facts: CleanUpFacts,
     /// The user's own commands instead of the built-in clean-up.
     pub commands: Option<Vec<String>>,
+    /// The host may serve another cluster next, so the files of the bootstrap, which can hold secrets, are removed
+    /// after those commands too.
+    pub pooled: bool,
     /// Whether a controller leaves the etcd cluster first.
     pub leave: Leave,
     /// Time limit for the whole clean-up.
@@ -170,7 +173,12 @@ pub(super) async fn built_in(
 
 /// The user's own commands. All of them are run, and their failures are collected. Until all succeed, the host keeps
 /// its mark, so the next attempt runs them again.
-async fn custom(shell: &Shell<'_>, undo: &Undo<'_>, commands: &[String]) -> Result<Vec<String>, Failure> {
+async fn custom(
+    shell: &Shell<'_>,
+    undo: &Undo<'_>,
+    commands: &[String],
+    pooled: bool,
+) -> Result<Vec<String>, Failure> {
     let mut failures = Vec::new();
     for (index, command) in commands.iter().enumerate() {
         let output = shell.run(&undo.script(&[("COMMAND", command)], USER), &[], undo.limit).await?;
@@ -183,7 +191,7 @@ async fn custom(shell: &Shell<'_>, undo: &Undo<'_>, commands: &[String]) -> Resu
     if !failures.is_empty() {
         return Err(Failure::new(Reason::CleanUpFailed, failures.join("; ")));
     }
-    undo.clean(shell, &[("BROUGHT", "no"), ("FILES", "")], SWEEP).await
+    undo.clean(shell, &[("BROUGHT", if pooled { "yes" } else { "no" }), ("FILES", "")], SWEEP).await
 }
 
 impl Undo<'_> {
@@ -205,7 +213,7 @@ impl Undo<'_> {
         }
         let facts = job.facts.clone().or_of_service(found.command.as_deref());
         let remarks = if let Some(commands) = &job.commands {
-            let remarks = custom(shell, self, commands).await?;
+            let remarks = custom(shell, self, commands, job.pooled).await?;
             if has_k0s(&find_owner(shell, self, &facts, true).await?) {
                 return Ok(CleanedUp::K0sLeft(remarks));
             }

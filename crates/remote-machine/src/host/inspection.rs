@@ -47,6 +47,8 @@ pub struct Inspection {
     pub hidden: bool,
     /// The data directory of k0s is not empty. Only a clean-up looks at it.
     pub data: bool,
+    /// The data directory that the bootstrap would use, if it has the database of a cluster.
+    pub database: Option<String>,
     /// When the mark was written, in seconds since 1970.
     pub since: Option<String>,
     /// The script that cleans the host.
@@ -101,6 +103,7 @@ impl Inspection {
                 "owner" => found.owner = Some(value),
                 "hidden" => found.hidden = true,
                 "data" => found.data = true,
+                "database" => found.database = Some(value),
                 "since" => found.since = Some(value),
                 "clean-up" => found.clean_up = Some(value),
                 "runs" => found.runs = Some(value),

@@ -125,6 +125,10 @@ impl Run<'_> {
             Verdict::Redo => {
                 clean_up::built_in(&self.shell, &self.undo(), &self.former_facts(&found), Leave::IfRequested)
                     .await?;
+                // The k0s that was removed may have had another data directory.
+                if found.database.is_some() {
+                    judge(&self.inspect().await?, &job.owner, false, None)?;
+                }
                 self.begin().await?;
             }
         }
@@ -141,7 +145,8 @@ impl Run<'_> {
             files.push_str(&file.path);
             files.push('\n');
         }
-        let output = self.shell.run(&self.script(&[], INSPECT), files.as_bytes(), SHORT).await?;
+        let script = self.script(&[("DATA_DIR", self.job.payload.facts.data_dir())], INSPECT);
+        let output = self.shell.run(&script, files.as_bytes(), SHORT).await?;
         let found = Inspection::parse(&output.out).ok_or_else(|| {
             let why = output.err.lines().last().unwrap_or("no output");
             Failure::new(Reason::UploadFailed, format!("cannot inspect the host: {}", redact(why, &[])))
@@ -165,7 +170,7 @@ impl Run<'_> {
             .any(|(_, mark, state)| *state == RunState::Partial && self.job.owner.is(mark));
         match &found.command {
             Some(command) if !ours => CleanUpFacts::of_service(command),
-            _ if !ours => CleanUpFacts::default(),
+            _ if !ours && found.database.is_none() => CleanUpFacts::default(),
             _ => self.job.payload.facts.clone(),
         }
     }

@@ -29,6 +29,10 @@ fn commands(found: &Inspection) -> String {
         commands.push(format!("{k0s} stop"));
         let reset: Vec<String> = facts.reset_args.iter().map(|word| quote_posix(word)).collect();
         commands.push(format!("{k0s} reset {}", reset.join(" ")).trim_end().to_owned());
+    } else if let Some(data_dir) = &found.database {
+        // k0s need not be installed any more.
+        let dir = quote_posix(data_dir);
+        commands.push(format!("k0s reset --data-dir {dir} || rm -rf {dir}/etcd {dir}/db {dir}/pki"));
     }
     // Not the whole directory: if the working directory is /var, for example, it is /var/run, which others use too.
     let mut removal = vec!["rm -rf /var/lib/k0smotron".to_owned()];

@@ -71,8 +71,11 @@ fn used(found: &Inspection, owner: &Owner) -> Option<String> {
     if let Some(mark) = found.foreign_mark(owner) {
         return Some(format!("the host belongs to {}", Named(mark)));
     }
-    let service = found.services.first()?;
-    Some(format!("a k0s service ({service}) is installed there"))
+    if let Some(service) = found.services.first() {
+        return Some(format!("a k0s service ({service}) is installed there"));
+    }
+    // A first controller would start with it, and serve the Secrets of another cluster.
+    Some(format!("{} has the database of a former cluster", found.database.as_ref()?))
 }
 
 #[cfg(test)]

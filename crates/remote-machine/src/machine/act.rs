@@ -158,6 +158,7 @@ fn clean_up_job(observed: &Observed) -> CleanUp {
         working_dir: spec.effective_working_dir().to_owned(),
         facts,
         commands: spec.clean_up_commands.clone(),
+        pooled: super::pooled::uses_pool(&observed.remote),
         leave: leave(observed),
         limit: spec.deadlines().clean_up,
     }

@@ -1,10 +1,10 @@
 //! The deletion of a RemoteMachine: rules 1 to 5 of [`super::decide()`].
 
 use api::remote_machine::CleanUpPolicy;
-use cluster_api::names::{ANNOTATION_CONTROL_PLANE_HOOK, ANNOTATION_DELETE_FOR_MOVE};
+use cluster_api::names::ANNOTATION_DELETE_FOR_MOVE;
 
 use super::decide::{Step, longest_wait, missing_access, remaining, trusts_first_key};
-use super::observe::Observed;
+use super::observe::{MachineFacts, Observed};
 use super::{pooled, retry};
 use crate::failure::{Failure, Reason};
 use crate::host::Leave;
@@ -42,11 +42,7 @@ fn on_host(observed: &Observed) -> Step {
     if !observed.touched_host() {
         return remove_finalizer("nothing was ever sent to the host", false);
     }
-    if observed
-        .machine
-        .as_ref()
-        .is_some_and(|one| one.annotations.contains_key(ANNOTATION_CONTROL_PLANE_HOOK))
-    {
+    if observed.machine.as_ref().is_some_and(MachineFacts::is_held) {
         return Step::WaitForControlPlane;
     }
     let skips = observed.requested(SKIP_CLEAN_UP) || spec.effective_clean_up_policy() == CleanUpPolicy::Skip;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::remote_machine::RemoteMachine;
-use cluster_api::names::LABEL_CLUSTER_NAME;
+use cluster_api::names::{ANNOTATION_CONTROL_PLANE_HOOK, LABEL_CLUSTER_NAME};
 use cluster_api::{Cluster, Machine, ValidationError, machine_owner};
 use jiff::Timestamp;
 use reconcile::{Controller as _, Entry, Key, Reconcile};
@@ -78,6 +78,14 @@ pub struct MachineFacts {
     pub ours: bool,
 }
 
+impl MachineFacts {
+    /// Whether its host may still be a member of etcd. A control plane restores the hook of a Machine that stays.
+    pub(super) fn is_held(&self) -> bool {
+        self.annotations.contains_key(ANNOTATION_CONTROL_PLANE_HOOK)
+            || (self.of_control_plane && !self.deleting)
+    }
+}
+
 /// What is used of a Cluster.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
@@ -131,6 +139,14 @@ pub(super) async fn observe(
     let owner = machine_owner(&remote.metadata).map(|owner| owner.name.to_owned());
     let machine = match &owner {
         Some(name) => reconcile.get_here(&controller.machines, name).await?,
+        // A restore or `kubectl replace` may have removed the owner reference.
+        None if remote.metadata.deletion_timestamp.is_some() => {
+            reconcile.list_here(&controller.machines, &[]).await?.into_iter().find(|machine| {
+                let reference = &machine.fact.spec.infrastructure_ref;
+                reference.is("infrastructure.cluster.x-k8s.io", "RemoteMachine", &reconcile.key.name)
+                    && Some(machine_facts(machine)).is_some_and(|it| it.of_control_plane || it.is_held())
+            })
+        }
         None => None,
     };
     let cluster_name = machine

@@ -251,6 +251,8 @@ fn run(observed: &Observed, step: &Step, live: Option<RunStatus>) -> Option<RunS
         {
             run.phase = Some("Failed".to_owned());
         }
+        // A control plane holds a deleted Machine for as long as the phase says that commands run.
+        _ if matches!(step, Step::Refuse(_)) && run.phase.is_some() => run.phase = Some("Failed".to_owned()),
         _ => {}
     }
     Some(run)

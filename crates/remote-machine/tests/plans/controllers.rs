@@ -63,3 +63,18 @@ fn r34_a_controller_is_not_cleaned_while_its_control_plane_holds_the_machine() {
 fn r34_a_host_is_not_cleaned_only_because_the_cache_lacks_its_machine() {
     assert!(plan(&deleting(json!({"machine": null}))).disruptive);
 }
+
+#[test]
+fn r34_a_controller_is_not_cleaned_while_its_machine_stays_although_that_has_lost_its_hook() {
+    let step = |deleted| decide(&deleting(json!({"machine": {"ofControlPlane": true, "deleting": deleted}})));
+    assert_eq!([false, true].map(step), [Step::WaitForControlPlane, Step::CleanUp]);
+}
+
+#[test]
+fn a_bootstrap_that_cannot_go_on_is_not_shown_as_running() {
+    let mut observed = with(json!({}));
+    observed.remote.status = plan(&observed).status;
+    observed.remote.status.as_mut().unwrap().run.as_mut().unwrap().phase = Some("Running".to_owned());
+    observed.remote.spec.address = None;
+    assert_eq!(plan(&observed).status.unwrap().run.unwrap().phase.unwrap(), "Failed");
+}

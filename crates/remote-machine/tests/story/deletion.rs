@@ -2,9 +2,10 @@
 
 use std::time::{Duration, Instant};
 
+use cluster_api::names::ANNOTATION_CONTROL_PLANE_HOOK as HOOK;
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt as _;
-use kube::api::{Api, DeleteParams};
+use kube::api::{Api, DeleteParams, Patch, PatchParams};
 use serde_json::json;
 
 use crate::support::cable::Cable;
@@ -41,6 +42,18 @@ async fn r5_a_deletion_ends_or_a_condition_tells_why_it_does_not() {
     world.gone("middle").await;
     assert!(started.elapsed() < Duration::from_secs(15));
     assert!(!host.test("pgrep -f 'sleep [1]000' > /dev/null || [ -e /etc/k0smotron ]"));
+
+    // a control plane holds the Machine, and the RemoteMachine has lost its owner reference.
+    world.machine("member", &host, cable.port, &[SENTINEL], json!({})).await;
+    world.ready("member").await;
+    let (merge, metadata) = (PatchParams::default(), |fields| Patch::Merge(json!({ "metadata": fields })));
+    machines.patch("member", &merge, &metadata(json!({"annotations": {HOOK: ""}}))).await.unwrap();
+    world.remotes().patch("member", &merge, &metadata(json!({"ownerReferences": null}))).await.unwrap();
+    world.delete("member").await;
+    let message = world.wait_for("member", "Deleting", "True", "CleaningUp").await;
+    assert!(message.contains("member of etcd"), "{message}");
+    machines.patch("member", &merge, &metadata(json!({"annotations": {HOOK: null}}))).await.unwrap();
+    world.gone("member").await;
 
     // The host does not answer. The clean-up is repeated until the user sets an annotation, or skipped because of the
     // spec.

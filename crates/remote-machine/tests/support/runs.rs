@@ -62,6 +62,7 @@ pub fn undo(job: &Job) -> CleanUp {
         working_dir: job.working_dir.clone(),
         facts: job.payload.facts.clone(),
         commands: None,
+        pooled: false,
         leave: Leave::IfRequested,
         limit: Duration::from_secs(30),
     }
