@@ -44,6 +44,14 @@ fn each_error_names_field_value_and_remedy() {
             json!({"k0sConfigSpec": {"provisioner": {"platform": "windows"}}}),
             "spec.k0sConfigSpec.provisioner.platform: ",
         ),
+        (
+            json!({"k0sConfigSpec": {"k0s": {"spec": {"storage": {"etcd": {"extraArgs": {"force-new-cluster": "true"}}}}}}}),
+            r#"spec.k0sConfigSpec.k0s.spec.storage.etcd.extraArgs: "force-new-cluster": would make"#,
+        ),
+        (
+            json!({"k0sConfigSpec": {"k0s": {"spec": {"storage": {"etcd": {"rawArgs": ["--force-new-cluster"]}}}}}}),
+            r#"spec.k0sConfigSpec.k0s.spec.storage.etcd.rawArgs: "force-new-cluster": would make"#,
+        ),
         (json!({"machineTemplate": {}}), "spec.machineTemplate.spec.infrastructureRef: is required"),
         (
             json!({"machineTemplate": machine}),

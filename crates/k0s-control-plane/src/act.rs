@@ -23,6 +23,8 @@ pub enum Action {
     SetLeave(String, bool),
     SignalLeave(String),
     DeleteControlNode(String),
+    /// This is the name of the lease.
+    DeleteLease(String),
     /// Delete EtcdMember, lease and ControlNode.
     CleanUp(String),
 }
@@ -65,6 +67,12 @@ pub async fn act(
         Action::SignalLeave(name) => workload().await?.signal_leave(control_node(name)?).await.required()?,
         Action::DeleteControlNode(name) => {
             workload().await?.delete_control_node(control_node(name)?).await.required()?;
+        }
+        Action::DeleteLease(name) => {
+            let lease =
+                observed.controllers().and_then(|shown| shown.leases.iter().find(|it| it.name == *name));
+            let lease = lease.with_context(|| format!("there is no lease {name}"))?;
+            workload().await?.delete_lease(lease).await.required()?;
         }
         Action::CleanUp(name) => clean_up(&workload().await?, &members()?, name).await?,
     }

@@ -46,6 +46,7 @@ pub fn of_step(observed: &Observed, step: &Step) -> (Reason, String) {
                 format!("Machine {name} stays in etcd for now: {}", of_cause(observed, cause).1)
             }
             Members::Release(name) => format!("releasing Machine {name}"),
+            Members::DeleteLease(name) => format!("deleting the lease {name} of a former controller"),
             Members::DeleteAll => "deleting all Machines".to_owned(),
             Members::RemoveFinalizer => "removing the finalizer".to_owned(),
         },
@@ -169,8 +170,8 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
         Cause::CannotBeAsked(name) => (
             reasons::MACHINE_HELD,
             format!(
-                "Machine {name} has joined etcd and has no EtcdMember; restart k0s on its host, or run {} on a healthy \
-                 controller and annotate the Machine with {SKIP_LEAVE}",
+                "Machine {name} has joined etcd and has no complete EtcdMember; restart k0s on its host, or run {} on a \
+                 healthy controller, delete the EtcdMember if there is one, and annotate the Machine with {SKIP_LEAVE}",
                 command(name)
             ),
         ),

@@ -167,9 +167,8 @@ async fn read_machines(
         }
         let config = config_named(object.spec.bootstrap.config_ref.as_ref().map_or("", |it| &it.name));
         let config = found(controller.configs.get(&cached, &config).await);
-        // Whether it has a host decides whether a Machine without a record may go. Nothing else needs a live read.
-        let is_new =
-            crate::annotations::record(object.annotations()) == Record::None && !observed.is_deleting();
+        // Its host decides whether a Machine that has not joined may go. Nothing else needs a live read.
+        let is_new = !object.annotations().contains_key(api::records::JOINED_AT) && !observed.is_deleting();
         let reads = if is_new { reconcile } else { &cached };
         let infrastructure = controller.infrastructure.get(reads, &object.spec.infrastructure_ref).await;
         let infrastructure_read = matches!(infrastructure, Lookup::Found(..) | Lookup::Absent);

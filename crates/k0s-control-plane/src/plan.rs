@@ -106,6 +106,7 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
         Step::WithdrawLeave(name, _) => vec![Effect::Act(Action::SetLeave(name.clone(), false))],
         Step::SignalLeave(name) => vec![Effect::Act(Action::SignalLeave(name.clone()))],
         Step::DeleteControlNode(name) => vec![Effect::Act(Action::DeleteControlNode(name.clone()))],
+        Step::DeleteLease(name) => vec![Effect::Act(Action::DeleteLease(name.clone()))],
         Step::CleanUp(name) => {
             vec![Effect::Act(Action::CleanUp(name.clone())), annotate(machine(name)?, &json!({ HOOK: null }))]
         }

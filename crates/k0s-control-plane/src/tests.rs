@@ -145,7 +145,7 @@ fn changes_that_need_a_rollout_are_reported() {
 #[test]
 fn no_controller_is_created_that_would_not_fit_the_running_cluster() {
     let kine = json!({"storage": {"type": "kine", "kine": {"dataSource": "postgres://db"}}});
-    for k0s in [kine, json!({"network": {"podCIDR": "10.1.0.0/16"}})] {
+    for k0s in [kine, json!({"network": {"podCIDR": "10.1.0.0/16"}}), json!({"api": {"k0sApiPort": 9444}})] {
         let mut observed = with_controllers(1);
         observed.machines[0].config = None;
         edit(&mut observed, json!({"k0sConfigSpec": {"k0s": {"spec": k0s}}}));
@@ -313,4 +313,44 @@ fn a_host_without_an_etcd_member_leaves_at_shutdown_whatever_the_spec_says_now()
     delete_first(&mut observed);
     let [Effect::Patch { patch, .. }] = &plan(&observed).effects[..] else { panic!("it is not recorded") };
     assert_eq!(patch["metadata"]["annotations"][api::records::LEAVES_AT_SHUTDOWN], "true");
+}
+
+#[test]
+fn a_host_whose_bootstrap_succeeds_late_has_its_full_time_to_join() {
+    let mut observed = with_controllers(2);
+    let (now, long_ago) = (observed.now, "2026-01-01T00:00:00Z");
+    shown(&mut observed).members.as_mut().unwrap().pop();
+    let joiner = machine(&mut observed, 1);
+    joiner.annotations_mut().remove(JOINED_AT);
+    joiner.annotations_mut().insert(crate::annotations::JOINING_SINCE.into(), long_ago.into());
+    joiner.metadata.deletion_timestamp = Some(Time(now));
+    for (run, held) in [
+        (json!({"phase": "Failed", "startTime": long_ago}), false),
+        (json!({"phase": "Failed", "startTime": now}), true),
+        (json!({"phase": "Running"}), true),
+        (json!({"phase": "Done", "finishTime": now}), true),
+        (json!({"phase": "Done", "finishTime": long_ago}), false),
+    ] {
+        let host = kept::infrastructure(from_value(json!({"metadata": {}, "status": {"run": run}})).unwrap());
+        observed.machines[1].infrastructure = Some(entry(ObjectMeta::default(), host.unwrap()));
+        assert_eq!(plan(&observed).effects.is_empty(), held, "{run}");
+    }
+}
+
+#[test]
+fn after_a_start_of_the_manager_a_dead_controller_holds_back_the_status_only_for_two_renewals() {
+    let mut observed = with_controllers(3);
+    shown(&mut observed).leases[1].liveness = Liveness::Unknown;
+    assert!(plan(&observed).status.is_none());
+    shown(&mut observed).leases[1].liveness = Liveness::Silent;
+    assert_eq!(plan(&observed).status.unwrap().ready_replicas, Some(2));
+    assert!(is_available(&observed));
+}
+
+#[test]
+fn a_machine_that_joins_is_named_although_the_workload_cluster_does_not_answer() {
+    let mut observed = with_controllers(2);
+    machine(&mut observed, 1).annotations_mut().remove(JOINED_AT);
+    observed.workload = Reach::No("timeout".into());
+    assert!(plan(&observed).conditions[1].message.ends_with("timeout; Machine m1 has not joined yet"));
 }

@@ -82,6 +82,13 @@ pub fn refused_config(observed: &Observed) -> Option<String> {
                 .to_owned(),
         );
     }
+    if let Some(port) = differs("joinPort").and_then(|is| is["joinPort"].as_u64()) {
+        return Some(format!(
+            "spec.k0sConfigSpec.k0s.spec.api.k0sApiPort: {}: a new controller could not join the others at this port; \
+             set it back to {port}",
+            wanted["joinPort"]
+        ));
+    }
     let confirmed =
         observed.object.annotations().get(SAME_DATABASE).is_some_and(|it| wanted["database"] == **it);
     if differs("database").is_some() && !confirmed {
@@ -100,7 +107,10 @@ pub fn refused_config(observed: &Observed) -> Option<String> {
 
 /// What must be the same for all controllers of a cluster.
 pub fn fixed(storage: Storage, config: &ClusterConfig) -> Value {
-    json!({ "storage": storage, "database": k0s::digest(&database(config)), "network": config.network() })
+    json!({
+        "storage": storage, "database": k0s::digest(&database(config)), "network": config.network(),
+        "joinPort": config.join_port(),
+    })
 }
 
 /// The storage with which a Machine was created.

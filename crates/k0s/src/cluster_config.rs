@@ -119,6 +119,12 @@ impl ClusterConfig {
         self.0.insert("spec".to_owned(), spec);
     }
 
+    /// The port of the API through which controllers join.
+    pub fn join_port(&self) -> u16 {
+        let port = self.get("api.k0sApiPort").and_then(|port| u16::try_from(port.as_u64()?).ok());
+        port.filter(|port| *port != 0).unwrap_or(crate::names::JOIN_PORT)
+    }
+
     /// Adds to `spec.api.sans`, which is then sorted and without duplicates.
     pub fn add_sans(&mut self, more: impl IntoIterator<Item = String>) {
         let own = self.get("api.sans").and_then(Value::as_array).cloned().unwrap_or_default();

@@ -75,6 +75,8 @@ pub enum Liveness {
     Fresh,
     /// It was last seen to change between 20 and 60 seconds ago.
     Late,
+    /// It was never seen to change, although two renewals were due.
+    Silent,
     /// It was released, or has not changed for 60 seconds.
     Stale,
     /// It has not been observed long enough.

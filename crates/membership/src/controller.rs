@@ -113,6 +113,7 @@ impl<'a> Controller<'a> {
             }
             _ if self.is_leaving() => Cause::Leaving(self.name()),
             _ if self.liveness == Some(Liveness::Unknown) => Cause::Unobserved(self.name()),
+            Some(member) if member.joined.is_none() => Cause::CannotBeAsked(self.name()),
             _ => Cause::Unhealthy(self.name()),
         }
     }

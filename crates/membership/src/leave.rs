@@ -1,5 +1,7 @@
 //! How the controller of a deleted Machine leaves. Our pre-terminate hook holds the Machine until then (I-10).
 
+use k0s::Liveness;
+
 use crate::controller::{Controller, Role};
 use crate::facts::{Facts, MachineFact, Record, Storage};
 use crate::quorum::Members;
@@ -61,6 +63,7 @@ fn under_way(members: &Members) -> Option<Step> {
         let revocable = leaver.is_deleting()
             && leaver.machine.hook
             && leaver.member.is_some_and(|member| !member.stopping)
+            && leaver.liveness != Some(Liveness::Silent)
             && members.unobserved().is_none();
         return Some(match members.may_remove(leaver) {
             Err(cause) if revocable => Step::WithdrawLeave(leaver.name(), cause),
@@ -100,7 +103,8 @@ impl Members<'_> {
         if leaver.is_deleting() && leaver.machine.skip_leave {
             return Err(leaver.problem());
         }
-        let can_be_asked = leaver.member.is_some()
+        // k0s ignores an EtcdMember whose status it has failed to write.
+        let can_be_asked = leaver.member.is_some_and(|member| member.joined.is_some())
             || match self.facts.storage {
                 Storage::Etcd => false,
                 Storage::EtcdWithoutMembers => leaver.control_node.is_some() && leaver.is_alive(),

@@ -119,21 +119,27 @@ impl<'a> Members<'a> {
         if voters == 1 {
             return Err(Cause::Replacement);
         }
-        if voters == 2 && !leaver.is_dead() {
+        // One that seems dead may have restarted, after which k0s needs a minute to get its lease back. Its etcd may be a
+        // part of the quorum meanwhile.
+        let may_run = !(leaver.is_dead() && leaver.is_leaving());
+        if voters == 2 && may_run {
             self.can_shrink_to_one()?;
         }
         // A lease that is renewed is a committed write, so there is a quorum now, whatever the objects say. They may still
         // show a member that is removed already, which k0s reports only while it is asked to leave.
-        let stops_first = !leaver.is_dead() && self.stops_first().is_some();
-        let needed_of = |voters: usize| match (self.facts.storage.is_etcd(), stops_first) {
+        let stops_first = self.stops_first().is_some();
+        let needed_of = |voters: usize, runs: bool| match (self.facts.storage.is_etcd(), stops_first && runs)
+        {
             (false, _) => 1,
             (true, false) => quorum(voters - 1),
             (true, true) => quorum(voters),
         };
-        if remaining < needed_of(voters) {
-            return Err(Cause::Quorum { remaining, needed: needed_of(voters) });
+        let needed = needed_of(voters, may_run);
+        if remaining < needed {
+            return Err(Cause::Quorum { remaining, needed });
         }
-        if remaining < needed_of(voters + self.hidden_voters()) {
+        // A join may be waiting for the removal of a dead member, so that must not wait for the join in turn.
+        if remaining < needed_of(voters + self.hidden_voters(), !leaver.is_dead()) {
             return Err(self.no_joiner().err().unwrap_or(Cause::Dangling));
         }
         match self.facts.replicas {

@@ -3,9 +3,10 @@
 use std::cmp::{Ordering, Reverse};
 
 use jiff::SignedDuration;
+use k0s::{CONTROLLER_LEASE_PREFIX, Liveness};
 
 use crate::controller::{Controller, Role};
-use crate::facts::{Facts, Record};
+use crate::facts::{Facts, Record, Storage};
 use crate::leave::is_dispensable;
 use crate::quorum::Members;
 use crate::step::{Cause, Step};
@@ -26,7 +27,7 @@ pub fn next(members: &Members) -> Result<Step, Cause> {
             match members.with_role(Role::Former).min_by_key(|one| one.is_deleting()) {
                 Some(former) if former.is_deleting() => Err(Cause::Deleting(former.name())),
                 Some(former) => Err(Cause::Unhealthy(former.name())),
-                None => Ok(Step::Settled),
+                None => Ok(abandoned_lease(members).map_or(Step::Settled, Step::DeleteLease)),
             }
         }
     }
@@ -35,6 +36,14 @@ pub fn next(members: &Members) -> Result<Step, Cause> {
 /// Continues a creation that has begun, so that a crash leaves no duplicates (I-7).
 pub fn create(facts: &Facts) -> Step {
     Step::Create(facts.creating.as_ref().map(|creating| creating.name.clone()))
+}
+
+/// A controller without an EtcdMember runs until its host is stopped, and creates its lease again until then. All
+/// controllers are healthy when this is asked, so no expired lease is theirs.
+fn abandoned_lease(members: &Members) -> Option<String> {
+    let mut expired = members.shown.leases.iter().filter(|lease| lease.liveness == Liveness::Stale);
+    let lease = expired.find(|lease| lease.name.starts_with(CONTROLLER_LEASE_PREFIX))?;
+    matches!(members.facts.storage, Storage::Shared | Storage::EtcdWithoutMembers).then(|| lease.name.clone())
 }
 
 fn none_held(members: &Members) -> Result<(), Cause> {

@@ -39,6 +39,8 @@ pub enum Step {
     Release(String),
     /// Delete this ControlNode, whose Machine is gone.
     DeleteControlNode(String),
+    /// Delete this lease, which has expired and belongs to no Machine.
+    DeleteLease(String),
     /// Delete all Machines and remove our hooks.
     DeleteAll,
     /// Remove the finalizer of the control plane.

@@ -9,7 +9,14 @@ use super::{not_yet, text};
 
 impl Validate for K0sControlPlaneSpec {
     fn errors(&self) -> Vec<ValidationError> {
-        let own = [replicas(self), version(self), strategy(self), infrastructure(self), naming(self)];
+        let own = [
+            replicas(self),
+            version(self),
+            strategy(self),
+            infrastructure(self),
+            naming(self),
+            new_cluster(self),
+        ];
         let config = self.k0s_config_spec.errors("spec.k0sConfigSpec", self.wanted_version());
         own.into_iter().flatten().chain(config).chain(not_yet::control_plane(self)).collect()
     }
@@ -67,6 +74,16 @@ fn strategy(spec: &K0sControlPlaneSpec) -> Option<ValidationError> {
         let remedy = "must be InPlace with --single, because no other controller can take over the data";
         ValidationError::new("spec.updateStrategy", format!("{strategy:?}"), remedy)
     })
+}
+
+fn new_cluster(spec: &K0sControlPlaneSpec) -> Option<ValidationError> {
+    const FLAG: &str = "force-new-cluster";
+    let config = spec.k0s_config_spec.cluster_config().ok()?;
+    let is_set = |field: &&str| config.get(field).is_some_and(|args| args.to_string().contains(FLAG));
+    let field = ["storage.etcd.extraArgs", "storage.etcd.rawArgs"].into_iter().find(is_set)?;
+    let remedy = "would make each controller a cluster of its own when it restarts; remove it here, and set it on one \
+                  host for one start";
+    Some(ValidationError::new(format!("spec.k0sConfigSpec.k0s.spec.{field}"), FLAG, remedy))
 }
 
 fn infrastructure(spec: &K0sControlPlaneSpec) -> Option<ValidationError> {

@@ -45,7 +45,6 @@ fn rank(address: &MachineAddress) -> Option<u8> {
 
 fn url(observed: &Observed, host: &str) -> String {
     let config = observed.host.config.spec.config.cluster_config().ok();
-    let port = config.and_then(|config| u16::try_from(config.get("api.k0sApiPort")?.as_u64()?).ok());
-    let port = port.filter(|port| *port != 0).unwrap_or(k0s::names::JOIN_PORT);
+    let port = config.map_or(k0s::names::JOIN_PORT, |config| config.join_port());
     format!("https://{}", ApiEndpoint { host: host.to_owned(), port: port.into() })
 }

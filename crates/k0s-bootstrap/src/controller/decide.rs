@@ -72,7 +72,8 @@ pub enum Wait {
 /// 8. Keys of the Cluster, or content that the config refers to, are missing: wait.
 /// 9. The cluster was never initialized: wait if another controller has data or the init lock. Otherwise take the
 ///    lock, and then make data that initializes the cluster (C-4).
-/// 10. The storage cannot be shared with another controller: report that.
+/// 10. The storage cannot be shared with another controller, or no K0sControlPlane holds the Machine, so that nobody
+///     would protect the quorum or record the join: report that.
 /// 11. No controller has joined, the workload cluster does not answer, or there is no address to join at: wait.
 /// 12. Make data that joins the cluster.
 pub fn decide(observed: &Observed) -> Step {
@@ -124,7 +125,7 @@ fn after_reads(observed: &Observed, owner: &OwnerFacts) -> Result<Step, HostStep
     has_content(&observed.host)?;
     match start(observed) {
         Start::Initialize => Ok(initialize(observed, &owner.name)),
-        Start::Join => join(observed),
+        Start::Join => join(observed, owner),
     }
 }
 
@@ -140,7 +141,7 @@ fn initialize(observed: &Observed, machine: &str) -> Step {
 }
 
 /// Rules 10 to 12.
-fn join(observed: &Observed) -> Result<Step, HostStep> {
+fn join(observed: &Observed, owner: &OwnerFacts) -> Result<Step, HostStep> {
     let spec = &observed.host.config.spec.config;
     let alone = match spec.cluster_config().map(|config| Storage::of(&config, &spec.args)) {
         Ok(Storage::Single) => Some(("spec.args", "--single")),
@@ -151,6 +152,15 @@ fn join(observed: &Observed) -> Result<Step, HostStep> {
         let remedy = "keeps the data on one host, so this controller cannot join the cluster, which is initialized \
                       already; create a new cluster";
         return Err(HostStep::Reject(vec![ValidationError::new(field, value, remedy)]));
+    }
+    if !owner.held {
+        let remedy = "this Machine belongs to no K0sControlPlane, so it cannot join the cluster, which is initialized \
+                      already; raise spec.replicas of the K0sControlPlane instead";
+        return Err(HostStep::Reject(vec![ValidationError::new(
+            "metadata.ownerReferences",
+            &owner.name,
+            remedy,
+        )]));
     }
     if !observed.peers.iter().any(Peer::is_member) {
         return Ok(Step::Wait(Wait::Member));

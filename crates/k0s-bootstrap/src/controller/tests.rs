@@ -31,7 +31,7 @@ fn changed(role: Value, changes: Value) -> Observed {
     let mut value = json!({
         "now": NOW,
         "config": {"name": "config", "namespace": "ns", "uid": "u1"},
-        "owner": {"name": "m1", "cluster": "c1", "version": "v1.34.1"},
+        "owner": {"name": "m1", "cluster": "c1", "version": "v1.34.1", "held": true},
         "cluster": {"name": "c1", "uid": "u2", "infrastructureProvisioned": true, "endpoint": "10.0.0.1:6443"},
         "missing": [], "missingKeys": [], "peers": [], "lock": "m1",
     });
@@ -63,7 +63,7 @@ fn rule_3_the_token_stays_valid_until_the_controller_has_joined_or_is_released()
     let data = json!({"ours": true, "complete": true, "token": {"id": "abcdef", "expires": NOW}});
     let step = |owner: Value| decide(&joining(json!({"data": data, "owner": owner})));
     assert_eq!(step(json!({"deleting": true})), Step::Host(HostStep::ExtendToken));
-    assert_eq!(step(json!({"deleting": true, "released": true})), Step::Host(HostStep::RemoveToken));
+    assert_eq!(step(json!({"deleting": true, "held": false})), Step::Host(HostStep::RemoveToken));
     assert_eq!(step(json!({"joined": true})), Step::Host(HostStep::RemoveToken));
 }
 
@@ -169,6 +169,13 @@ fn rules_10_to_12_a_join_needs_shared_storage_an_answer_and_an_address() {
     let unknown = json!({"peers": [member("Hostname", "m0")]});
     assert_refused(joining(unknown), "WaitingForController", "https://10.0.0.1:9443");
     assert_eq!(decide(&joining(kine(json!({"dataSource": "postgres://db"})))), Step::MakeData(Start::Join));
+}
+
+#[test]
+fn rule_10_without_a_control_plane_a_controller_can_only_be_the_first() {
+    let alone = json!({"owner": {"held": false}});
+    assert_eq!(decide(&first(alone.clone())), Step::MakeData(Start::Initialize));
+    assert_refused(joining(alone), "InvalidSpec", "K0sControlPlane");
 }
 
 #[test]

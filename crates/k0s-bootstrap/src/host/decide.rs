@@ -111,7 +111,8 @@ fn care_for_token<S: Spec>(facts: &HostFacts<S>, owner: &OwnerFacts) -> HostStep
     let Some(expires) = token.and_then(|token| token.expires) else {
         return HostStep::Settled { next: Next::OnChange };
     };
-    if owner.joined || owner.released {
+    let released = S::ROLE == k0s::Role::Controller && owner.deleting && !owner.held;
+    if owner.joined || released {
         return HostStep::RemoveToken;
     }
     let left = expires.duration_since(facts.now);

@@ -82,8 +82,8 @@ pub struct OwnerFacts {
     pub joined: bool,
     /// It is being deleted.
     pub deleting: bool,
-    /// It is a controller that is being deleted, and its control plane does not hold it any more.
-    pub released: bool,
+    /// It has the pre-terminate hook of a K0sControlPlane.
+    pub held: bool,
     /// Its infrastructure is a RemoteMachine.
     pub remote: bool,
 }
@@ -223,9 +223,7 @@ impl Hosts {
                 cluster: entry.fact.spec.cluster_name.clone(),
                 version: entry.fact.spec.version.clone(),
                 joined: S::joined(&entry.fact),
-                released: S::ROLE == k0s::Role::Controller
-                    && entry.deleting()
-                    && entry.annotation(ANNOTATION_CONTROL_PLANE_HOOK).is_none(),
+                held: entry.annotation(ANNOTATION_CONTROL_PLANE_HOOK).is_some(),
                 deleting: entry.deleting(),
                 remote: crate::is_remote(&entry.fact),
             }));
@@ -238,7 +236,7 @@ impl Hosts {
             cluster: entry.fact.spec.cluster_name.clone(),
             version: entry.fact.spec.template.spec.version.clone(),
             joined: false,
-            released: false,
+            held: false,
             deleting: entry.deleting(),
             remote: false,
         }))

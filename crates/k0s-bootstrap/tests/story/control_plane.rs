@@ -51,7 +51,10 @@ impl<'a> ControlPlane<'a> {
         let labels = json!({"cluster.x-k8s.io/cluster-name": "c1", "cluster.x-k8s.io/control-plane": "true"});
         let machine = json!({
             "apiVersion": "cluster.x-k8s.io/v1beta2", "kind": "Machine",
-            "metadata": {"name": name, "namespace": self.namespace, "labels": labels, "finalizers": ["example.org/a"]},
+            "metadata": {
+                "name": name, "namespace": self.namespace, "labels": labels, "finalizers": ["example.org/a"],
+                "annotations": {cluster_api::names::ANNOTATION_CONTROL_PLANE_HOOK: ""},
+            },
             "spec": {
                 "clusterName": "c1", "version": "v1.34.1+k0s",
                 "bootstrap": {"configRef": {"apiGroup": "bootstrap.cluster.x-k8s.io", "kind": CONFIG, "name": name}},

@@ -63,7 +63,6 @@ async fn lifecycle(world: &World) -> Result<()> {
     assert_eq!(text(&left[0], "token-id"), c.token.id());
 
     // A Machine that is being deleted may be in the middle of its join, so its expired token is restored.
-    plane.annotate("Machine", "c", HOOK, "").await?;
     plane.delete("Machine", "c").await?;
     let secrets = kube::Api::<k8s_openapi::api::core::v1::Secret>::namespaced(
         world.workload_client.clone(),

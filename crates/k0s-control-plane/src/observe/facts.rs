@@ -94,6 +94,7 @@ impl Observed {
             hook: machine.has(ANNOTATION_CONTROL_PLANE_HOOK),
             record: match machine.record() {
                 Record::Joining(_) if machine.will_not_start() => Record::None,
+                Record::Joining(_) if machine.is_held_while_starting() => Record::Joining(self.now),
                 record => record,
             },
             can_join: machine.can_join(),

@@ -11,6 +11,7 @@ use api::K0sControllerConfig;
 use api::reasons::remote_machine::bootstrap_exec_succeeded as bootstrap;
 use cluster_api::names::LABEL_CONTROL_PLANE;
 use cluster_api::{Machine, MachineAddress};
+use jiff::Timestamp;
 use k0s::{ClusterConfig, Storage};
 use kube::ResourceExt;
 use kube::api::DynamicObject;
@@ -33,6 +34,10 @@ pub struct Infrastructure {
     pub addresses: Vec<MachineAddress>,
     /// Its status was written after the deletion of its Machine.
     pub knows_of_deletion: bool,
+    /// A RemoteMachine is running the bootstrap commands.
+    pub bootstrapping: bool,
+    /// When they succeeded, or else when they were first tried.
+    pub bootstrapped: Option<Timestamp>,
     /// Why it is not ready.
     pub problem: Option<String>,
 }
@@ -60,7 +65,17 @@ pub fn infrastructure(object: DynamicObject) -> anyhow::Result<Infrastructure> {
     let mut conditions = object.data["status"]["conditions"].as_array().into_iter().flatten();
     let knows_of_deletion =
         conditions.any(|it| it["type"] == bootstrap::TYPE && it["reason"] == bootstrap::DELETING.name);
-    Ok(Infrastructure { addresses, knows_of_deletion, problem: problem(&object) })
+    let run = &object.data["status"]["run"];
+    let bootstrapping = object.metadata.deletion_timestamp.is_none()
+        && run["phase"].as_str().is_some_and(|phase| !matches!(phase, "Done" | "Failed"));
+    let bootstrapped = ["finishTime", "startTime"].iter().find_map(|key| run[key].as_str()?.parse().ok());
+    Ok(Infrastructure {
+        addresses,
+        knows_of_deletion,
+        bootstrapping,
+        bootstrapped,
+        problem: problem(&object),
+    })
 }
 
 pub fn template(object: DynamicObject) -> anyhow::Result<Value> {

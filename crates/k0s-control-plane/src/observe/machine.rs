@@ -35,8 +35,19 @@ impl OwnMachine {
         self.object.annotations().contains_key(annotation)
     }
 
+    /// A login or a download may fail for hours and then succeed, so the time to join begins again when k0s is started.
     pub fn record(&self) -> Record {
-        annotations::record(self.object.annotations())
+        let started = self.infrastructure.as_ref().and_then(|it| it.fact.bootstrapped);
+        match (annotations::record(self.object.annotations()), started) {
+            (Record::Joining(since), Some(started)) => Record::Joining(since.max(started)),
+            (record, _) => record,
+        }
+    }
+
+    /// It is deleted and held, and its RemoteMachine may start k0s at any moment.
+    pub fn is_held_while_starting(&self) -> bool {
+        let bootstrapping = self.infrastructure.as_ref().is_some_and(|it| it.fact.bootstrapping);
+        bootstrapping && self.object.is_deleting() && self.has(ANNOTATION_CONTROL_PLANE_HOOK)
     }
 
     pub fn version(&self) -> Option<Version> {

@@ -6,6 +6,7 @@ use api::reasons::k0s_control_plane::{
     machines_ready as ready, machines_up_to_date as current, reconciled, remediating, rolling_out,
     scaling_down as down, scaling_up as up,
 };
+use api::records::JOINED_AT;
 use cluster_api::Reason;
 use cluster_api::conditions::{HEALTH_CHECK_SUCCEEDED, is_false};
 use cluster_api::names::ANNOTATION_REMEDIATE_MACHINE;
@@ -104,16 +105,18 @@ impl Report<'_> {
         all
     }
 
-    /// The step, and the other Machines that are deleted.
+    /// The step, and the other Machines that are deleted or have not joined.
     fn step(&self) -> String {
-        let deleted = self.observed.machines.iter().filter(|it| it.object.is_deleting());
-        let others = deleted.filter_map(|machine| {
+        let changing =
+            self.observed.machines.iter().filter(|it| it.object.is_deleting() || !it.has(JOINED_AT));
+        let others = changing.filter_map(|machine| {
             let name = machine.name();
             match self.controller(machine).and_then(|one| self.held(one)) {
                 Some(why) if why != self.message => Some(format!("Machine {name} is held: {why}")),
                 _ if self.message.contains(name) => None,
                 Some(_) => Some(format!("Machine {name} is held until then")),
-                None => Some(format!("Machine {name} is being deleted")),
+                None if machine.object.is_deleting() => Some(format!("Machine {name} is being deleted")),
+                None => Some(format!("Machine {name} has not joined yet")),
             }
         });
         [self.message.clone()].into_iter().chain(others).collect::<Vec<_>>().join("; ")

@@ -35,7 +35,12 @@ impl Report<'_> {
         let leaver = members.controllers.iter().find(|other| other.is_leaving());
         let cause =
             leaver.map(|other| Cause::Leaving(other.name())).or_else(|| members.may_leave(one).err())?;
-        Some(of_cause(self.observed, &cause).1)
+        let mut why = of_cause(self.observed, &cause).1;
+        if one.is_dead() && matches!(cause, Cause::NeedsSurvivingQuorum(_)) {
+            why += "; its etcd seems to run, so start its k0s again, or set spec.leave of its EtcdMember if \
+                    `k0s etcd member-list` no longer shows it";
+        }
+        Some(why)
     }
 
     fn apply(&self, machine: &OwnMachine) -> Option<Effect<Action>> {

@@ -153,3 +153,50 @@ fn a_deletion_needs_no_workload_cluster_and_waits_for_workers() {
     facts.machines.clear();
     assert_eq!(decide(&facts), Step::RemoveFinalizer);
 }
+
+#[test]
+fn one_of_two_members_that_may_be_restarting_stays_if_its_version_would_stop_it_first() {
+    let mut facts = healthy(LeaveLevel::L2, 1, 2);
+    shown(&mut facts).leases[1].liveness = Liveness::Stale;
+    assert_eq!(decide(&facts), Step::Wait(Cause::Unhealthy("m2".into())));
+    delete(&mut facts, 1);
+    assert!(matches!(decide(&facts), Step::Wait(_)));
+}
+
+#[test]
+fn a_new_manager_does_not_withdraw_the_leave_of_a_member_that_it_has_never_seen_alive() {
+    let mut facts = healthy(LeaveLevel::L3, 5, 5);
+    shown(&mut facts).leases[..2].iter_mut().for_each(|lease| lease.liveness = Liveness::Silent);
+    delete(&mut facts, 0);
+    member(&mut facts, 0).leave = true;
+    assert_eq!(decide(&facts), Step::Wait(Cause::Leaving("m1".into())));
+}
+
+#[test]
+fn a_member_without_a_status_is_not_asked_to_leave_because_k0s_would_never_answer() {
+    let mut facts = healthy(LeaveLevel::L3, 3, 3);
+    member(&mut facts, 0).joined = None;
+    assert_eq!(decide(&facts), Step::Wait(Cause::CannotBeAsked("m1".into())));
+    delete(&mut facts, 0);
+    assert_eq!(decide(&facts), Step::Wait(Cause::CannotBeAsked("m1".into())));
+}
+
+#[test]
+fn with_a_shared_database_the_lease_of_a_former_controller_is_deleted_when_it_has_expired() {
+    let mut facts = Facts { storage: Storage::Shared, ..healthy(LeaveLevel::L3, 1, 2) };
+    shown(&mut facts).members = None;
+    facts.machines.pop();
+    assert_eq!(decide(&facts), Step::Settled);
+    shown(&mut facts).leases[1].liveness = Liveness::Stale;
+    assert_eq!(decide(&facts), Step::DeleteLease("k0s-ctrl-m2".into()));
+}
+
+#[test]
+fn a_member_that_seems_dead_is_not_stopped_while_the_quorum_depends_on_its_etcd() {
+    let mut facts = healthy(LeaveLevel::L2, 3, 4);
+    shown(&mut facts).leases[..2].iter_mut().for_each(|lease| lease.liveness = Liveness::Stale);
+    delete(&mut facts, 0);
+    assert!(matches!(decide(&facts), Step::Wait(_)));
+    shown(&mut facts).leases[1].liveness = Liveness::Fresh;
+    assert_eq!(decide(&facts), Step::AskToLeave("m1".into()));
+}

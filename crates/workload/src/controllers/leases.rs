@@ -62,6 +62,7 @@ impl History {
             _ if self.is_stale() => Liveness::Stale,
             true if now < self.since + FRESH => Liveness::Fresh,
             true => Liveness::Late,
+            false if self.unchanged_for >= SUSPECT => Liveness::Silent,
             false => Liveness::Unknown,
         }
     }
@@ -141,7 +142,7 @@ impl Leases {
 mod tests {
     use std::sync::LazyLock;
 
-    use k0s::Liveness::{Fresh, Late, Stale, Unknown};
+    use k0s::Liveness::{Fresh, Late, Silent, Stale, Unknown};
     use serde_json::json;
 
     use super::*;
@@ -229,7 +230,8 @@ mod tests {
         let mut leases = renewed();
         leases.interrupt();
         let leases = list(&leases, 1, 300);
-        assert_eq!(liveness(&list(&leases, 1, 359), 359), Unknown);
+        let after = |second| liveness(&list(&leases, 1, second), second);
+        assert_eq!([310, 311, 359].map(after), [Unknown, Silent, Silent]);
         let mut leases = list(&leases, 1, 360);
         assert_eq!(liveness(&leases, 360), Stale);
         leases.interrupt();

@@ -5,7 +5,7 @@ use k0s::Liveness;
 use super::invariants::Broken;
 use super::planted_bugs::Bug;
 use super::shown::time;
-use super::world::{Machine, Object, World};
+use super::world::{Host, Machine, Object, World};
 use crate::{Facts, Record, Step, decide};
 
 #[derive(Default)]
@@ -19,6 +19,8 @@ pub struct Manager {
     pub started: bool,
     /// The members that it has ever asked to leave. Only a planted bug looks at them.
     pub asked: Vec<String>,
+    /// The first of those whose host was destroyed.
+    pub first_lost: Option<String>,
 }
 
 impl Manager {
@@ -41,7 +43,9 @@ impl Manager {
             let informed =
                 live.workload.is_some() && !self.started && self.stale.is_none() && !world.deleting;
             let mut step = self.decide(live);
-            if let Some(stale) = &self.stale {
+            if let Some(stale) = &self.stale
+                && !self.bug.is_some_and(Bug::sees_current_machines)
+            {
                 let cached = self.decide(Facts { now: time(world.now), ..stale.clone() });
                 if cached != step && !self.bug.is_some_and(|bug| bug.trusts_caches(&cached)) {
                     return Ok(cached);
@@ -67,6 +71,9 @@ impl Manager {
         let now = world.now;
         if let Step::AskToLeave(name) = step {
             self.asked.push(name.clone());
+            if world.node(name).is_some_and(|node| node.host == Host::Destroyed) {
+                self.first_lost.get_or_insert_with(|| name.clone());
+            }
         }
         match step {
             _ if writes == 0 => {}
@@ -115,7 +122,11 @@ impl Manager {
                 }
             }
             Step::RemoveFinalizer => world.gone = true,
-            Step::Settled | Step::Wait(_) | Step::SignalLeave(_) | Step::DeleteControlNode(_) => {
+            Step::Settled
+            | Step::Wait(_)
+            | Step::SignalLeave(_)
+            | Step::DeleteControlNode(_)
+            | Step::DeleteLease(_) => {
                 unreachable!("{step:?}")
             }
         }

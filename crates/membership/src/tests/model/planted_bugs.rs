@@ -27,12 +27,14 @@ pub enum Bug {
     HeldMachineBlocksDeadOne,
     EndlessCleanUpBlocksReplacement,
     FailedStatusMeansUnhealthy,
+    FirstRepairNeverEnds,
     CacheReleasesFinalizer,
+    UncachedHostMeansNoHost,
     SilentWatchMeansStale,
 }
 
 /// Each bug, and a promise that it must be seen to break.
-pub const BUGS: [(Bug, Broken); 21] = [
+pub const BUGS: [(Bug, Broken); 23] = [
     (Bug::QuorumOfTheLiving, Broken::Quorum),
     (Bug::JoinerIsNotSeen, Broken::OneAtATime),
     (Bug::StaleLeaseMeansNoMember, Broken::Hook),
@@ -52,7 +54,9 @@ pub const BUGS: [(Bug, Broken); 21] = [
     (Bug::HeldMachineBlocksDeadOne, Broken::Progress),
     (Bug::EndlessCleanUpBlocksReplacement, Broken::Progress),
     (Bug::FailedStatusMeansUnhealthy, Broken::Progress),
+    (Bug::FirstRepairNeverEnds, Broken::Progress),
     (Bug::CacheReleasesFinalizer, Broken::Finalizer),
+    (Bug::UncachedHostMeansNoHost, Broken::Hook),
     (Bug::SilentWatchMeansStale, Broken::Size),
 ];
 
@@ -61,8 +65,13 @@ impl Bug {
         self == Self::NoLiveReads || (self == Self::CacheReleasesFinalizer && *step == Step::RemoveFinalizer)
     }
 
+    /// Each kind has its own watch, and with this bug only that of infrastructure machines is behind.
+    pub fn sees_current_machines(self) -> bool {
+        self == Self::UncachedHostMeansNoHost
+    }
+
     pub fn decide(self, mut facts: Facts, manager: &Manager) -> Step {
-        self.falsify(&mut facts);
+        self.falsify(&mut facts, manager);
         let active = facts.machines.iter().filter(|machine| machine.deletion.is_none()).count();
         let short = Some(active) < facts.replicas;
         let any = |which: fn(&Controller) -> bool| !names(&facts, which).is_empty();
@@ -99,11 +108,17 @@ impl Bug {
             {
                 Step::Wait(Cause::Replacement)
             }
+            (Self::FirstRepairNeverEnds, Step::AskToLeave(name))
+                if names(&facts, |one| one.is_dead() && one.is_deleting()).contains(&name)
+                    && manager.first_lost.as_ref().is_some_and(|first| *first != name) =>
+            {
+                Step::Wait(Cause::Replacement)
+            }
             (_, step) => step,
         }
     }
 
-    fn falsify(self, facts: &mut Facts) {
+    fn falsify(self, facts: &mut Facts, manager: &Manager) {
         match self {
             Self::QuorumOfTheLiving => hide(facts, |one| one.role == Role::Voter && !one.is_alive()),
             Self::JoinerIsNotSeen => hide(facts, |one| one.role == Role::Joiner && one.is_deleting()),
@@ -135,6 +150,11 @@ impl Bug {
             }
             Self::FailedStatusMeansUnhealthy => {
                 members(facts).filter(|it| it.message.starts_with("Failed")).for_each(|it| it.joined = None);
+            }
+            Self::UncachedHostMeansNoHost => {
+                let cached = manager.stale.iter().flat_map(|stale| &stale.machines);
+                let without_host: Vec<_> = cached.filter(|it| !it.can_join).map(|it| &it.name).collect();
+                facts.machines.iter_mut().for_each(|it| it.can_join &= !without_host.contains(&&it.name));
             }
             // Each lease has its own watch. If all were silent, there would seem to be no quorum for any step.
             Self::SilentWatchMeansStale => {
