@@ -16,7 +16,6 @@ use e2e::progress::Progress;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Client, Config};
 use serde_json::Value;
-use testbed::machine::fleet;
 use testbed::{Cluster, ClusterOptions};
 
 use crate::manager;
@@ -52,9 +51,8 @@ pub async fn run(args: Args) -> Result<()> {
     let cluster = Cluster::start(ClusterOptions { state: args.state.clone(), keep: None }).await?;
     bed::install(&cluster, &program, &Progress::start()).await?;
     let bed = Bed { cluster, k0s };
-    let table = Box::pin(measure(&bed, program, args.copies)).await;
-    fleet::down(&args.state).await?;
-    println!("Three controllers and a worker, with {}\n\n{}", bed.k0s.describe(), table?);
+    let table = Box::pin(measure(&bed, program, args.copies)).await?;
+    println!("Three controllers and a worker, with {}\n\n{table}", bed.k0s.describe());
     bed.cluster.down()
 }
 
@@ -74,9 +72,8 @@ async fn measure(bed: &Bed, program: PathBuf, copies: usize) -> Result<Table> {
     until_complete(&client(&std::fs::read_to_string(kubeconfig)?).await?).await?;
     let ours = began.elapsed().as_secs_f64();
     eprintln!("machines: {ours:.1} s with K0sControlPlane");
-    let available = |seen: &Value| seen["status"]["availableReplicas"] == CONTROLLERS;
-    demo.until(&bed.cluster, "all controllers are available", &["k0scontrolplane", &demo.name], available)
-        .await?;
+    let available = format!("jsonpath={{.status.availableReplicas}}={CONTROLLERS}");
+    demo.wait(&bed.cluster, &format!("k0scontrolplane/{}", demo.name), &available).await?;
 
     let mut table = Table::new(["", "measured", "target"]);
     let mut row = |what: &str, figure: f64, target: &str| table.row(what, [&format!("{figure:.2}"), target]);
@@ -100,9 +97,9 @@ async fn measure(bed: &Bed, program: PathBuf, copies: usize) -> Result<Table> {
 
 /// Used hosts would have the images of k0s already.
 async fn fresh_hosts(bed: &Bed) -> Result<Pool> {
-    fleet::down(bed.cluster.state()).await?;
-    let hosts = e2e::machines::up(CONTROLLERS + 1, bed.cluster.state(), &bed.k0s).await?;
-    Pool::start(&bed.cluster.dir(), &hosts, JOIN_PORT).await
+    let pool = Pool::start(bed, "bench", CONTROLLERS + 1, JOIN_PORT).await?;
+    pool.import_images(bed).await?;
+    Ok(pool)
 }
 
 async fn client(kubeconfig: &str) -> Result<Client> {

@@ -5,9 +5,8 @@ use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::Duration;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, ensure};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
@@ -31,7 +30,7 @@ pub struct Demo {
 }
 
 /// How long a step may take before it counts as failed, which is many times as long as usual.
-const TIMEOUT: Duration = Duration::from_mins(5);
+const TIMEOUT: &str = "5m";
 
 impl Demo {
     /// Applies the template, adapted to the test bed. `edit` can change each object.
@@ -101,29 +100,14 @@ impl Demo {
 
     /// Waits until the control plane is Available and the worker has joined, and returns the path of the kubeconfig.
     pub async fn ready(&self, cluster: &Cluster, progress: &Progress) -> Result<PathBuf> {
-        self.until(cluster, "control plane is Available", &["k0smotroncontrolplane", &self.name], |object| {
-            condition(object, "Available")
-        })
-        .await?;
+        self.wait(cluster, &format!("k0smotroncontrolplane/{}", self.name), "condition=Available").await?;
         progress.log("the control plane is Available");
         let kubeconfig = self.kubeconfig(cluster)?;
-        let machine = format!("{}-worker-0", self.name);
-        self.until(cluster, "worker has a node", &["machine", &machine], |object| {
-            object["status"]["nodeRef"]["name"].is_string()
-        })
-        .await?;
+        let machine = format!("machine/{}-worker-0", self.name);
+        self.wait(cluster, &machine, "jsonpath={.status.nodeRef.name}").await?;
         progress.log("the worker has joined");
-        let began = Progress::start();
-        loop {
-            let nodes = kubectl(&kubeconfig, &["get", "nodes", "-o", "json"]).unwrap_or_default();
-            let nodes: Value = serde_json::from_str(&nodes).unwrap_or_default();
-            let items = nodes["items"].as_array().cloned().unwrap_or_default();
-            if !items.is_empty() && items.iter().all(|node| condition(node, "Ready")) {
-                break;
-            }
-            ensure!(began.seconds() < TIMEOUT.as_secs_f64(), "the node is not Ready: {nodes}");
-            pause().await;
-        }
+        wait(kubeconfig.clone(), "default", &format!("node/{}-worker-0", self.name), "condition=Ready")
+            .await?;
         progress.log("the node is Ready");
         Ok(kubeconfig)
     }
@@ -147,30 +131,9 @@ impl Demo {
         Ok(path)
     }
 
-    /// Waits until an object meets a condition. The error shows its last status.
-    pub async fn until(
-        &self,
-        cluster: &Cluster,
-        what: &str,
-        object: &[&str],
-        wanted: impl Fn(&Value) -> bool,
-    ) -> Result<()> {
-        let began = Progress::start();
-        loop {
-            let args = [&["get", "-n", &self.namespace, "-o", "json"], object].concat();
-            let text = cluster.kubectl(&args).unwrap_or_default();
-            let seen: Value = serde_json::from_str(&text).unwrap_or_default();
-            if wanted(&seen) {
-                return Ok(());
-            }
-            if began.seconds() > TIMEOUT.as_secs_f64() {
-                bail!(
-                    "timed out after {TIMEOUT:?}: {what}\n{}",
-                    serde_json::to_string_pretty(&seen["status"])?
-                );
-            }
-            pause().await;
-        }
+    /// Waits until an object meets a condition of `kubectl wait`. The error shows its last status.
+    pub async fn wait(&self, cluster: &Cluster, object: &str, condition: &str) -> Result<()> {
+        wait(cluster.kubeconfig(), &self.namespace, object, condition).await
     }
 
     /// Deletes the Cluster and waits until it is gone.
@@ -202,9 +165,15 @@ pub fn condition(object: &Value, type_: &str) -> bool {
         .any(|condition| condition["type"] == type_ && condition["status"] == "True")
 }
 
-async fn pause() {
-    const INTERVAL: Duration = Duration::from_millis(500);
-    tokio::time::sleep(INTERVAL).await;
+async fn wait(kubeconfig: PathBuf, namespace: &str, object: &str, condition: &str) -> Result<()> {
+    let [namespace, object, condition] = [namespace, object, condition].map(str::to_owned);
+    tokio::task::spawn_blocking(move || {
+        let run = |args: &[&str]| kubectl(&kubeconfig, &[args, &["-n", &namespace, &object]].concat());
+        run(&["wait", "--for", &condition, "--timeout", TIMEOUT]).map(drop).with_context(|| {
+            format!("the status is {}", run(&["get", "-o", "jsonpath={.status}"]).unwrap_or_default())
+        })
+    })
+    .await?
 }
 
 /// The k0s configuration of a control plane whose workers are hosts of the test bed. These have cgroups of version 1.

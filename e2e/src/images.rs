@@ -64,6 +64,7 @@ pub fn k0s(k0s: &K0s) -> Result<PathBuf> {
         .text("/entrypoint.sh", "#!/bin/sh\nexec \"$@\"\n", 0o755)
         .entrypoint(["/bin/sh", "/entrypoint.sh"])
         .command(["k0s", "controller", "--enable-worker"])
+        .env("GOGC", testbed::process::GOGC)
         .directory("/run", 0o755)
         .directory("/var/lib/k0s", 0o755)
         .directory("/etc/k0s", 0o755);

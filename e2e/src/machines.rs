@@ -16,7 +16,7 @@ pub const K0S: &str = "/usr/local/bin/k0s";
 const NEXT_VERSION: &str = "v1.36.3+k0s.1";
 
 /// Options of a host with k0s and its own containerd.
-fn options(k0s: &K0s, images: &HostImages) -> MachineOptions {
+pub(crate) fn options(k0s: &K0s, images: &HostImages) -> MachineOptions {
     MachineOptions {
         pod_network: !images.bring_a_pod_network(),
         mounts: mounts(k0s),
@@ -43,13 +43,26 @@ pub async fn up(count: usize, state: &Path, k0s: &K0s) -> Result<Vec<FleetMachin
     let pulls = images == HostImages::Registry;
     let fleet = fleet::up(count, state, pulls, &options(k0s, &images)).await?;
     for member in &fleet {
-        let machine = Machine::attach(&member.network, &member.name)?;
-        for image in [testbed::image::pause()?, testbed::image::busybox()?] {
-            machine.import_image(&image).await?;
-        }
-        images.import(&machine, k0s).await?;
+        import_images(&Machine::attach(&member.network, &member.name)?, k0s).await?;
     }
     Ok(fleet)
+}
+
+/// Imports what a host needs to run pods.
+pub(crate) async fn import_images(machine: &Machine, k0s: &K0s) -> Result<()> {
+    for image in [testbed::image::pause()?, testbed::image::busybox()?] {
+        machine.import_image(&image).await?;
+    }
+    HostImages::of(k0s)?.import(machine, k0s).await
+}
+
+/// A k0s that stops an etcd member before it removes it: `K0S_BINARY_OLD`, or one that is found as usual. With only
+/// `K0S_BINARY` it is that program, whatever its version.
+pub fn old_version() -> Result<K0s> {
+    match std::env::var_os("K0S_BINARY_OLD").filter(|path| !path.is_empty()) {
+        Some(path) => K0s::given(path.into()),
+        None => K0s::find("v1.35.2+k0s.0"),
+    }
 }
 
 /// The version for an update: `K0S_BINARY_NEXT`, or the next build of the stand-in; `None` if there is only one

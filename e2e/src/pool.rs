@@ -1,42 +1,60 @@
 //! Hosts behind a load balancer, and a cluster from the shipped template whose controllers and workers run on them.
 
-use std::path::Path;
+use std::path::PathBuf;
 
 use anyhow::{Context, Result};
+use futures::future::try_join_all;
 use serde_json::{Value, json};
-use testbed::machine::fleet::{self, FleetMachine};
-use testbed::machine::{Balancer, Machine, Network};
+use testbed::machine::{Balancer, Machine, MachineOptions, Network, NetworkOptions, keys};
 
 use crate::bed::Bed;
 use crate::demo::Demo;
+use crate::host_images::HostImages;
+use crate::machines;
 
 /// The default port of the API through which controllers join.
 pub const JOIN_PORT: u16 = 9443;
 const API_PORT: u16 = 6443;
 const KONNECTIVITY_PORT: u16 = 8132;
 
-/// Hosts behind a load balancer.
+/// Hosts behind a load balancer, in a network of their own. All of it is removed when this value is dropped.
 #[derive(Debug)]
 pub struct Pool {
+    /// The endpoint of a control plane on the hosts.
+    pub balancer: Balancer,
     /// The hosts.
     pub hosts: Vec<Machine>,
-    /// The endpoint of a control plane on them.
-    pub balancer: Balancer,
+    key: PathBuf,
+    _network: Network,
 }
 
 impl Pool {
-    /// Starts a load balancer for these hosts, with its files in `dir`.
-    pub async fn start(dir: &Path, hosts: &[FleetMachine], join_port: u16) -> Result<Self> {
-        let network = Network::attach(&hosts.first().context("a pool needs a host")?.network)?;
-        let addresses: Vec<_> = hosts.iter().map(|host| host.address).collect();
+    /// Starts so many hosts with the k0s of the test bed.
+    pub async fn start(bed: &Bed, name: &str, count: usize, join_port: u16) -> Result<Self> {
+        let name = format!("pool-{name}");
+        let dir = bed.cluster.dir().join(&name);
+        std::fs::create_dir_all(&dir)?;
+        let (key, images) = (dir.join("ssh-key"), HostImages::of(&bed.k0s)?);
+        let mut options = machines::options(&bed.k0s, &images);
+        options.authorized_keys.push(keys::ensure_pair(&key)?);
+        let internet = images == HostImages::Registry;
+        let network = Network::create(NetworkOptions { name, internet, ..NetworkOptions::default() }).await?;
+        let hosts = try_join_all((1..=count).map(async |number| {
+            let options = MachineOptions { name: format!("machine-{number}"), ..options.clone() };
+            let host = Machine::start(&network, options).await?;
+            host.wait_for_ssh().await?;
+            anyhow::Ok(host)
+        }))
+        .await?;
+        let addresses: Vec<_> = hosts.iter().map(Machine::address).collect();
         let ports = [API_PORT, KONNECTIVITY_PORT, join_port];
-        Ok(Self {
-            balancer: Balancer::start(dir, &network, &ports, &addresses).await?,
-            hosts: hosts
-                .iter()
-                .map(|host| Machine::attach(&host.network, &host.name))
-                .collect::<Result<_>>()?,
-        })
+        let balancer = Balancer::start(&dir, &network, &ports, &addresses).await?;
+        Ok(Self { balancer, hosts, key, _network: network })
+    }
+
+    /// Imports what the hosts need to run pods.
+    pub async fn import_images(&self, bed: &Bed) -> Result<()> {
+        try_join_all(self.hosts.iter().map(|host| machines::import_images(host, &bed.k0s))).await.map(drop)
     }
 
     /// The objects of a cluster with three controllers and a worker. They end with a PooledRemoteMachine for each host.
@@ -48,8 +66,7 @@ impl Pool {
             ("CONTROL_PLANE_ENDPOINT_HOST", self.balancer.address().to_string()),
             ("POOLED_REMOTE_MACHINE_ADDRESS", first.address().to_string()),
         ];
-        let key = fleet::ssh_key(bed.cluster.state());
-        let mut objects = demo.generate(bed, "cluster-template.yaml", &key, &variables)?;
+        let mut objects = demo.generate(bed, "cluster-template.yaml", &self.key, &variables)?;
         objects.sort_by_key(|object| object["kind"] == "PooledRemoteMachine");
         let mut pooled = objects.last().context("the template is empty")?.clone();
         for (number, host) in self.hosts.iter().enumerate().skip(1) {

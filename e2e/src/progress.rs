@@ -3,6 +3,7 @@
 use std::time::Instant;
 
 /// Writes lines with the time since the start.
+#[derive(Clone)]
 pub struct Progress {
     began: Instant,
 }

@@ -19,7 +19,7 @@ pub async fn run(pool: &Pool, objects: &[Value]) -> Result<f64> {
     let args: Vec<String> = serde_json::from_value(spec["args"].clone())?;
     let controller = format!("controller --enable-dynamic-config --config /etc/k0s.yaml {}", args.join(" "));
     let join = async |host: &testbed::machine::Machine, role: &str, install: &str| {
-        let token = first.exec(&format!("k0s token create --role {role}")).await?;
+        let token = retry(async || first.exec(&format!("k0s token create --role {role}")).await).await?;
         host.write_file("/etc/k0s.token", &token).await?;
         host.exec(&format!("k0s install {install} --token-file /etc/k0s.token && k0s start")).await
     };

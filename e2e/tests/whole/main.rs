@@ -23,85 +23,110 @@ use anyhow::{Result, bail};
 use e2e::demo::Demo;
 use machines::OnMachines;
 use storage::Storages;
-use support::{Fleet, TestRun};
+use support::{Fleet, TestRun, with_other_namespaces_left_alone};
+use tokio::try_join;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
     let scenario = std::env::var("K0SMOTRON_SCENARIO").unwrap_or_default();
-    let run = TestRun::start().await?;
+    let run = &TestRun::start().await?;
     match scenario.as_str() {
-        "" => Box::pin(all_scenarios(&run)).await?,
-        "hosted" => Box::pin(hosted(&run)).await?,
-        "machines" => Box::pin(on_machines(&run)).await?,
-        "two-controllers" => Box::pin(two_controllers(&run)).await?,
-        other => {
-            bail!("K0SMOTRON_SCENARIO={other}: use `hosted`, `machines` or `two-controllers`, or unset it")
-        }
+        "" => Box::pin(all_scenarios(run)).await?,
+        "hosted" => Box::pin(hosted(run)).await?,
+        "machines" => Box::pin(on_machines(run)).await?,
+        "faults" => with_other_namespaces_left_alone(run, Box::pin(faults(run))).await?,
+        other => bail!("K0SMOTRON_SCENARIO={other}: use `hosted`, `machines` or `faults`, or unset it"),
     }
-    rights::no_manager_lacks_a_right(&run)
+    rights::no_manager_lacks_a_right(run)
 }
 
-/// One after the other: with a dozen API servers on two cores, gaps between writes would say nothing about the managers.
+/// Scenarios that measure gaps between writes run alone. With many API servers on two cores, gaps would say nothing
+/// about the managers.
 async fn all_scenarios(run: &TestRun) -> Result<()> {
-    Box::pin(hosted(run)).await?;
-    Box::pin(on_machines(run)).await?;
+    let first = Box::pin(async { try_join!(Hosted::comes_up(run), faults(run)) });
+    let (hosted, ()) = with_other_namespaces_left_alone(run, first).await?;
+    let on_machines = OnMachines::comes_up(run).await?;
     if testbed::is_long_run() {
-        Box::pin(two_controllers(run)).await?;
+        on_machines.explain_failure(silence(run)).await?;
     }
-    rights::no_manager_lacks_a_right_and_none_has_one_that_it_never_uses(run).await
+    on_machines.changes().await?;
+    hosted.all_storages_work_and_all_clusters_settle(run).await?;
+    try_join!(on_machines.delete(), hosted.delete(run))?;
+    hosted_etcd(run).await?;
+    rights::no_manager_has_a_right_that_it_never_uses(run).await
 }
 
 async fn hosted(run: &TestRun) -> Result<()> {
-    let fleet = Fleet::start(run, 2).await?;
-    let demo = Demo { name: "first".into(), namespace: "default".into() };
-
-    template::a_cluster_comes_up_from_the_template(run, &fleet, &demo).await?;
-    shown::clusterctl_and_kubectl_show_a_healthy_cluster(run, &demo).await?;
-    template::pods_logs_exec_and_services_work_through_the_hosted_control_plane(run, &demo).await?;
-    let storages = Storages::come_up(run).await?;
-    storages.keep_their_data(run).await?;
-    template::the_pods_of_k0s_are_ready_and_names_resolve(run, &demo).await?;
-    silence::settled_clusters_cost_no_request_and_a_restart_writes_nothing(run, window()).await?;
-
-    tokio::try_join!(
-        troubles::hosted_clusters_report_their_errors_and_recover(run),
-        joining::a_worker_joins_by_hand_with_a_token(run, &fleet),
-    )?;
-
-    // The scenario with errors of a host mostly waits, so scenarios of control planes run at the same time.
-    let control_planes = async {
-        storages.delete(run).await?;
-        // The first scenario is a part of the second one, in which the manager is also killed.
-        if testbed::is_long_run() {
-            etcd::a_hosted_etcd_grows_shrinks_and_recovers_while_a_client_writes(run).await?;
-        }
-        etcd::a_hosted_etcd_survives_while_its_manager_is_killed_repeatedly(run).await
-    };
-    tokio::try_join!(
-        control_planes,
-        hosts::the_errors_of_a_host_are_reported_and_it_recovers(run, &fleet, &demo)
-    )?;
-
-    template::a_deleted_cluster_leaves_nothing_and_its_host_joins_another(run, &fleet, &demo).await?;
-    fleet.stop().await
+    let hosted = Hosted::comes_up(run).await?;
+    hosted.all_storages_work_and_all_clusters_settle(run).await?;
+    hosted.delete(run).await?;
+    hosted_etcd(run).await
 }
 
 async fn on_machines(run: &TestRun) -> Result<()> {
-    let fleet = Fleet::start(run, machines::hosts()).await?;
-    let on_machines = OnMachines::comes_up(run, &fleet.machines).await?;
-    let silence = silence::settled_clusters_cost_no_request_and_a_restart_writes_nothing(run, window());
-    on_machines.explain_failure(silence).await?;
-    on_machines.changes_and_is_deleted().await?;
-    fleet.stop().await
+    let on_machines = OnMachines::comes_up(run).await?;
+    on_machines.explain_failure(silence(run)).await?;
+    on_machines.changes().await?;
+    on_machines.delete().await
 }
 
-async fn two_controllers(run: &TestRun) -> Result<()> {
-    let fleet = Fleet::start(run, 3).await?;
-    machines::two_controllers_without_kubelets(run, &fleet.machines).await?;
-    fleet.stop().await
+/// Control planes on machines whose managers fail.
+async fn faults(run: &TestRun) -> Result<()> {
+    let killed = run.within("killed", e2e::machines::old_version()?)?;
+    let behind = run.within("behind", run.bed.k0s.clone())?;
+    try_join!(
+        Box::pin(machines::a_manager_that_is_killed_again_and_again_loses_no_member(&killed)),
+        Box::pin(machines::a_cache_that_is_behind_causes_no_duplicate_and_keeps_the_finalizer(&behind)),
+    )
+    .map(drop)
 }
 
-/// How long settled clusters are watched: longer than all timers of up to a minute.
-fn window() -> Duration {
-    Duration::from_secs(if testbed::is_long_run() { 300 } else { 60 })
+/// The first hosted cluster, and the hosts for workers.
+struct Hosted {
+    demo: Demo,
+    fleet: Fleet,
+}
+
+impl Hosted {
+    async fn comes_up(run: &TestRun) -> Result<Self> {
+        let fleet = Fleet::start(run).await?;
+        let demo = Demo { name: "first".into(), namespace: "default".into() };
+        template::a_cluster_comes_up_from_the_template(run, &fleet, &demo).await?;
+        shown::clusterctl_and_kubectl_show_a_healthy_cluster(run, &demo).await?;
+        template::pods_logs_exec_and_services_work_through_the_hosted_control_plane(run, &demo).await?;
+        template::the_pods_of_k0s_are_ready_and_names_resolve(run, &demo).await?;
+        try_join!(
+            troubles::hosted_clusters_report_their_errors_and_recover(run),
+            hosts::the_errors_of_a_host_are_reported_and_it_recovers(run, &fleet, &demo),
+        )?;
+        Ok(Self { demo, fleet })
+    }
+
+    async fn all_storages_work_and_all_clusters_settle(&self, run: &TestRun) -> Result<()> {
+        let storages = Storages::come_up(run).await?;
+        storages.keep_their_data(run).await?;
+        joining::a_worker_joins_by_hand_with_a_token(run, &self.fleet).await?;
+        silence(run).await?;
+        storages.delete(run).await
+    }
+
+    async fn delete(self, run: &TestRun) -> Result<()> {
+        let Self { demo, fleet } = self;
+        template::a_deleted_cluster_leaves_nothing_and_its_host_joins_another(run, &fleet, &demo).await?;
+        fleet.stop().await
+    }
+}
+
+async fn hosted_etcd(run: &TestRun) -> Result<()> {
+    // The first scenario is a part of the second one, in which the manager is also killed.
+    if testbed::is_long_run() {
+        etcd::a_hosted_etcd_grows_shrinks_and_recovers_while_a_client_writes(run).await?;
+    }
+    etcd::a_hosted_etcd_survives_while_its_manager_is_killed_repeatedly(run).await
+}
+
+async fn silence(run: &TestRun) -> Result<()> {
+    // Longer than all timers of up to a minute.
+    let window = Duration::from_secs(if testbed::is_long_run() { 300 } else { 60 });
+    silence::settled_clusters_cost_no_request_and_a_restart_writes_nothing(run, window).await
 }

@@ -96,8 +96,7 @@ pub fn no_manager_lacks_a_right(run: &TestRun) -> Result<()> {
 }
 
 /// Must run at the end of the test, when all requests have been made.
-pub async fn no_manager_lacks_a_right_and_none_has_one_that_it_never_uses(run: &TestRun) -> Result<()> {
-    no_manager_lacks_a_right(run)?;
+pub async fn no_manager_has_a_right_that_it_never_uses(run: &TestRun) -> Result<()> {
     let all = run.bed.cluster.audit()?;
     let mut unused = Vec::new();
     for mode in ["bootstrap", "control-plane", "infrastructure"] {
@@ -125,7 +124,7 @@ pub async fn no_manager_lacks_a_right_and_none_has_one_that_it_never_uses(run: &
         "these rights were not used, and nothing in NOT_EXERCISED needs them:\n{}",
         unused.join("\n")
     );
-    run.log("no request of a manager was forbidden, and all rights are needed");
+    run.log("all rights of the managers are needed");
     Ok(())
 }
 

@@ -10,7 +10,7 @@ use testbed::cluster::network::{NODE_IP, POD_SUBNET};
 use testbed::postgres::Postgres;
 
 use crate::support::{
-    CLUSTER, TestRun, answer, eventually, hosted, hosted_ready, kubectl, pods, workload_client,
+    CLUSTER, TestRun, WITHOUT_NODES, answer, eventually, hosted, hosted_ready, kubectl, pods, workload_client,
 };
 
 /// The cluster whose data is on a PVC. A worker joins it later.
@@ -36,7 +36,12 @@ pub struct Storages {
 fn samples(run: &TestRun) -> Result<Vec<Sample>> {
     let directory = run.folder("host-path")?.join("control-plane");
     let version = run.version();
-    let sample = |name, keeps, members, spec: Value| Sample { name, members, keeps, spec };
+    let sample = |name, keeps, members, mut spec: Value| {
+        if name != ON_A_PVC {
+            spec["controlPlaneFlags"] = json!([WITHOUT_NODES]);
+        }
+        Sample { name, members, keeps, spec }
+    };
     let pvc =
         json!({"spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}});
     let mut on_a_pvc = json!({"version": version, "storage": {"type": "kine"},

@@ -9,6 +9,10 @@ use crate::support::{Fleet, TestRun, eventually, kubectl};
 pub async fn a_cluster_comes_up_from_the_template(run: &TestRun, fleet: &Fleet, demo: &Demo) -> Result<()> {
     demo.apply(&run.bed, &fleet.machines[0], &fleet.key, |_| {})?;
     demo.ready(&run.bed.cluster, &run.progress).await?;
+    // Cluster API needs a moment to learn that the Node is Ready.
+    demo.wait(&run.bed.cluster, &format!("machine/{}-worker-0", demo.name), "condition=Ready").await?;
+    demo.wait(&run.bed.cluster, &format!("clusters.cluster.x-k8s.io/{}", demo.name), "condition=Available")
+        .await?;
     let kinds = "cluster,k0smotroncontrolplane,kmc,machine,remotemachine,remotecluster";
     let all = kubectl(&run.kubeconfig(), &["get", "-o", "json", kinds]).await?;
     let all: Value = serde_json::from_str(&all)?;

@@ -4,7 +4,7 @@
 use anyhow::Result;
 use serde_json::{Value, json};
 
-use crate::support::{CLUSTER, SERVICE, TestRun, hosted};
+use crate::support::{CLUSTER, SERVICE, TestRun, WITHOUT_NODES};
 
 /// A registry that does not exist, so images that are not on the node cannot be pulled. Its address is on this
 /// computer, so no packet leaves it.
@@ -13,6 +13,12 @@ const REGISTRY: &str = "127.0.0.1:9/k0sproject/k0s";
 pub async fn hosted_clusters_report_their_errors_and_recover(run: &TestRun) -> Result<()> {
     tokio::try_join!(a_taken_node_port(run), an_unknown_field(run), a_version_without_an_image(run))?;
     Ok(())
+}
+
+fn hosted(name: &str, spec: &Value) -> Value {
+    let mut cluster = crate::support::hosted(name, spec);
+    cluster["spec"]["controlPlaneFlags"] = json!([WITHOUT_NODES]);
+    cluster
 }
 
 /// Creates another cluster with the same error and deletes it.

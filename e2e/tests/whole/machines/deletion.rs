@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use testbed::machine::Machine;
 
-use super::state::name;
+use super::state::{JOINED_AT, name};
 use super::{NAME, OnMachines};
 use crate::support::{CONTROL_PLANE, REMOTE_MACHINE, TestRun, answer, condition, kubectl};
 
@@ -27,6 +27,11 @@ impl OnMachines<'_> {
         })
         .await?;
         self.pool.balancer.cut_off()?;
+        let joiner = self.controllers().await?.swap_remove(1);
+        ensure!(
+            joiner["metadata"]["annotations"][JOINED_AT].is_null(),
+            "the join was over before the cut-off"
+        );
         unreachable.unplug().await?;
         let began = self.start_deletion().await?;
         self.log("the Cluster is being deleted while a controller joins and the API is cut off");

@@ -3,36 +3,33 @@
 mod configuration;
 mod deletion;
 mod failures;
+mod killed_manager;
 mod scaling;
 mod shown;
+mod stale_cache;
 mod state;
-mod two_controllers;
 
 use std::cell::Cell;
 
 use anyhow::{Result, ensure};
 use e2e::demo::Demo;
 use e2e::pool::Pool;
-use serde_json::Value;
-use testbed::machine::fleet::FleetMachine;
+use serde_json::{Value, json};
 
-use crate::support::{CONTROL_PLANE, TestRun};
+use crate::support::{CONTROL_PLANE, TestRun, WITHOUT_NODES};
 
-pub use two_controllers::two_controllers_without_kubelets;
+pub use killed_manager::a_manager_that_is_killed_again_and_again_loses_no_member;
+pub use stale_cache::a_cache_that_is_behind_causes_no_duplicate_and_keeps_the_finalizer;
 
 /// The name of the Cluster and its control plane, with which the names of all other objects begin.
 const NAME: &str = "metal";
-
-/// The number of hosts: one for each controller, and one for the worker.
-pub fn hosts() -> usize {
-    if testbed::is_long_run() { 6 } else { 4 }
-}
 
 /// The running cluster.
 pub struct OnMachines<'a> {
     run: &'a TestRun,
     demo: Demo,
     pool: Pool,
+    began: jiff::Timestamp,
     /// PooledRemoteMachines that are created only for five controllers. Until then no host is free, so a new Machine
     /// must take a host that has been used before.
     spare: Vec<Value>,
@@ -42,27 +39,43 @@ pub struct OnMachines<'a> {
 
 impl<'a> OnMachines<'a> {
     /// Ends with three controllers and a worker that are settled.
-    pub async fn comes_up(run: &'a TestRun, hosts: &[FleetMachine]) -> Result<Self> {
-        let this = Self::apply(run, hosts, configuration::JOIN_PORT, configuration::customize).await?;
+    pub async fn comes_up(run: &'a TestRun) -> Result<Self> {
+        // One for each controller, and one for the worker.
+        let hosts = if testbed::is_long_run() { 6 } else { 4 };
+        let pool = Self::pool(run, hosts, configuration::JOIN_PORT).await?;
+        pool.import_images(&run.bed).await?;
+        let this = Self::apply(run, pool, configuration::customize)?;
         this.explain_failure(Box::pin(this.first_steps())).await?;
         Ok(this)
     }
 
-    /// Applies the template, after `edit` has changed its objects.
-    async fn apply(
-        run: &'a TestRun,
-        hosts: &[FleetMachine],
-        join_port: u16,
-        edit: fn(Vec<Value>) -> Vec<Value>,
-    ) -> Result<Self> {
+    /// Applies the template with one controller that has no kubelet, and no worker.
+    async fn without_kubelets(run: &'a TestRun, hosts: usize) -> Result<Self> {
+        Self::apply(run, Self::pool(run, hosts, e2e::pool::JOIN_PORT).await?, |mut objects| {
+            objects
+                .retain(|one| one["kind"] != "MachineDeployment" && one["kind"] != "K0sWorkerConfigTemplate");
+            for object in objects.iter_mut().filter(|one| one["kind"] == "K0sControlPlane") {
+                object["spec"]["replicas"] = json!(1);
+                object["spec"]["k0sConfigSpec"]["args"] = json!([WITHOUT_NODES]);
+            }
+            objects
+        })
+    }
+
+    async fn pool(run: &TestRun, hosts: usize, join_port: u16) -> Result<Pool> {
         deletion::remove_objects(run).await?;
-        let pool = Pool::start(&run.bed.cluster.dir(), hosts, join_port).await?;
-        let demo = Demo { name: NAME.into(), namespace: "default".into() };
+        Pool::start(&run.bed, run.namespace, hosts, join_port).await
+    }
+
+    /// Applies the template, after `edit` has changed its objects.
+    fn apply(run: &'a TestRun, pool: Pool, edit: fn(Vec<Value>) -> Vec<Value>) -> Result<Self> {
+        let demo = Demo { name: NAME.into(), namespace: run.namespace.into() };
         let mut objects = edit(pool.cluster(&run.bed, &demo)?);
-        let spare = objects.split_off(objects.len() - hosts.len().saturating_sub(4));
+        let spare = objects.split_off(objects.len() - pool.hosts.len().saturating_sub(4));
+        let began = reconcile::clock::now();
         demo.apply_objects(&run.bed, &objects)?;
-        let this = Self { run, demo, pool, spare, samples: Cell::new(0) };
-        this.log("the template is applied");
+        let this = Self { run, demo, pool, began, spare, samples: Cell::new(0) };
+        this.log(&format!("the template is applied, with {}", run.bed.k0s.describe()));
         Ok(this)
     }
 
@@ -83,12 +96,18 @@ impl<'a> OnMachines<'a> {
         Ok(())
     }
 
-    pub async fn changes_and_is_deleted(self) -> Result<()> {
+    /// Ends with one controller.
+    pub async fn changes(&self) -> Result<()> {
         self.explain_failure(Box::pin(self.later_steps())).await
     }
 
+    pub async fn delete(self) -> Result<()> {
+        self.explain_failure(Box::pin(self.a_cluster_that_is_cut_off_during_a_join_is_deleted())).await
+    }
+
     async fn later_steps(&self) -> Result<()> {
-        self.observed("the leader was replaced", self.the_deleted_leader_is_replaced()).await?;
+        let replaced = Box::pin(self.the_leader_and_another_deleted_machine_leave_in_turn());
+        self.observed("the leader and another controller were replaced", replaced).await?;
         // These fill the minute after a join in which no controller is removed.
         tokio::try_join!(
             self.a_stopped_kubelet_lowers_ready_replicas(),
@@ -96,11 +115,6 @@ impl<'a> OnMachines<'a> {
         )?;
         self.a_changed_mtu_reaches_the_cluster().await?;
         if testbed::is_long_run() {
-            self.observed(
-                "two controllers were replaced",
-                Box::pin(self.two_deleted_machines_leave_in_turn()),
-            )
-            .await?;
             self.run.apply(&self.spare).await?;
             self.observed("grew to five controllers", self.scale(5)).await?;
             self.observed("shrank to three controllers", self.scale(3)).await?;
@@ -108,11 +122,13 @@ impl<'a> OnMachines<'a> {
         self.observed("shrank to one controller", self.scale(1)).await?;
         let samples = self.samples.get();
         ensure!(samples > 0, "no Machine was seen joining or leaving");
-        self.log(&format!("kubectl and clusterctl named the Machine being handled in all {samples} samples"));
-        self.a_cluster_that_is_cut_off_during_a_join_is_deleted().await
+        self.log(&format!(
+            "kubectl and clusterctl said which Machine is handled and why in all {samples} samples"
+        ));
+        Ok(())
     }
 
     fn log(&self, text: &str) {
-        self.run.log(&format!("{NAME}: {text}"));
+        self.run.log(&format!("{}/{NAME}: {text}", self.run.namespace));
     }
 }

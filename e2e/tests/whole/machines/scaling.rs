@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::deletion::ensure_clean;
 use super::state::{LEASES, MEMBERS, name};
 use super::{NAME, OnMachines};
-use crate::support::{MACHINE, POOLED, Writer, answer, kubectl};
+use crate::support::{CONTROL_PLANE, MACHINE, POOLED, Writer, answer, kubectl};
 
 /// The longest acceptable time without an acknowledged write, in seconds.
 const LONGEST_GAP: f64 = 10.0;
@@ -58,8 +58,8 @@ impl OnMachines<'_> {
         Ok(())
     }
 
-    pub(super) async fn the_deleted_leader_is_replaced(&self) -> Result<()> {
-        let leader = answer("k0s has a leader", || async {
+    async fn leader(&self) -> Result<String> {
+        answer("k0s has a leader", || async {
             let leases = self.items(LEASES).await?;
             let holder = |lease: &Value| lease["spec"]["holderIdentity"].clone();
             let lead =
@@ -67,16 +67,14 @@ impl OnMachines<'_> {
             let mut held = leases.iter().filter(|one| holder(one) == holder(lead));
             Ok(held.find_map(|one| name(one).strip_prefix("k0s-ctrl-")).context("no holder")?.to_owned())
         })
-        .await?;
-        self.run.delete(MACHINE, &leader).await?;
-        self.log(&format!("the Machine of the leader, {leader}, is deleted"));
-        self.until_controllers(3).await
+        .await
     }
 
-    /// The second one stays a voter until the replacement of the first has joined.
-    pub(super) async fn two_deleted_machines_leave_in_turn(&self) -> Result<()> {
-        let machines = self.controllers().await?;
-        let (one, other) = (name(&machines[0]), name(&machines[1]));
+    /// The second one stays a voter until the replacement of the first has joined, and says so.
+    pub(super) async fn the_leader_and_another_deleted_machine_leave_in_turn(&self) -> Result<()> {
+        let (leader, machines) = (self.leader().await?, self.controllers().await?);
+        let other = machines.iter().map(name).find(|one| *one != leader).context("no other controller")?;
+        self.log(&format!("the Machines of the leader {leader} and of {other} are deleted"));
         let two_always_vote = async {
             loop {
                 let members = self.items(MEMBERS).await?;
@@ -86,10 +84,16 @@ impl OnMachines<'_> {
                 tokio::time::sleep(std::time::Duration::from_millis(500)).await;
             }
         };
-        tokio::select! {
-            deleted = async { tokio::try_join!(self.run.delete(MACHINE, one), self.run.delete(MACHINE, other)) } => deleted?,
+        let held =
+            self.run.until_condition(CONTROL_PLANE, NAME, "Reconciled", "WaitingForJoin", &["is held"]);
+        let deleted = async {
+            tokio::try_join!(held, self.run.delete(MACHINE, &leader), self.run.delete(MACHINE, other))
+        };
+        let (why, (), ()) = tokio::select! {
+            deleted = deleted => deleted?,
             failure = two_always_vote => return failure,
         };
+        self.log(&format!("one of them stayed until a replacement had joined: {why}"));
         self.until_controllers(3).await
     }
 

@@ -1,18 +1,45 @@
-//! While controllers join and leave, kubectl and clusterctl say which Machine is being handled.
+//! While controllers join and leave, kubectl and clusterctl say which Machine is being handled, and why.
 
-use std::collections::BTreeSet;
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use testbed::Cluster;
 use testbed::cluster_api::clusterctl;
 
-use super::state::{is_deleting, name};
+use super::state::{JOINED_AT, is_deleting, name};
 use super::{NAME, OnMachines};
 use crate::support::kubectl;
 
 /// The time between samples, which is also the time that the status has to catch up with a change.
 const INTERVAL: Duration = Duration::from_secs(5);
+
+/// What may be said about a Machine that joins, and about one that is deleted.
+const JOINING: [&str; 4] = [
+    "creating Machine {}",
+    "Machine {} begins to join",
+    "waiting for Machine {} to join",
+    "Machine {} has not joined yet",
+];
+const DELETED: [&str; 8] = [
+    "Machine {} leaves after its drain",
+    "Machine {} is held",
+    "{} to leave etcd",
+    "Machine {} stays in etcd for now",
+    "Machine {} has left",
+    "releasing Machine {}",
+    "waiting for the deletion of Machine {}",
+    "Machine {} is being deleted",
+];
+
+/// clusterctl wraps messages, and draws its tree between their lines.
+fn explains(text: &str, handled: &BTreeMap<String, bool>) -> bool {
+    let text = text.split_whitespace().filter(|word| word.is_ascii()).collect::<Vec<_>>().join(" ");
+    handled.iter().any(|(machine, deleted)| {
+        let phrases = if *deleted { &DELETED[..] } else { &JOINING[..] };
+        phrases.iter().any(|phrase| text.contains(&phrase.replace("{}", machine)))
+    })
+}
 
 impl OnMachines<'_> {
     pub(super) async fn users_see_which_machine_is_handled(
@@ -38,22 +65,23 @@ impl OnMachines<'_> {
             if handled != self.joining_or_leaving().await? {
                 continue;
             }
-            let names_one = |text: &str| handled.iter().any(|machine| text.contains(machine));
-            ensure!(names_one(&table), "kubectl names none of {handled:?}:\n{table}");
+            ensure!(explains(&table, &handled), "kubectl explains none of {handled:?}:\n{table}");
             // The tree lists all Machines anyway, so only the conditions of the control plane count.
             let below = tree.lines().skip_while(|line| !line.contains("K0sControlPlane default/")).skip(1);
-            let mut conditions = below.take_while(|line| !line.contains("─Machine "));
-            ensure!(conditions.any(names_one), "clusterctl names none of {handled:?}:\n{tree}");
+            let conditions: Vec<_> = below.take_while(|line| !line.contains("─Machine ")).collect();
+            ensure!(
+                explains(&conditions.join(" "), &handled),
+                "clusterctl explains none of {handled:?}:\n{tree}"
+            );
             self.samples.update(|count| count + 1);
         }
     }
 
-    async fn joining_or_leaving(&self) -> Result<BTreeSet<String>> {
+    /// Their names, and whether they are deleted.
+    async fn joining_or_leaving(&self) -> Result<BTreeMap<String, bool>> {
         let mut machines = self.controllers().await?;
-        machines.retain(|one| {
-            is_deleting(one) || one["metadata"]["annotations"]["k0smotron.io/joined-at"].is_null()
-        });
-        Ok(machines.iter().map(|machine| name(machine).to_owned()).collect())
+        machines.retain(|one| is_deleting(one) || one["metadata"]["annotations"][JOINED_AT].is_null());
+        Ok(machines.iter().map(|machine| (name(machine).to_owned(), is_deleting(machine))).collect())
     }
 
     async fn describe(&self) -> Result<String> {

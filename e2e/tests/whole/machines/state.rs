@@ -9,8 +9,11 @@ use serde_json::Value;
 use testbed::machine::Machine;
 
 use super::{NAME, OnMachines};
-use crate::support::{CONTROL_PLANE, MACHINE, POOLED, REMOTE_MACHINE, answer, kubectl, workload_client};
+use crate::support::{
+    CONTROL_PLANE, CONTROLLER_CONFIG, MACHINE, POOLED, REMOTE_MACHINE, answer, kubectl, workload_client,
+};
 
+pub const JOINED_AT: &str = "k0smotron.io/joined-at";
 pub const MEMBERS: &str = "/apis/etcd.k0sproject.io/v1beta1/etcdmembers";
 pub const LEASES: &str = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
 const CONTROL_NODES: &str = "/apis/autopilot.k0sproject.io/v1beta2/controlnodes";
@@ -34,6 +37,13 @@ impl OnMachines<'_> {
         let mut all = self.run.list(MACHINE, &format!("cluster.x-k8s.io/control-plane-name={NAME}")).await?;
         all.sort_by_key(|machine| machine["metadata"]["creationTimestamp"].to_string());
         Ok(all)
+    }
+
+    /// How many Machines the manager has created in this scenario, including any that are gone again.
+    pub(super) fn created_machines(&self) -> Result<usize> {
+        let mut all = self.run.bed.cluster.audit()?;
+        all.retain(|one| one.namespace == self.run.namespace && one.at > self.began);
+        Ok(all.iter().filter(|one| one.resource == "machines" && one.code == 201).count())
     }
 
     pub(super) async fn host_of(&self, machine: &Value) -> Result<&Machine> {
@@ -74,6 +84,16 @@ impl OnMachines<'_> {
                 wanted.len() == count && !machines.iter().any(is_deleting),
                 "the Machines are {wanted:?}"
             );
+            let own = format!("cluster.x-k8s.io/control-plane-name={NAME}");
+            for kind in [REMOTE_MACHINE, CONTROLLER_CONFIG] {
+                let found = self.run.list(kind, &own).await?;
+                ensure!(
+                    names(&found) == wanted,
+                    "the {}s are {:?} instead of {wanted:?}",
+                    kind.2,
+                    names(&found)
+                );
+            }
             let kubelets = status["externalManagedControlPlane"] == false;
             for path in [MEMBERS, CONTROL_NODES].into_iter().chain(kubelets.then_some(CONTROLLER_NODES)) {
                 let found = self.items(path).await?;

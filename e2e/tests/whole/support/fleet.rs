@@ -9,8 +9,7 @@ use testbed::machine::fleet::{self, FleetMachine};
 
 use super::TestRun;
 
-/// The first host is a worker of a cluster, the second is used for errors and for joining manually, and the others are
-/// a pool.
+/// The first host is a worker of a cluster, and the second is used for errors and for joining manually.
 pub struct Fleet {
     pub machines: Vec<FleetMachine>,
     pub key: PathBuf,
@@ -18,12 +17,12 @@ pub struct Fleet {
 }
 
 impl Fleet {
-    pub async fn start(run: &TestRun, count: usize) -> Result<Self> {
+    pub async fn start(run: &TestRun) -> Result<Self> {
         let state = run.bed.cluster.state().to_owned();
         // A host of an interrupted run may still belong to a cluster, so all are replaced.
         fleet::down(&state).await?;
         Ok(Self {
-            machines: machines::up(count, &state, &run.bed.k0s).await?,
+            machines: machines::up(2, &state, &run.bed.k0s).await?,
             key: fleet::ssh_key(&state),
             state,
         })

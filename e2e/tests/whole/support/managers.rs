@@ -105,7 +105,9 @@ impl KillLoop {
         let dir = run.bed.cluster.dir();
         let kubeconfig = credentials(run).await?;
         let manager = repo::manager()?;
-        let args = arguments(run).await?;
+        let args =
+            arguments(run, &["--leader-elect", "--health-probe-bind-address", "--diagnostics-address"])
+                .await?;
         let (stop, mut stopped) = oneshot::channel();
         let thread = std::thread::spawn(move || {
             let mut random = Random(seed);
@@ -113,7 +115,7 @@ impl KillLoop {
                 let health = free_address()?;
                 let mut process = Program::new("killed-manager", &manager, Lifetime::ThisProcess)
                     .args(&args)
-                    .args([format!("--health-probe-bind-address={health}")])
+                    .args(["--diagnostics-address=0", &format!("--health-probe-bind-address={health}")])
                     .env("KUBECONFIG", &kubeconfig)
                     .env("POD_NAMESPACE", NAMESPACE)
                     .start(&dir)?;
@@ -173,30 +175,47 @@ async fn scale(run: &TestRun, replicas: usize) -> Result<()> {
 }
 
 /// Writes a kubeconfig with a token of the ServiceAccount of the pod.
-async fn credentials(run: &TestRun) -> Result<std::path::PathBuf> {
+pub(super) async fn credentials(run: &TestRun) -> Result<std::path::PathBuf> {
     let token =
         kubectl(&run.kubeconfig(), &["create", "token", "-n", NAMESPACE, DEPLOYMENT, "--duration=3h"])
             .await?;
     let mut file: Value = serde_json::from_str(&fs::read_to_string(run.kubeconfig())?)?;
     file["users"] = json!([{"name": "testbed", "user": {"token": token.trim()}}]);
-    let path = run.bed.cluster.dir().join("killed-manager.kubeconfig");
+    let path = run.folder(run.namespace)?.join("manager.kubeconfig");
     fs::write(&path, file.to_string())?;
     Ok(path)
 }
 
-/// The arguments in the Deployment, except those for leader election and addresses.
-async fn arguments(run: &TestRun) -> Result<Vec<String>> {
+/// The arguments in the Deployment, except those that begin with one of these texts.
+async fn arguments(run: &TestRun, except: &[&str]) -> Result<Vec<String>> {
+    let path = "jsonpath={.spec.template.spec.containers[0].args}";
     let text =
-        kubectl(&run.kubeconfig(), &["get", "deployment", "-n", NAMESPACE, DEPLOYMENT, "-o", "json"]).await?;
-    let deployment: Value = serde_json::from_str(&text)?;
-    let args =
-        deployment["spec"]["template"]["spec"]["containers"][0]["args"].as_array().context("no arguments")?;
-    let others = ["--leader-elect", "--health-probe-bind-address", "--diagnostics-address"];
-    let kept = args
-        .iter()
-        .filter_map(Value::as_str)
-        .filter(|arg| !others.iter().any(|other| arg.starts_with(other)));
-    Ok(kept.chain(["--diagnostics-address=0"]).map(ToOwned::to_owned).collect())
+        kubectl(&run.kubeconfig(), &["get", "deployment", "-n", NAMESPACE, DEPLOYMENT, "-o", path]).await?;
+    let mut args: Vec<String> = serde_json::from_str(&text)?;
+    args.retain(|arg| !except.iter().any(|other| arg.starts_with(other)));
+    Ok(args)
+}
+
+/// Runs scenarios while the pod of the manager for control planes handles only the namespace of `run`.
+pub async fn with_other_namespaces_left_alone<T>(
+    run: &TestRun,
+    scenarios: impl Future<Output = Result<T>>,
+) -> Result<T> {
+    let restart_with = async |args: &[String]| {
+        // The name of the Lease depends on the namespaces, so two pods would lead during a rolling update.
+        scale(run, 0).await?;
+        let patch =
+            json!([{"op": "replace", "path": "/spec/template/spec/containers/0/args", "value": args}]);
+        let command =
+            ["patch", "deployment", "-n", NAMESPACE, DEPLOYMENT, "--type=json", "-p", &patch.to_string()];
+        kubectl(&run.kubeconfig(), &command).await?;
+        scale(run, 1).await
+    };
+    let shipped = arguments(run, &["--namespace"]).await?;
+    restart_with(&[shipped.clone(), vec![format!("--namespace={}", run.namespace)]].concat()).await?;
+    let result = scenarios.await;
+    let restored = restart_with(&shipped).await;
+    result.and_then(|result| restored.map(|()| result))
 }
 
 fn free_address() -> Result<SocketAddr> {

@@ -1,5 +1,6 @@
 //! Helpers for all scenarios.
 
+mod faulty_manager;
 mod fleet;
 mod hosted;
 mod managers;
@@ -8,21 +9,24 @@ mod traffic;
 mod workload;
 mod writer;
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, bail};
 use e2e::bed::{Bed, BedOptions};
-use e2e::k0s;
+use e2e::k0s::{self, K0s};
 use e2e::progress::Progress;
 use kube::Client;
+use serde_json::{Value, json};
+use testbed::Cluster;
 
+pub use faulty_manager::FaultyManager;
 pub use fleet::Fleet;
 pub use hosted::{hosted, hosted_ready, member, pods};
-pub use managers::{KillLoop, costs, restart_managers};
+pub use managers::{KillLoop, costs, restart_managers, with_other_namespaces_left_alone};
 pub use objects::{
-    CLUSTER, CONTROL_PLANE, MACHINE, POOLED, REMOTE_MACHINE, REQUEST, SECRET, SERVICE, condition,
-    differences, written,
+    CLUSTER, CONTROL_PLANE, CONTROLLER_CONFIG, MACHINE, POOLED, REMOTE_MACHINE, REQUEST, SECRET, SERVICE,
+    condition, differences, written,
 };
 pub use traffic::{Traffic, settle};
 pub use workload::{workload_client, workload_config};
@@ -33,11 +37,17 @@ const TIMEOUT: Duration = Duration::from_mins(5);
 /// The interval between checks.
 const INTERVAL: Duration = Duration::from_millis(300);
 
+/// The flag of k0s for a control plane that never gets a Node. These components would only use CPU there.
+pub const WITHOUT_NODES: &str = "--disable-components=kube-controller-manager,kube-scheduler,metrics-server";
+
 /// The state of the test run: the test bed, a client for it, and a clock.
 pub struct TestRun {
     pub bed: Bed,
     pub client: Client,
     pub progress: Progress,
+    /// The namespace of the objects that are read and written, also with kubectl.
+    pub namespace: &'static str,
+    kubeconfig: PathBuf,
 }
 
 impl TestRun {
@@ -50,7 +60,17 @@ impl TestRun {
         let options = BedOptions { state, keep: None, version: k0s::VERSION.into() };
         let bed = Bed::up(options, &progress).await?;
         let client = bed.cluster.client().await?;
-        Ok(Self { bed, client, progress })
+        Ok(Self { kubeconfig: bed.cluster.kubeconfig(), bed, client, progress, namespace: "default" })
+    }
+
+    /// The same test bed for a scenario with its own namespace and its own k0s on hosts.
+    pub fn within(&self, namespace: &'static str, k0s: K0s) -> Result<Self> {
+        let mut file: Value = serde_json::from_str(&std::fs::read_to_string(&self.kubeconfig)?)?;
+        file["contexts"][0]["context"]["namespace"] = json!(namespace);
+        let kubeconfig = self.folder(namespace)?.join("kubeconfig");
+        testbed::certificates::write_private(&kubeconfig, &file.to_string())?;
+        let bed = Bed { cluster: Cluster::attach(self.bed.cluster.state())?, k0s };
+        Ok(Self { bed, client: self.client.clone(), progress: self.progress.clone(), namespace, kubeconfig })
     }
 
     pub fn log(&self, text: &str) {
@@ -58,7 +78,7 @@ impl TestRun {
     }
 
     /// Creates a folder for a scenario. It is deleted together with the test bed.
-    pub fn folder(&self, name: &str) -> Result<std::path::PathBuf> {
+    pub fn folder(&self, name: &str) -> Result<PathBuf> {
         let path = self.bed.cluster.dir().join(name);
         std::fs::create_dir_all(&path)?;
         Ok(path)
@@ -69,8 +89,8 @@ impl TestRun {
         &self.bed.k0s.version
     }
 
-    pub fn kubeconfig(&self) -> std::path::PathBuf {
-        self.bed.cluster.kubeconfig()
+    pub fn kubeconfig(&self) -> PathBuf {
+        self.kubeconfig.clone()
     }
 }
 

@@ -22,6 +22,8 @@ pub const POOLED: Kind =
     ("infrastructure.cluster.x-k8s.io", "v1beta2", "PooledRemoteMachine", "pooledremotemachines");
 pub const CONTROL_PLANE: Kind =
     ("controlplane.cluster.x-k8s.io", "v1beta2", "K0sControlPlane", "k0scontrolplanes");
+pub const CONTROLLER_CONFIG: Kind =
+    ("bootstrap.cluster.x-k8s.io", "v1beta2", "K0sControllerConfig", "k0scontrollerconfigs");
 pub const MACHINE: Kind = ("cluster.x-k8s.io", "v1beta2", "Machine", "machines");
 pub const SECRET: Kind = ("", "v1", "Secret", "secrets");
 pub const SERVICE: Kind = ("", "v1", "Service", "services");
@@ -30,7 +32,7 @@ impl TestRun {
     fn api(&self, (group, version, kind, plural): Kind) -> Api<DynamicObject> {
         let kind = GroupVersionKind::gvk(group, version, kind);
         let resource = ApiResource::from_gvk_with_plural(&kind, plural);
-        Api::namespaced_with(self.client.clone(), "default", &resource)
+        Api::namespaced_with(self.client.clone(), self.namespace, &resource)
     }
 
     /// Applies objects with server-side apply.
@@ -131,7 +133,7 @@ impl TestRun {
 
     /// Waits for an event about an object with this reason, whose message contains all these texts.
     pub async fn until_event(&self, kind: Kind, name: &str, reason: &str, parts: &[&str]) -> Result<()> {
-        let events: Api<Event> = Api::namespaced(self.client.clone(), "default");
+        let events: Api<Event> = Api::namespaced(self.client.clone(), self.namespace);
         let fields = format!("involvedObject.kind={},involvedObject.name={name}", kind.2);
         let began = Instant::now();
         loop {
