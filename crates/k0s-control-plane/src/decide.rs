@@ -7,7 +7,7 @@ use kube::ResourceExt;
 use membership::{Cause, Facts};
 use workload::keys;
 
-use crate::observe::Observed;
+use crate::observe::{Observed, Template};
 use crate::{FINALIZER, objects, up_to_date};
 
 /// What is done next.
@@ -131,6 +131,11 @@ fn creation_obstacle(observed: &Observed) -> Option<(Reason, String)> {
     }
     if let Some(missing) = observed.template.as_ref().err().or(observed.missing.as_ref()) {
         return Some((reconciled::REFERENCE_MISSING, missing.clone()));
+    }
+    let is_remote = observed.template.as_ref().is_ok_and(Template::is_remote);
+    let error = observed.object.spec.k0s_config_spec.error_on_remote_machine("spec.k0sConfigSpec");
+    if let Some(error) = error.filter(|_| is_remote) {
+        return Some((reason::INVALID_SPEC, error.to_string()));
     }
     let (cluster, own) = (observed.cluster.as_ref()?, observed.object.spec.wanted_version());
     let topology = cluster.topology_version()?;

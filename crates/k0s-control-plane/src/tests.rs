@@ -335,6 +335,8 @@ fn a_host_whose_bootstrap_succeeds_late_has_its_full_time_to_join() {
         observed.machines[1].infrastructure = Some(entry(ObjectMeta::default(), host.unwrap()));
         assert_eq!(plan(&observed).effects.is_empty(), held, "{run}");
     }
+    (observed.machines[1].infrastructure, observed.machines[1].infrastructure_read) = (None, false);
+    assert_eq!(plan(&observed).effects, [], "a RemoteMachine that cannot be read may be starting k0s");
 }
 
 #[test]
@@ -353,4 +355,14 @@ fn a_machine_that_joins_is_named_although_the_workload_cluster_does_not_answer()
     machine(&mut observed, 1).annotations_mut().remove(JOINED_AT);
     observed.workload = Reach::No("timeout".into());
     assert!(plan(&observed).conditions[1].message.ends_with("timeout; Machine m1 has not joined yet"));
+}
+
+#[test]
+fn r4_no_remote_machine_is_created_whose_database_would_survive_its_clean_up() {
+    let mut observed = with_controllers(0);
+    let storage = json!({"etcd": {"extraArgs": {"data-dir": "/mnt/etcd"}}});
+    edit(&mut observed, json!({"k0sConfigSpec": {"k0s": {"spec": {"storage": storage}}}}));
+    let plan = plan(&observed);
+    assert_eq!((plan.step, plan.effects.len()), ("InvalidSpec", 0));
+    assert!(plan.message.contains("extraArgs.data-dir: \"/mnt/etcd\""), "{}", plan.message);
 }

@@ -1,7 +1,11 @@
 //! Where controllers keep the data of their cluster.
 
-use serde::{Deserialize, Serialize};
+use std::path::Path;
 
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::names::DATA_DIR;
 use crate::{ClusterConfig, Flag, flags};
 
 /// How many of so many voting members etcd needs to commit a write.
@@ -45,6 +49,32 @@ impl Storage {
     pub fn is_joinable(self) -> bool {
         matches!(self, Self::OwnEtcd | Self::Shared)
     }
+}
+
+/// A place outside of the data directory in which a controller keeps its database, and the field that says so. `k0s
+/// reset` leaves it as it is.
+pub fn database_outside(config: &ClusterConfig, data_dir: &str) -> Option<(&'static str, String)> {
+    const SOURCE: &str = "storage.kine.dataSource";
+    let places = if config.text("storage.type") == Some("kine") {
+        match config.text(SOURCE).filter(|source| !source.is_empty()) {
+            // This default does not follow `--data-dir`.
+            None => vec![(SOURCE, format!("{DATA_DIR}/db/state.db"))],
+            Some(source) => Vec::from_iter(sqlite_file(source).map(|file| (SOURCE, file.to_owned()))),
+        }
+    } else {
+        let extra = ["storage.etcd.extraArgs.data-dir", "storage.etcd.extraArgs.wal-dir"];
+        let extra = extra.into_iter().filter_map(|field| Some((field, config.text(field)?.to_owned())));
+        let raw = config.get("storage.etcd.rawArgs").and_then(Value::as_array).into_iter().flatten();
+        let raw: Vec<_> = raw.filter_map(Value::as_str).collect();
+        let raw = flags(&raw).into_iter().filter(|flag| matches!(flag.name, "--data-dir" | "--wal-dir"));
+        extra.chain(raw.filter_map(|flag| Some(("storage.etcd.rawArgs", flag.value?.to_owned())))).collect()
+    };
+    places.into_iter().find(|(_, place)| !Path::new(place).starts_with(data_dir) || place.contains("/../"))
+}
+
+fn sqlite_file(source: &str) -> Option<&str> {
+    let address = source.strip_prefix("sqlite://")?;
+    address.trim_start_matches("file:").split('?').next()
 }
 
 fn has_parameter(address: &str, name: &str) -> bool {

@@ -145,6 +145,7 @@ fn job_of(data: &str, role: Role) -> Job {
         command_limit: Duration::from_mins(2),
         total_limit: Duration::from_mins(5),
         force: None,
+        held: false,
     }
 }
 

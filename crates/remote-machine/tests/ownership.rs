@@ -477,3 +477,31 @@ async fn a_database_that_the_reset_of_another_data_directory_leaves_is_not_used(
     let job = forced(&access, job_of("uid-1", worker(""))).await;
     assert!(run(&access, &job).await.unwrap_err().message.contains("database of a former cluster"));
 }
+
+#[tokio::test]
+async fn r4_a_kubelet_directory_that_the_commands_of_the_user_leave_is_noticed_and_k0s_stays_to_remove_it() {
+    let host = Host::start();
+    host.add_k0s();
+    host.sh("mv /usr/local/bin/k0s /usr/local/bin/k0s-download");
+    let job = job_of("uid-1", scripted("/opt/bin", &["--kubelet-root-dir", "/opt/kubelet"]));
+    let access = access(&host, host.port);
+    run(&access, &job).await.unwrap();
+    let commands = Some(vec!["/opt/bin/k0s stop; /opt/bin/k0s reset".to_owned()]);
+    let cleaned = clean_up(&access, &CleanUp { commands, pooled: true, ..undo(&job) }).await;
+    assert!(matches!(cleaned, Ok(CleanedUp::K0sLeft(_))), "{cleaned:?}");
+    assert!(host.test("[ -d /opt/kubelet/pods ] && [ -x /opt/bin/k0s ] && [ ! -e /etc/k0s.token ]"));
+}
+
+#[tokio::test]
+async fn r34_changed_bootstrap_data_resets_no_controller_that_has_started() {
+    let host = Host::start();
+    host.add_k0s();
+    let access = access(&host, host.port);
+    let held = |commands: &[&str]| Job { held: true, ..job_of("uid-1", payload(vec![], commands)) };
+    run(&access, &held(&["false"])).await.unwrap_err();
+    let started = run(&access, &held(&["mkdir -p /var/lib/k0s/etcd/member", "false"])).await.unwrap_err();
+    assert_eq!(started.reason, Reason::CommandFailed);
+    let refusal = run(&access, &held(&["k0s install controller", SENTINEL])).await.unwrap_err();
+    assert!(refusal.message.contains("delete the Machine"), "{refusal}");
+    assert!(host.test("[ -d /var/lib/k0s/etcd/member ]"));
+}

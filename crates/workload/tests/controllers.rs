@@ -150,7 +150,9 @@ async fn a_controller_is_found_among_many_kubelets_and_taken_out_by_guarded_writ
     apply(&world.client, &kubelets).await?;
     world.follow();
     world.until(AT_ONCE, |seen| seen.leases.is_empty()).await?;
-    let node = json!({"apiVersion": "autopilot.k0sproject.io/v1beta2", "kind": "ControlNode", "metadata": {"name": "a"}});
+    let held = json!({"name": "a", "finalizers": ["example.com/never-removed"]});
+    let node =
+        json!({"apiVersion": "autopilot.k0sproject.io/v1beta2", "kind": "ControlNode", "metadata": held});
     apply(&world.client, &[lease("k0s-ctrl-another-host-name"), member("a"), node]).await?;
     world.until(AT_ONCE, |seen| liveness(seen) == [Liveness::Fresh]).await?;
 
@@ -180,6 +182,7 @@ async fn a_controller_is_found_among_many_kubelets_and_taken_out_by_guarded_writ
     world
         .until(AT_ONCE, |seen| *seen == Controllers { members: Some(vec![]), ..Controllers::default() })
         .await?;
+    assert_eq!(world.read().await?.control_nodes, [], "its finalizer does not count");
 
     let mut watches = world.plane.audit()?;
     watches.retain(|one| one.user == "manager" && one.verb == "watch" && one.resource == "leases");

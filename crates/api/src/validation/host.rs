@@ -70,6 +70,17 @@ impl K0sConfigSpec {
             unusable.map(|why| ValidationError::new(format!("{spec}.downloadURL"), "", why.to_string()));
         ValidationError::merge(errors, unusable.into_iter().collect())
     }
+
+    /// What is an error only on a RemoteMachine, whose host is used again (R-4).
+    pub fn error_on_remote_machine(&self, spec: &str) -> Option<ValidationError> {
+        let data_dir = k0s::data_dir(&self.args);
+        let (field, place) = k0s::database_outside(&self.cluster_config().ok()?, data_dir)?;
+        let remedy = format!(
+            "this database would survive the clean-up of the host, and the next cluster would start with it; name a \
+             place below {data_dir}, where you can mount a disk"
+        );
+        Some(ValidationError::new(format!("{spec}.k0s.spec.{field}"), place, remedy))
+    }
 }
 
 fn version(version: Option<&str>) -> Option<ValidationError> {

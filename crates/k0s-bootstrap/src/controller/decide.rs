@@ -106,6 +106,7 @@ fn errors(observed: &Observed, owner: &OwnerFacts) -> Vec<ValidationError> {
                       K0sControlPlane";
         errors.push(ValidationError::new("metadata.ownerReferences", &owner.name, remedy));
     }
+    errors.extend(spec.config.error_on_remote_machine("spec").filter(|_| owner.remote));
     errors
 }
 

@@ -104,6 +104,28 @@ fn rule_6_what_cannot_work_is_refused_with_its_field() {
 }
 
 #[test]
+fn r4_a_database_that_would_survive_the_clean_up_is_refused_on_a_remote_machine() {
+    let kine = |source: &str| json!({"type": "kine", "kine": {"dataSource": source}});
+    for (storage, refused) in [
+        (json!({"type": "kine"}), Some("/var/lib/k0s/db/state.db")),
+        (kine("sqlite:///mnt/state.db?mode=rwc"), Some("/mnt/state.db")),
+        (kine("sqlite://file:/data/db/state.db?mode=rwc"), None),
+        (kine("postgres://db"), None),
+        (json!({"etcd": {"extraArgs": {"data-dir": "/data2"}}}), Some("/data2")),
+        (json!({"etcd": {"extraArgs": {"wal-dir": "/data/wal"}}}), None),
+        (json!({"etcd": {"rawArgs": ["--wal-dir", "/wal"]}}), Some("/wal")),
+    ] {
+        let spec = json!({"args": ["--data-dir=/data"], "k0s": {"spec": {"storage": storage}}});
+        let on = |remote| first(json!({"config": {"spec": spec}, "owner": {"remote": remote}}));
+        assert!(!plan(&on(false)).effects.is_empty(), "{storage}");
+        match refused {
+            Some(place) => assert_refused(on(true), "InvalidSpec", place),
+            None => assert!(!plan(&on(true)).effects.is_empty(), "{storage}"),
+        }
+    }
+}
+
+#[test]
 fn rules_7_and_8_the_lock_is_not_taken_while_anything_is_missing() {
     assert_refused(
         first(json!({"lock": null, "cluster": {"endpoint": null}})),

@@ -20,6 +20,12 @@ pub struct Template {
     pub entry: std::sync::Arc<Entry<Value>>,
 }
 
+impl Template {
+    pub fn is_remote(&self) -> bool {
+        self.resource.kind == "RemoteMachineTemplate"
+    }
+}
+
 /// The config or the infrastructure machine with the name of the Machine that is being created.
 #[derive(Clone)]
 pub struct Part {
@@ -114,9 +120,7 @@ pub async fn missing_reference(
             return Ok(Some(missing(&field, &what)));
         }
     }
-    let Some(template) =
-        observed.template.as_ref().ok().filter(|it| it.resource.kind == "RemoteMachineTemplate")
-    else {
+    let Some(template) = observed.template.as_ref().ok().filter(|it| it.is_remote()) else {
         return Ok(None);
     };
     let pool = template.entry.fact["spec"]["pool"].as_str().unwrap_or_default();

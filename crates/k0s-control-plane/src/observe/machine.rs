@@ -46,7 +46,8 @@ impl OwnMachine {
 
     /// It is deleted and held, and its RemoteMachine may start k0s at any moment.
     pub fn is_held_while_starting(&self) -> bool {
-        let bootstrapping = self.infrastructure.as_ref().is_some_and(|it| it.fact.bootstrapping);
+        let unread = !self.infrastructure_read && self.object.spec.infrastructure_ref.kind == "RemoteMachine";
+        let bootstrapping = self.infrastructure.as_ref().map_or(unread, |it| it.fact.bootstrapping);
         bootstrapping && self.object.is_deleting() && self.has(ANNOTATION_CONTROL_PLANE_HOOK)
     }
 

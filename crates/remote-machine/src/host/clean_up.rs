@@ -113,8 +113,12 @@ async fn find_owner(
     facts: &CleanUpFacts,
     locked: bool,
 ) -> Result<Inspection, Failure> {
-    let script =
-        undo.script(&[("LOCKED", if locked { "yes" } else { "no" }), ("DATA_DIR", facts.data_dir())], WHOSE);
+    let variables = [
+        ("LOCKED", if locked { "yes" } else { "no" }),
+        ("DATA_DIR", facts.data_dir()),
+        ("KUBELET_DIR", facts.kubelet_dir()),
+    ];
+    let script = undo.script(&variables, WHOSE);
     let output = shell.run(&script, &[], SHORT).await?;
     match Inspection::parse(&output.out) {
         Some(found) if found.hidden => Err(shell.cannot_write("/var/lib/k0smotron")),
@@ -173,12 +177,7 @@ pub(super) async fn built_in(
 
 /// The user's own commands. All of them are run, and their failures are collected. Until all succeed, the host keeps
 /// its mark, so the next attempt runs them again.
-async fn custom(
-    shell: &Shell<'_>,
-    undo: &Undo<'_>,
-    commands: &[String],
-    pooled: bool,
-) -> Result<Vec<String>, Failure> {
+async fn custom(shell: &Shell<'_>, undo: &Undo<'_>, commands: &[String]) -> Result<(), Failure> {
     let mut failures = Vec::new();
     for (index, command) in commands.iter().enumerate() {
         let output = shell.run(&undo.script(&[("COMMAND", command)], USER), &[], undo.limit).await?;
@@ -191,7 +190,7 @@ async fn custom(
     if !failures.is_empty() {
         return Err(Failure::new(Reason::CleanUpFailed, failures.join("; ")));
     }
-    undo.clean(shell, &[("BROUGHT", if pooled { "yes" } else { "no" }), ("FILES", "")], SWEEP).await
+    Ok(())
 }
 
 impl Undo<'_> {
@@ -212,16 +211,15 @@ impl Undo<'_> {
             return Ok(left_alone(&found, why));
         }
         let facts = job.facts.clone().or_of_service(found.command.as_deref());
-        let remarks = if let Some(commands) = &job.commands {
-            let remarks = custom(shell, self, commands, job.pooled).await?;
-            if has_k0s(&find_owner(shell, self, &facts, true).await?) {
-                return Ok(CleanedUp::K0sLeft(remarks));
-            }
-            remarks
-        } else {
-            built_in(shell, self, &facts, job.leave).await?
+        let Some(commands) = &job.commands else {
+            return built_in(shell, self, &facts, job.leave).await.map(CleanedUp::Clean);
         };
-        Ok(CleanedUp::Clean(remarks))
+        custom(shell, self, commands).await?;
+        let k0s_left = has_k0s(&find_owner(shell, self, &facts, true).await?);
+        let word = |yes| if yes { "yes" } else { "no" };
+        let variables = [("BROUGHT", word(job.pooled)), ("K0S_LEFT", word(k0s_left)), ("FILES", "")];
+        let remarks = self.clean(shell, &variables, SWEEP).await?;
+        Ok(if k0s_left { CleanedUp::K0sLeft(remarks) } else { CleanedUp::Clean(remarks) })
     }
 
     /// Runs a script that prints `clean` at its end, and returns the remarks that it has printed.

@@ -17,7 +17,7 @@ use super::script::{
     BEGIN, FINISH, FOLLOW, INSPECT, RUNNER, START, STOP, Script, TAIL, UPLOAD, clean_up_file,
 };
 use super::shell::{SHORT, Shell};
-use super::verdict::{Verdict, judge};
+use super::verdict::{Verdict, judge, spare_member};
 use super::{redact, redact_lines};
 use crate::data::Payload;
 use crate::facts::CleanUpFacts;
@@ -51,6 +51,8 @@ pub struct Job {
     pub total_limit: Duration,
     /// The host may be taken from this owner, as [`present_owner`] names it.
     pub force: Option<String>,
+    /// A control plane holds the Machine, so its host may be a member of etcd.
+    pub held: bool,
 }
 
 /// How far a bootstrap has got.
@@ -123,6 +125,9 @@ impl Run<'_> {
             Verdict::Resume => self.start().await?,
             Verdict::Begin => self.begin().await?,
             Verdict::Redo => {
+                if job.held {
+                    spare_member(&found, &job.owner)?;
+                }
                 clean_up::built_in(&self.shell, &self.undo(), &self.former_facts(&found), Leave::IfRequested)
                     .await?;
                 // The k0s that was removed may have had another data directory.

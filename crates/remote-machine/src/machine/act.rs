@@ -8,7 +8,7 @@ use reconcile::Reconcile;
 use super::RemoteMachines;
 use super::deletion::leave;
 use super::force::owner_to_replace;
-use super::observe::Observed;
+use super::observe::{MachineFacts, Observed};
 use crate::facts::{CleanUpFacts, Role};
 use crate::failure::Failure;
 use crate::host::{Access, CleanUp, CleanedUp, Job, Progress, clean_up, log_in, provision};
@@ -71,6 +71,7 @@ pub(super) async fn act(
                 command_limit: limits.command,
                 total_limit: limits.total,
                 force: None,
+                held: observed.machine.as_ref().is_some_and(MachineFacts::is_held),
             };
             let force = observed.annotation(FORCE_PROVISION).is_some();
             let (client, remote) = (controller.client.clone(), observed.remote.clone());

@@ -51,6 +51,7 @@ pub fn job_of(uid: &str, payload: Payload) -> Job {
         command_limit: Duration::from_secs(30),
         total_limit: Duration::from_mins(1),
         force: None,
+        held: false,
     }
 }
 

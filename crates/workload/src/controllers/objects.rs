@@ -17,6 +17,11 @@ pub(super) trait Kind: Clone + DeserializeOwned + Send + 'static {
     const PATH: &str;
 
     fn metadata(&self) -> &Metadata;
+
+    /// An object that only finalizers keep counts as gone. Otherwise it would be deleted again and again.
+    fn exists(&self) -> bool {
+        self.metadata().deletion_timestamp.is_none()
+    }
 }
 
 macro_rules! kind {
@@ -53,6 +58,7 @@ pub(super) struct Metadata {
     pub(super) uid: Text,
     pub(super) resource_version: Text,
     pub(super) creation_timestamp: Option<Timestamp>,
+    deletion_timestamp: Option<Timestamp>,
     #[serde(default)]
     labels: Labels,
     #[serde(default)]

@@ -81,7 +81,7 @@ pub(super) async fn list<K: Kind>(
             Err(kube::Error::Api(status)) if status.code == 404 && number == 0 => return Ok(None),
             text => serde_json::from_str(&text?).map_err(kube::Error::SerdeError)?,
         };
-        page.items.into_iter().try_for_each(&mut keep)?;
+        page.items.into_iter().filter(K::exists).try_for_each(&mut keep)?;
         parameters.continue_token = page.metadata.continue_.filter(|token| !token.is_empty());
         if parameters.continue_token.is_none() {
             return Ok(Some(page.metadata.resource_version.unwrap_or_default()));
@@ -119,11 +119,13 @@ impl<K: Kind> Watch<K> {
     async fn next(&mut self) -> Result<Change<K>, Failure> {
         loop {
             match self.events.try_next().await? {
-                Some(WatchEvent::Added(object) | WatchEvent::Modified(object)) => {
+                Some(WatchEvent::Added(object) | WatchEvent::Modified(object)) if object.exists() => {
                     self.version.clone_from(&object.metadata().resource_version.0);
                     return Ok(Change::Applied(object));
                 }
-                Some(WatchEvent::Deleted(object)) => {
+                Some(
+                    WatchEvent::Added(object) | WatchEvent::Modified(object) | WatchEvent::Deleted(object),
+                ) => {
                     self.version.clone_from(&object.metadata().resource_version.0);
                     return Ok(Change::Deleted(object.metadata().name.0.clone()));
                 }

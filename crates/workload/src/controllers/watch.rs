@@ -35,6 +35,8 @@ const STARTING: Duration = Duration::from_mins(20);
 const SELDOM: Duration = Duration::from_secs(15);
 /// The delay of a list that is not urgent, so that one is enough for many changes.
 const SOON: Duration = Duration::from_secs(10);
+/// The interval of lists if nothing announces a new controller.
+const UNANNOUNCED: Duration = Duration::from_mins(1);
 /// The most leases that get a watch of their own. Each watch needs a connection.
 const MOST_BY_NAME: usize = 16;
 
@@ -111,6 +113,10 @@ impl Follower {
         let mut events = stream::select_all(self.watches(&client, &listed));
         let is_small = listed.without_kubelets.is_some();
         let processes = self.processes();
+        if !is_small && processes.is_empty() {
+            // Without EtcdMembers and ControlNodes, only a list shows the lease of a new controller.
+            self.list_at.get_or_insert(clock::instant() + UNANNOUNCED);
+        }
         loop {
             let now = clock::instant();
             let leases = &self.snapshot.leases;

@@ -1,4 +1,5 @@
 # Takes back what we brought. BROUGHT=no: only files that replaced others. FILES: what another implementation brought.
+# K0S_LEFT=yes: the program k0s stays, because it is needed to reset the host.
 [ -s "$H/facts" ] && . "$H/facts"
 there() { [ -e "$1" ] || [ -L "$1" ]; }
 # Whether $p has been changed since the upload: it is neither what that put there nor what was there before.
@@ -22,6 +23,7 @@ put_back() {
     # Onto a link to a directory the file would be moved into that directory.
     [ ! -L "$p" ] || rm -f "$p"
     mv -f "$d/.k0smotron.$$" "$p" || fail "cannot put back $p"
+  elif [ "${K0S_LEFT:-}" = yes ] && [ "$p" = "${K0S:-}" ]; then :
   elif [ "${BROUGHT:-yes}" = yes ]; then rm -f "$p"; fi
   rm -f "$H/kept/$1.path" && rm -rf "$old" "$sums"
 }

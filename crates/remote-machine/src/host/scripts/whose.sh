@@ -12,7 +12,7 @@ else
   fi
 fi
 [ -z "$w" ] || echo "owner $w"
-holds "$DATA_DIR" && echo data
+for f in "$DATA_DIR" "$KUBELET_DIR"; do [ -n "$f" ] && holds "$f" && echo data; done
 # What root has marked others cannot read.
 [ -n "$w" ] || [ "$(id -u)" = 0 ] || [ ! -d /var/lib/k0smotron ] || echo hidden
 echo end
