@@ -96,6 +96,7 @@ func runController(c *cobra.Command, g *global, f *controllerFlags, v version.Ve
 // embeddedWorker runs a worker in this process, which joins with a token of its own like any other worker.
 func embeddedWorker(ctx context.Context, g *global, f *controllerFlags, o controlplane.Options, cluster *kube.Cluster) error {
 	w := workerOptions(g, &f.workerFlags, o.Version, o.Parts)
+	w.Embedded = true
 	if !o.NoTaints && !o.Single {
 		w.Taints = append(w.Taints, "node-role.kubernetes.io/control-plane:NoSchedule")
 	}

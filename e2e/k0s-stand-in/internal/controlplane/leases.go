@@ -23,6 +23,7 @@ type leader struct {
 	leads   atomic.Bool
 	yielded chan struct{} // asks the holder of the lease to step back
 	always  bool
+	during  func(context.Context) // if set, it runs whenever the lease is held, and its context ends with the term
 }
 
 func (l *leader) is() bool { return l.always || l.leads.Load() }
@@ -69,7 +70,7 @@ func (c *Controller) startLeases(ctx context.Context) *leases {
 	if !c.disabled("autopilot") {
 		l.wg.Go(func() {
 			c.ensureNamespace(own, "k0s-autopilot")
-			c.hold(own, "k0s-autopilot", "k0s-autopilot-controller", &leader{yielded: make(chan struct{}, 1)})
+			c.hold(own, "k0s-autopilot", "k0s-autopilot-controller", &leader{yielded: make(chan struct{}, 1), during: c.leadAutopilot})
 		})
 	}
 	return l
@@ -102,11 +103,14 @@ func (c *Controller) hold(ctx context.Context, namespace, name string, state *le
 			Lock: lock, LeaseDuration: constants.LeaseDuration, RenewDeadline: constants.RenewDeadline, RetryPeriod: constants.RetryPeriod,
 			ReleaseOnCancel: true,
 			Callbacks: leaderelection.LeaderCallbacks{
-				OnStartedLeading: func(context.Context) {
+				OnStartedLeading: func(held context.Context) {
 					if state != nil {
 						state.leads.Store(true)
 						slog.Info("acquired a lease", "lease", name)
 						c.wake()
+						if state.during != nil {
+							state.during(held)
+						}
 					}
 				},
 				OnStoppedLeading: func() {

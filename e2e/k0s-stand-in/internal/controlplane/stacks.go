@@ -61,7 +61,10 @@ func (c *Controller) startClusterComponents(ctx context.Context) {
 		go c.followManifests(ctx)
 	}
 	if !c.disabled("autopilot") {
-		go c.keepControlNode(ctx)
+		go c.followSignals(ctx)
+		if !c.elects() {
+			go c.leadAutopilot(ctx)
+		}
 	}
 	if c.Config.EmbeddedEtcd() && !c.Single {
 		go c.keepEtcdMember(ctx)

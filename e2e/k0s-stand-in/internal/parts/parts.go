@@ -35,7 +35,8 @@ func Open(dataDir string) (*Found, error) {
 	if err != nil {
 		return nil, err
 	}
-	carried, err := Carried(exe)
+	// Not by its path, where autopilot may put another version while this one still needs its parts.
+	carried, err := Carried("/proc/self/exe")
 	if err != nil {
 		return nil, err
 	}

@@ -30,6 +30,7 @@ type Options struct {
 	KubeletRoot     string
 	ReadToken       func() (string, error)
 	TokenGiven      bool
+	Embedded        bool   // it runs in a controller, which autopilot updates through its ControlNode
 	Bootstrap       []byte // the embedded worker has a kubeconfig instead of a token
 	Profile         string
 	Labels, Taints  []string
@@ -78,6 +79,9 @@ func Run(ctx context.Context, o Options) error {
 		if err := w.Ready(ctx); err != nil {
 			return err
 		}
+	}
+	if !w.Embedded && profile["autopilotDisabled"] != "true" {
+		go w.followSignals(ctx)
 	}
 	<-ctx.Done()
 	return nil

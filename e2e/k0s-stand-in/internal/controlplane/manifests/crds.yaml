@@ -88,18 +88,55 @@ spec:
     served: true
     storage: true
     subresources: {status: {}}
+    additionalPrinterColumns:
+    - {name: State, type: string, jsonPath: .status.state}
+    - {name: Age, type: date, jsonPath: .metadata.creationTimestamp}
     schema:
       openAPIV3Schema:
         type: object
+        required: [spec]
         properties:
           spec:
             type: object
             required: [id, timestamp, commands]
-            x-kubernetes-preserve-unknown-fields: true
             properties:
               id: {type: string}
               timestamp: {type: string}
-              commands: {type: array, items: {type: object, x-kubernetes-preserve-unknown-fields: true}}
+              commands:
+                type: array
+                items:
+                  type: object
+                  properties:
+                    airgapupdate: {type: object, x-kubernetes-preserve-unknown-fields: true}
+                    k0supdate:
+                      type: object
+                      required: [version, platforms, targets]
+                      properties:
+                        version: {type: string}
+                        forceupdate: {type: boolean}
+                        platforms:
+                          type: object
+                          additionalProperties:
+                            type: object
+                            required: [url]
+                            properties: {url: {type: string}, sha256: {type: string}}
+                        targets:
+                          type: object
+                          properties:
+                            controllers: &group
+                              type: object
+                              required: [discovery]
+                              properties:
+                                discovery:
+                                  type: object
+                                  properties:
+                                    static: {type: object, properties: {nodes: {type: array, items: {type: string}}}}
+                                    selector: {type: object, properties: {labels: {type: string}, fields: {type: string}}}
+                                limits:
+                                  type: object
+                                  default: {concurrent: 1}
+                                  properties: {concurrent: {type: integer, default: 1}}
+                            workers: *group
           status: {type: object, x-kubernetes-preserve-unknown-fields: true}
 ---
 apiVersion: apiextensions.k8s.io/v1
