@@ -42,12 +42,19 @@ pub fn create() -> Result<()> {
                     .with_context(|| format!("{file} of {}", group.display()))?;
             }
         }
-        // By default all pods together would get as much CPU time as one process outside of the cgroup. But they are
-        // up to a dozen control planes, whose probes fail if they get too little.
-        for (file, sixteen_processes) in [("cpu.shares", "16384"), ("cpu.weight", "1600")] {
-            let file = group.join(file);
+    }
+    // The pods are up to a dozen control planes, whose probes fail if they get too little.
+    weigh(GROUP, 16)
+}
+
+/// Gives a cgroup at the top as much CPU time as so many processes outside of it get. By default it counts as one.
+pub fn weigh(group: &str, processes: u32) -> Result<()> {
+    for root in hierarchies() {
+        for (file, of_one) in [("cpu.shares", 1024), ("cpu.weight", 100)] {
+            let file = root.join(group).join(file);
             if file.exists() {
-                fs::write(&file, sixteen_processes).with_context(|| file.display().to_string())?;
+                fs::write(&file, (of_one * processes).to_string())
+                    .with_context(|| file.display().to_string())?;
             }
         }
     }

@@ -5,7 +5,7 @@
 //! nftables table, a cgroup, and the addresses in [`network`]. [`Cluster::down`] removes all of it, also after an
 //! interrupted run.
 
-mod cgroups;
+pub(crate) mod cgroups;
 mod clean;
 mod control_plane;
 mod host;

@@ -61,7 +61,8 @@ pub(super) fn boot(machine: &MachineRecord, network: &NetworkRecord) -> Result<(
         let output = std::fs::read_to_string(folder.join("bundle/console.log")).unwrap_or_default();
         bail!("runc could not start machine {}: {}", machine.name, output.trim());
     }
-    Ok(())
+    // Controllers lose their leases if tests that run beside them take the processors.
+    crate::cluster::cgroups::weigh(&network.tag(), 8)
 }
 
 fn connect(machine: &MachineRecord, network: &NetworkRecord) -> Result<()> {
