@@ -97,10 +97,17 @@ spec:
                     items:
                       type: string
                     type: array
+                  downloadSHA256:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      SHA-256 of the binary for each architecture (`amd64`, `arm64`, `arm`). If any is given, new hosts and updates in
+                      place install only a binary that has the checksum for its architecture.
+                    type: object
                   downloadURL:
                     description: |-
-                      URL from which the binary is downloaded (`https`, `http` or `oci`). Default: the script at
-                      `https://get.k0s.sh` downloads it.
+                      URL from which the binary is downloaded (`https`, `http` or `oci`). In the first two, `{version}` stands for the
+                      version and `{arch}` for `amd64`, `arm64` or `arm`. Default: the script at `https://get.k0s.sh` downloads it.
                     type: string
                     x-kubernetes-validations:
                     - message: downloadURL must begin with https://, http:// or oci://
@@ -546,25 +553,31 @@ spec:
                     has(self.infrastructureRef) || (has(self.spec) &&
                     has(self.spec.infrastructureRef))
               remediation:
-                description: Limits for the replacement of unhealthy Machines. Not supported yet.
+                description: Limits for the replacement of unhealthy Machines.
                 properties:
                   lostNodeTimeoutSeconds:
-                    description: "Seconds after which an unhealthy controller is replaced without a MachineHealthCheck. Default: never."
+                    description: |-
+                      Seconds after which a controller whose lease has expired is replaced without a MachineHealthCheck. If it is set,
+                      so is one that has not joined a running cluster within 20 minutes. Default: never.
                     format: int32
+                    minimum: 30.0
                     type: integer
                   maxRetry:
                     description: "How often a replacement that fails is replaced in turn. Default: no limit."
                     format: int32
+                    minimum: 0.0
                     type: integer
                   minHealthyPeriodSeconds:
                     description: >-
                       Seconds after which the failure of a replacement no longer counts as a retry.
                       Default 3600.
                     format: int32
+                    minimum: 0.0
                     type: integer
                   retryPeriodSeconds:
                     description: Seconds between such retries. Default 0.
                     format: int32
+                    minimum: 0.0
                     type: integer
                 type: object
               replicas:
@@ -585,7 +598,7 @@ spec:
                     type: string
                 type: object
               rollout:
-                description: Further causes for replacing Machines. Not supported yet.
+                description: Further causes for replacing Machines.
                 properties:
                   after:
                     description: Machines that are older than this time are replaced once it has passed.
@@ -595,8 +608,11 @@ spec:
                     description: Machines are replaced before something expires.
                     properties:
                       certificatesExpiryDays:
-                        description: So many days before their certificates expire.
+                        description: |-
+                          So many days before their certificates expire. That is their lifetime after the creation of the Machine, unless
+                          it has the annotation `machine.cluster.x-k8s.io/certificates-expiry`.
                         format: int32
+                        minimum: 7.0
                         type: integer
                     type: object
                   includeNodeLocalConfig:
@@ -605,16 +621,16 @@ spec:
                       false.
                     type: boolean
                   includeReferencedContent:
-                    description: >-
-                      Whether a change of a Secret or ConfigMap in `contentFrom` replaces Machines.
-                      Default false.
+                    description: |-
+                      Whether a change of a Secret or ConfigMap in `contentFrom` replaces Machines. Default false; true is not supported
+                      yet.
                     type: boolean
                 type: object
               updateStrategy:
                 default: InPlace
                 description: |-
-                  How existing controllers are updated. Default `InPlace`. Updates are not supported yet; a condition reports a
-                  change that needs one.
+                  How existing controllers are updated. Default `InPlace`, which changes only the version on the same hosts and
+                  otherwise acts like `Recreate`. So does `RecreateDeleteFirst` with fewer than three replicas.
                 enum:
                 - InPlace
                 - Recreate
@@ -12723,6 +12739,7 @@ rules:
   - list
   - watch
   - create
+  - patch
   - delete
 - apiGroups:
   - controlplane.cluster.x-k8s.io

@@ -60,6 +60,9 @@ spec:
   template:
     spec:
       pool: "${POOL_NAME:=default}"
+      # The Machine of a lost host goes, so that it holds up no rollout. The host stays out of the pool until you mark it
+      # as clean.
+      cleanUpPolicy: BestEffort
 ---
 apiVersion: controlplane.cluster.x-k8s.io/v1beta2
 kind: K0sControlPlane
@@ -77,6 +80,9 @@ spec:
     - --enable-worker
     # Remove this to keep ordinary pods off the controllers.
     - --no-taints
+  remediation:
+    # A controller that has been dead for this long is replaced. Allow for the longest reboot of your hosts.
+    lostNodeTimeoutSeconds: 600
   machineTemplate:
     spec:
       # A controller leaves etcd only after its Node is drained, which may never end if its host is lost.
@@ -87,6 +93,16 @@ spec:
         apiGroup: infrastructure.cluster.x-k8s.io
         kind: RemoteMachineTemplate
         name: "${CLUSTER_NAME}"
+---
+apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
+kind: RemoteMachineTemplate
+metadata:
+  name: "${CLUSTER_NAME}-workers"
+  namespace: "${NAMESPACE}"
+spec:
+  template:
+    spec:
+      pool: "${POOL_NAME:=default}"
 ---
 apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
 kind: K0sWorkerConfigTemplate
@@ -124,7 +140,7 @@ spec:
       infrastructureRef:
         apiGroup: infrastructure.cluster.x-k8s.io
         kind: RemoteMachineTemplate
-        name: "${CLUSTER_NAME}"
+        name: "${CLUSTER_NAME}-workers"
 ---
 apiVersion: v1
 kind: Secret

@@ -98,7 +98,7 @@ async fn measure(bed: &Bed, program: PathBuf, copies: usize) -> Result<Table> {
 /// Used hosts would have the images of k0s already.
 async fn fresh_hosts(bed: &Bed) -> Result<Pool> {
     let pool = Pool::start(bed, "bench", CONTROLLERS + 1, JOIN_PORT).await?;
-    pool.import_images(bed).await?;
+    pool.import_images(&bed.k0s).await?;
     Ok(pool)
 }
 

@@ -84,11 +84,13 @@ async fn substitute(machine: &Machine, k0s: &K0s) -> Result<()> {
     let version = k0s.version.clone();
     let images = tokio::task::spawn_blocking(move || stand_in::host_images(&version)).await??;
     machine.import_image(&images).await?;
-    let config = serde_json::to_string(&demo::config(k0s)?)?;
-    let listed = machine.exec_with_input("k0s airgap list-images --config -", &config).await?;
-    ensure!(listed.code == 0, "k0s airgap list-images: {}", listed.stderr.trim());
+    // The host may still have another version.
+    let config = tempfile::NamedTempFile::new()?;
+    serde_json::to_writer(&config, &demo::config(k0s)?)?;
+    let arguments = ["airgap", "list-images", "--config", &config.path().to_string_lossy()];
+    let listed = crate::run::output(&k0s.binary.to_string_lossy(), &arguments)?;
     let there = machine.exec("ctr -n k8s.io images ls -q").await?;
-    for name in listed.stdout.lines() {
+    for name in listed.lines() {
         let repository = repository(name);
         // Older versions also list the images of network providers that are not used.
         if [METRICS_SERVER, "/calico-", "/cni-node"].iter().any(|unused| repository.contains(unused)) {
@@ -100,7 +102,9 @@ async fn substitute(machine: &Machine, k0s: &K0s) -> Result<()> {
                 k0s.version
             );
         };
-        machine.exec(&format!("ctr -n k8s.io images tag --force {ours} {name}")).await?;
+        if !there.lines().any(|ours| ours == name) {
+            machine.exec(&format!("ctr -n k8s.io images tag {ours} {name}")).await?;
+        }
     }
     Ok(())
 }

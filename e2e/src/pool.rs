@@ -10,6 +10,7 @@ use testbed::machine::{Balancer, Machine, MachineOptions, Network, NetworkOption
 use crate::bed::Bed;
 use crate::demo::Demo;
 use crate::host_images::HostImages;
+use crate::k0s::K0s;
 use crate::machines;
 
 /// The default port of the API through which controllers join.
@@ -52,9 +53,9 @@ impl Pool {
         Ok(Self { balancer, hosts, key, _network: network })
     }
 
-    /// Imports what the hosts need to run pods.
-    pub async fn import_images(&self, bed: &Bed) -> Result<()> {
-        try_join_all(self.hosts.iter().map(|host| machines::import_images(host, &bed.k0s))).await.map(drop)
+    /// Imports what the hosts need to run pods with this k0s.
+    pub async fn import_images(&self, k0s: &K0s) -> Result<()> {
+        try_join_all(self.hosts.iter().map(|host| machines::import_images(host, k0s))).await.map(drop)
     }
 
     /// The objects of a cluster with three controllers and a worker. They end with a PooledRemoteMachine for each host.

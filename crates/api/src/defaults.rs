@@ -11,6 +11,7 @@ mod hosted;
 mod join_token_request;
 mod remote_machine;
 
+pub use control_plane::RANDOM_LETTERS;
 pub use host::*;
 pub use hosted::*;
 pub use remote_machine::*;

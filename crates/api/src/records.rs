@@ -7,6 +7,8 @@ pub const JOINED_AT: &str = "k0smotron.io/joined-at";
 pub const LEFT: &str = "left";
 /// On a Machine whose k0s has no EtcdMembers: its host was told to leave etcd when it shuts down.
 pub const LEAVES_AT_SHUTDOWN: &str = "k0smotron.io/leaves-at-shutdown";
+/// On a control plane, by users: the older minor version to which it may be changed.
+pub const ALLOW_DOWNGRADE: &str = "k0smotron.io/allow-downgrade";
 /// On a Cluster whose API server has answered: `kube-system:` and the uid of that namespace.
 pub const CLUSTER_ID: &str = "k0sproject.io/cluster-id";
 /// The key in the ConfigMap [`init_lock`] whose value is the name of the Machine.

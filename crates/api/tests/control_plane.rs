@@ -62,8 +62,23 @@ fn each_error_names_field_value_and_remedy() {
             json!({"machineNaming": {"template": "{{.random}}{{.x}}"}}),
             r#"spec.machineNaming.template: "{{.random}}{{.x}}": must give a DNS name"#,
         ),
-        (json!({"remediation": {"maxRetry": 1}}), "spec.remediation: has no effect in this release yet"),
-        (json!({"rollout": {"after": "2026-01-01T00:00:00Z"}}), "spec.rollout.after: has no effect"),
+        (json!({"remediation": {"maxRetry": -1}}), r#"spec.remediation.maxRetry: "-1": must be at least 0"#),
+        (
+            json!({"rollout": {"before": {"certificatesExpiryDays": 1}}}),
+            r#"spec.rollout.before.certificatesExpiryDays: "1": must be at least 7"#,
+        ),
+        (
+            json!({"rollout": {"includeReferencedContent": true}}),
+            "spec.rollout.includeReferencedContent: has no effect",
+        ),
+        (
+            json!({"k0sConfigSpec": {"downloadSHA256": {"amd64": "abc"}}}),
+            r#"spec.k0sConfigSpec.downloadSHA256.amd64: "abc": must be the 64"#,
+        ),
+        (
+            json!({"k0sConfigSpec": {"downloadSHA256": {"x86_64": "abc"}}}),
+            r#"spec.k0sConfigSpec.downloadSHA256.x86_64: "abc": the key must be"#,
+        ),
         (json!({"restore": {}}), "spec.restore: has no effect"),
     ] {
         let errors = spec(&fields).errors();
@@ -103,4 +118,6 @@ fn names_of_machines_follow_the_template_and_keep_their_random_part_when_they_ar
     assert_eq!(plain.machine_name(&"n".repeat(70), "c", "bcdfg"), "n".repeat(58) + "bcdfg");
     let own = spec(&json!({"machineNaming": {"template": "{{ .cluster.name }}-{{.random}}-x"}}));
     assert_eq!(own.machine_name("cp", "c", "bcdfg"), "c-bcdfg-x");
+    let names = ["c-bcdfg-x", "c-extra-x", "c-bcdfg", "ä"];
+    assert_eq!(names.map(|name| own.is_machine_name("cp", "c", name)), [true, false, false, false]);
 }

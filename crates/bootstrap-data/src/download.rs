@@ -1,8 +1,8 @@
 //! Commands that download the k0s binary to a host.
 
-use k0s::{Download, names};
+use k0s::{Binary, Download, names};
 
-use crate::{Argv, Command};
+use crate::{Argv, Command, quote_posix};
 
 /// The commands; none if the binary is part of the image.
 pub fn download_commands(download: &Download) -> Vec<Command> {
@@ -17,7 +17,15 @@ pub fn download_commands(download: &Download) -> Vec<Command> {
             vec![Command::Pipe(vec![fetch, run])]
         }
         Download::Fetch { url, to } => {
-            vec![Command::run(["curl", "-sSfL", "--retry", "5", url, "-o", to]), executable(to)]
+            vec![fetch(url, to), executable(to)]
+        }
+        Download::Choose { binaries, to } => {
+            // A binary with a wrong checksum must never be where the service would start it.
+            let unchecked = format!("{to}.download");
+            let cases: Vec<_> = binaries.iter().map(|binary| case(binary, &unchecked)).collect();
+            let none = "*) echo \"there is no URL or checksum of k0s for $(uname -m)\" >&2; false ;;";
+            let choice = Command::Script(format!("case $(uname -m) in {} {none} esac", cases.join(" ")));
+            vec![choice, executable(&unchecked), Command::run(["mv", "-f", &unchecked, to])]
         }
         Download::Oci { reference, to } => vec![
             // oras needs HOME for its credentials, and cloud-init does not set it.
@@ -26,6 +34,24 @@ pub fn download_commands(download: &Download) -> Vec<Command> {
             executable(to),
         ],
     }
+}
+
+/// What a host does whose `uname -m` fits this binary.
+fn case(binary: &Binary, to: &str) -> String {
+    let machines = match binary.architecture {
+        "amd64" => "x86_64|amd64",
+        "arm64" => "aarch64|arm64",
+        _ => "armv*|arm",
+    };
+    let check = binary.sha256.as_ref().map_or_else(String::new, |sum| {
+        let [line, file] = [&format!("{sum}  {to}"), to].map(quote_posix);
+        format!(" && {{ printf '%s\\n' {line} | sha256sum -c - || {{ rm -f {file}; false; }}; }}")
+    });
+    format!("{machines}) {}{check} ;;", fetch(&binary.url, to).to_posix())
+}
+
+fn fetch(url: &str, to: &str) -> Command {
+    Command::run(["curl", "-sSfL", "--retry", "5", url, "-o", to])
 }
 
 fn executable(path: &str) -> Command {

@@ -8,7 +8,7 @@ use bootstrap_data::{
     Argv, Command, Phase, SENTINEL, ScriptOptions, Step, cloud_config, download_commands, shell,
     with_bootstrap_script,
 };
-use k0s::{Download, NodeArgs, START_WORKER, install_worker};
+use k0s::{Checksums, Download, NodeArgs, START_WORKER, install_worker};
 
 fn step(phase: Phase, text: &str) -> Step {
     Step { phase, command: Command::Script(text.into()) }
@@ -16,7 +16,8 @@ fn step(phase: Phase, text: &str) -> Step {
 
 fn worker_steps() -> Vec<Step> {
     let version = "v1.31.2+k0s.0".parse().unwrap();
-    let download = Download::choose(false, None, Some(&version), "/usr/local/bin").unwrap();
+    let download =
+        Download::choose(false, None, &Checksums::new(), Some(&version), "/usr/local/bin").unwrap();
     let args = NodeArgs { machine: Some("m1"), use_system_hostname: false, user: &["--debug".to_owned()] };
     let install = Command::run(install_worker("/usr/local/bin", "/etc/k0s.token", &args));
     let mut steps = vec![step(Phase::Pre, "export A=1\ncd /tmp")];
@@ -47,8 +48,11 @@ fn without_a_script_the_commands_are_written_one_per_line() {
     let commands: Vec<_> = worker_steps().into_iter().map(|step| step.command).collect();
     insta::assert_snapshot!(shell(&commands));
     let version = "v1.31.2+k0s.0".parse().unwrap();
-    let forms = [None, Some("https://h/k0s"), Some("oci://r.example/k0s@sha256:ab")]
-        .map(|url| shell(&download_commands(&Download::choose(false, url, Some(&version), "").unwrap())));
+    let forms = [None, Some("https://h/k0s"), Some("oci://r.example/k0s@sha256:ab")].map(|url| {
+        shell(&download_commands(
+            &Download::choose(false, url, &Checksums::new(), Some(&version), "").unwrap(),
+        ))
+    });
     insta::assert_snapshot!(forms.join("\n"));
 }
 
@@ -205,5 +209,35 @@ fn c29_a_failing_command_of_the_user_is_named_and_ends_the_script_only_on_reques
     assert_eq!(state(&dir, "bootstrap.warnings").as_deref(), Some("pre 127\n"));
     let log = std::fs::read_to_string(dir.join("var/log/k0smotron-bootstrap.log")).unwrap();
     assert!(log.contains("preK0sCommands[1] failed with exit code 127; going on"), "{log}");
+    std::fs::remove_dir_all(dir).unwrap();
+}
+
+#[test]
+fn a_binary_is_installed_only_with_the_checksum_for_the_architecture_of_the_host() {
+    const SHA256_OF_ABC: &str = "ba7816bf8f01cfea414140de5dae2223b00361a396177a9cb410ff61f20015ad";
+    let dir = new_dir("checksums");
+    let (source, to) = (dir.join("source"), dir.join("k0s's"));
+    std::fs::write(&source, "abc").unwrap();
+    let here = if cfg!(target_arch = "x86_64") { "amd64" } else { "arm64" };
+    for (architecture, sum, installed) in
+        [("arm", SHA256_OF_ABC, false), (here, &"0".repeat(64), false), (here, SHA256_OF_ABC, true)]
+    {
+        let binary = k0s::Binary {
+            architecture,
+            url: format!("file://{}", source.display()),
+            sha256: Some(sum.to_owned()),
+        };
+        let download = Download::Choose { binaries: vec![binary], to: to.display().to_string() };
+        let steps: Vec<_> = download_commands(&download)
+            .into_iter()
+            .map(|command| Step { phase: Phase::Download, command })
+            .collect();
+        assert_eq!(
+            (run(&dir, &steps, false).0 == 0, to.exists()),
+            (installed, installed),
+            "{architecture} {sum}"
+        );
+        assert!(!dir.join("k0s's.download").exists());
+    }
     std::fs::remove_dir_all(dir).unwrap();
 }

@@ -20,6 +20,8 @@ pub const UP_TO_DATE: &str = "UpToDate";
 pub const NODE_READY: &str = "NodeReady";
 /// On a Machine: it has passed its MachineHealthCheck.
 pub const HEALTH_CHECK_SUCCEEDED: &str = "HealthCheckSucceeded";
+/// On a Machine: `False` while a MachineHealthCheck waits for its owner to replace it.
+pub const OWNER_REMEDIATED: &str = "OwnerRemediated";
 /// On a Machine: it is being deleted. The reason names the current step.
 pub const DELETING: &str = "Deleting";
 

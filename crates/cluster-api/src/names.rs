@@ -37,6 +37,10 @@ pub const ANNOTATION_DELETE_MACHINE: &str = "cluster.x-k8s.io/delete-machine";
 pub const ANNOTATION_REMEDIATE_MACHINE: &str = "cluster.x-k8s.io/remediate-machine";
 /// Annotation on a Machine: it is not replaced when a health check fails.
 pub const ANNOTATION_SKIP_REMEDIATION: &str = "cluster.x-k8s.io/skip-remediation";
+/// Annotation on a control plane: the remediation whose replacement has not been created yet, as JSON.
+pub const ANNOTATION_REMEDIATION_IN_PROGRESS: &str = "controlplane.cluster.x-k8s.io/remediation-in-progress";
+/// Annotation on a control plane Machine: the remediation for which it was created, as JSON.
+pub const ANNOTATION_REMEDIATION_FOR: &str = "controlplane.cluster.x-k8s.io/remediation-for";
 /// Annotation prefix on a Machine: Cluster API does not drain the Node while there is one.
 pub const ANNOTATION_PRE_DRAIN_PREFIX: &str = "pre-drain.delete.hook.machine.cluster.x-k8s.io/";
 /// Annotation prefix on a Machine: Cluster API does not delete the infrastructure machine while there is one.

@@ -5,13 +5,13 @@ use api::K0sControlPlane;
 use api::records::CLUSTER_ID;
 use cluster_api::Cluster;
 use kube::ResourceExt;
-use membership::Members;
+use membership::{Controller, Facts, Members, Orphan, Role};
 use reconcile::{Key, ObjectId, Reconcile, part_of};
 use serde_json::json;
 use workload::{WorkloadCluster, keys};
 
 use crate::observe::Observed;
-use crate::{ControlPlanes, objects};
+use crate::{ControlPlanes, in_place, objects};
 
 /// Objects of the workload cluster are given by the name of their Machine, and taken from the live observation.
 #[derive(Clone, Debug, PartialEq)]
@@ -27,6 +27,13 @@ pub enum Action {
     DeleteLease(String),
     /// Delete EtcdMember, lease and ControlNode.
     CleanUp(String),
+    /// The same for a controller whose Machine is gone.
+    Forget(String),
+    /// Ask the member of this name to leave.
+    RemoveMember(String),
+    /// Replace our Plan, if there is one, by a new one.
+    StartUpdate(u32),
+    CancelUpdate,
 }
 
 pub async fn act(
@@ -40,10 +47,8 @@ pub async fn act(
     let workload = || async { controller.workloads.of(&key, false).await?.required() };
     let facts = observed.facts();
     let members = || Members::of(&facts).context("the members of etcd are not known");
-    let control_node = |name: &str| {
-        let mut all = observed.controllers().into_iter().flat_map(|shown| &shown.control_nodes);
-        all.find(|node| node.name == name).with_context(|| format!("there is no ControlNode {name}"))
-    };
+    let control_node =
+        |name: &str| observed.control_node(name).with_context(|| format!("there is no ControlNode {name}"));
     match action {
         Action::Keys(action) => {
             return controller.keys.act(reconcile, &objects::wanted_keys(observed, cluster), action).await;
@@ -74,21 +79,51 @@ pub async fn act(
             let lease = lease.with_context(|| format!("there is no lease {name}"))?;
             workload().await?.delete_lease(lease).await.required()?;
         }
-        Action::CleanUp(name) => clean_up(&workload().await?, &members()?, name).await?,
+        Action::CleanUp(name) => {
+            let members = members()?;
+            let former = members.named(name).with_context(|| format!("there is no Machine {name}"))?;
+            // A lease may have the name of a host, which a successor may have too.
+            let users = members.controllers.iter().filter(|one| one.lease == former.lease).count();
+            let lease = former.lease.filter(|_| users == 1);
+            clean_up(
+                &workload().await?,
+                Orphan { member: former.member, control_node: former.control_node, lease },
+            )
+            .await?;
+        }
+        Action::Forget(name) => clean_up(&workload().await?, members()?.orphan(name)).await?,
+        Action::RemoveMember(name) => {
+            let member =
+                members()?.orphan(name).member.with_context(|| format!("there is no EtcdMember {name}"))?;
+            workload().await?.set_leave(member, true, reconcile.now).await.required()?;
+        }
+        Action::CancelUpdate => delete_own_plan(&workload().await?, &facts).await?,
+        Action::StartUpdate(attempt) => {
+            let update = in_place::update(observed).context("the spec asks for no update in place")?;
+            let controllers: Vec<_> = members()?.with_role(Role::Voter).map(Controller::name).collect();
+            let workload = workload().await?;
+            delete_own_plan(&workload, &facts).await?;
+            let plan = update.plan(&facts.plan_prefix, &controllers, *attempt, reconcile.now);
+            workload.create_plan(&plan).await.required()?;
+        }
     }
     Ok(true)
 }
 
+async fn delete_own_plan(workload: &WorkloadCluster, facts: &Facts) -> anyhow::Result<()> {
+    match facts.own_plan() {
+        Some(plan) => workload.delete_plan(plan).await.required(),
+        None => Ok(()),
+    }
+}
+
 /// k0s gets stuck on a member without a lease, so the member goes first. The ControlNode goes last, because after a
 /// crash the lease is found by the host name in it.
-async fn clean_up(workload: &WorkloadCluster, members: &Members<'_>, name: &str) -> anyhow::Result<()> {
-    let Some(former) = members.named(name) else { return Ok(()) };
+async fn clean_up(workload: &WorkloadCluster, former: Orphan<'_>) -> anyhow::Result<()> {
     if let Some(member) = former.member {
         workload.delete_member(member).await.required()?;
     }
-    // A lease may have the name of a host, which a successor may have too.
-    let users = members.controllers.iter().filter(|one| one.lease == former.lease).count();
-    if let Some(lease) = former.lease.filter(|_| users == 1) {
+    if let Some(lease) = former.lease {
         workload.delete_lease(lease).await.required()?;
     }
     if let Some(node) = former.control_node {

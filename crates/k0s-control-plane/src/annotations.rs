@@ -4,7 +4,10 @@
 use std::collections::BTreeMap;
 
 use api::records::{JOINED_AT, LEFT};
-use membership::Record;
+use cluster_api::names::ANNOTATION_REMEDIATION_IN_PROGRESS;
+use jiff::Timestamp;
+use membership::{Record, Remediation};
+use serde_json::{Value, json};
 
 /// On the control plane: `<name>@<generation>` of the Machine that is being created.
 pub const CREATING: &str = "k0smotron.io/creating";
@@ -16,6 +19,12 @@ pub const RETRY_JOIN: &str = "k0smotron.io/retry-join";
 pub const RETRIED_JOIN: &str = "k0smotron.io/retried-join";
 /// On the control plane, by users: the digest of a new address at which the database of this cluster is.
 pub const SAME_DATABASE: &str = "k0smotron.io/same-database";
+/// On the control plane, by users: outdated Machines are neither replaced nor updated.
+pub const PAUSE_ROLLOUT: &str = "k0smotron.io/pause-rollout";
+/// On a Machine: since when its controller has been dead, or its infrastructure machine gone.
+pub const UNHEALTHY_SINCE: &str = "k0smotron.io/unhealthy-since";
+/// On a Machine: identifies the spec and the Cluster from which it was created.
+pub const CREATED_FROM: &str = "k0smotron.io/created-from";
 /// On a Machine: since when it has had bootstrap data and a host.
 pub const JOINING_SINCE: &str = "k0smotron.io/joining-since";
 /// On a Machine, by users: release it without asking its member to leave.
@@ -51,9 +60,37 @@ pub fn record(annotations: &Annotations) -> Record {
     match annotations.get(JOINED_AT).map(String::as_str) {
         Some(LEFT) => Record::Left,
         Some(time) => Record::Joined(time.parse().unwrap_or_default()),
-        None => annotations
-            .get(JOINING_SINCE)
-            .and_then(|time| time.parse().ok())
-            .map_or(Record::None, Record::Joining),
+        None => time(annotations, JOINING_SINCE).map_or(Record::None, Record::Joining),
     }
+}
+
+/// Whether a user has set an annotation.
+pub fn is_on(annotations: &Annotations, key: &str) -> bool {
+    annotations.get(key).is_some_and(|value| value != "false")
+}
+
+/// A time that is recorded.
+pub fn time(annotations: &Annotations, key: &str) -> Option<Timestamp> {
+    annotations.get(key)?.parse().ok()
+}
+
+/// The record of a remediation, in the format of Cluster API. One that cannot be read, such as the `true` of the Go
+/// implementation, counts as long ago.
+pub fn remediation(annotations: &Annotations, key: &str) -> Option<Remediation> {
+    let record: Value = serde_json::from_str(annotations.get(key)?).unwrap_or_default();
+    Some(Remediation {
+        at: record["timestamp"].as_str().and_then(|time| time.parse().ok()).unwrap_or_default(),
+        retries: record["retryCount"].as_u64().and_then(|count| count.try_into().ok()).unwrap_or_default(),
+    })
+}
+
+/// The Machine that the open remediation of a control plane names.
+pub fn remediated(annotations: &Annotations) -> Option<String> {
+    let record: Value = serde_json::from_str(annotations.get(ANNOTATION_REMEDIATION_IN_PROGRESS)?).ok()?;
+    record["machine"].as_str().map(str::to_owned)
+}
+
+/// What [`remediation`] reads.
+pub fn remediation_text(machine: &str, now: &str, retries: u32) -> String {
+    json!({ "machine": machine, "timestamp": now, "retryCount": retries }).to_string()
 }

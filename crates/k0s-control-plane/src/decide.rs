@@ -2,13 +2,13 @@
 
 use api::reasons::k0s_control_plane::reconciled;
 use cluster_api::names::{ANNOTATION_CONTROL_PLANE_HOOK, ANNOTATION_UPGRADE_STEP, FINALIZER_ORPHAN};
-use cluster_api::{Cluster, Machine, Reason, ValidationError, reason};
+use cluster_api::{Machine, Reason, ValidationError, reason};
 use kube::ResourceExt;
 use membership::{Cause, Facts};
 use workload::keys;
 
 use crate::observe::{Observed, Template};
-use crate::{FINALIZER, objects, up_to_date};
+use crate::{FINALIZER, objects, refused};
 
 /// What is done next.
 #[derive(Debug, PartialEq)]
@@ -28,11 +28,10 @@ pub enum Step<'a> {
 /// 3. It has no finalizer: add it.
 /// 4. A Machine has another owner: change nothing. One has no owner or no hook: adopt it.
 /// 5. A new cluster has no CAs: generate them.
-/// 6. Do what the rules for members say, but create no Machine that could not work.
+/// 6. Do what the rules for members say, but neither create a Machine that could not work, nor delete one for it.
 pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     let has_finalizer = |name| observed.object.finalizers().iter().any(|one| one == name);
-    // The driver knows that only from its cache.
-    if observed.cluster.as_ref().is_some_and(Cluster::paused) {
+    if observed.is_paused() {
         return Step::Wait(reconciled::WAITING_FOR_CLUSTER, "the Cluster is paused".to_owned());
     }
     if observed.is_deleting() {
@@ -60,9 +59,16 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     let obstacle = match step {
         membership::Step::Wait(Cause::NoSpec) => obstacle,
         membership::Step::Wait(_) if !observed.errors.is_empty() => obstacle,
-        membership::Step::Create(_) => creation_obstacle(observed),
+        // It may have started long ago, while no manager ran.
+        membership::Step::Replace(name) | membership::Step::Remediate(name, _)
+            if !facts.initialized && observed.workload.yes().is_some() =>
+        {
+            return Step::Members(membership::Step::Wait(Cause::Joining(name)));
+        }
+        _ if step.needs_new_machine() => creation_obstacle(observed),
+        membership::Step::StartUpdate(_) => topology_obstacle(observed),
         membership::Step::Settled => {
-            outdated(observed, facts).map(|why| (reconciled::NOT_SUPPORTED_YET, why))
+            refused::impossible_change(observed).map(|why| (reconciled::CHANGE_REFUSED, why))
         }
         _ => None,
     };
@@ -89,19 +95,6 @@ pub fn spec_obstacle(observed: &Observed) -> Option<(Reason, String)> {
     Some((reconciled::WAITING_FOR_CLUSTER, message.to_owned()))
 }
 
-/// What users can do about Machines that differ from the spec.
-pub fn outdated(observed: &Observed, facts: &Facts) -> Option<String> {
-    up_to_date::impossible_change(observed).or_else(|| {
-        let first = observed.machine(&facts.machines.iter().find(|it| it.outdated && it.deletion.is_none())?.name)?;
-        Some(format!(
-            "Machine {} is outdated ({}), and rollouts are not supported yet; delete it to get one with the new spec, \
-             or undo the change",
-            first.name(),
-            up_to_date::differences(&observed.object.spec, first).join("; ")
-        ))
-    })
-}
-
 fn ownership(observed: &Observed) -> Option<Step<'_>> {
     if let Some((machine, owner)) =
         observed.others.iter().find_map(|it| Some((it, objects::controller_of(it)?)))
@@ -126,8 +119,8 @@ fn creation_obstacle(observed: &Observed) -> Option<(Reason, String)> {
             observed.keys.problem.clone().unwrap_or_default(),
         ));
     }
-    if let Some(change) = up_to_date::impossible_change(observed) {
-        return Some((reconciled::NOT_SUPPORTED_YET, change));
+    if let Some(change) = refused::impossible_change(observed) {
+        return Some((reconciled::CHANGE_REFUSED, change));
     }
     if let Some(missing) = observed.template.as_ref().err().or(observed.missing.as_ref()) {
         return Some((reconciled::REFERENCE_MISSING, missing.clone()));
@@ -137,6 +130,11 @@ fn creation_obstacle(observed: &Observed) -> Option<(Reason, String)> {
     if let Some(error) = error.filter(|_| is_remote) {
         return Some((reason::INVALID_SPEC, error.to_string()));
     }
+    topology_obstacle(observed)
+}
+
+/// What is built or installed now would be outdated as soon as the topology sets its version.
+fn topology_obstacle(observed: &Observed) -> Option<(Reason, String)> {
     let (cluster, own) = (observed.cluster.as_ref()?, observed.object.spec.wanted_version());
     let topology = cluster.topology_version()?;
     let on_the_way = cluster.annotations().get(ANNOTATION_UPGRADE_STEP).map(String::as_str);

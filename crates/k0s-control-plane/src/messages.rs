@@ -1,58 +1,24 @@
-//! Steps and causes in words.
+//! What users read about a step, and about why none is taken.
+
+mod outage;
+mod steps;
 
 use api::reasons::k0s_control_plane::reconciled as reasons;
 use cluster_api::Reason;
-use cluster_api::conditions::{DELETING, find};
+use cluster_api::conditions::{DELETING, NODE_READY, find};
 use jiff::SignedDuration;
 use kube::ResourceExt;
 use membership::{Cause, JOIN_TIMEOUT, Record};
 
-use crate::annotations::{self, RETRY_JOIN, SKIP_LEAVE};
-use crate::decide::{self, Step};
-use crate::objects;
+pub use outage::{lost_quorum, why_unknown};
+pub use steps::{of_step, of_trouble};
+
+use crate::annotations::{self, PAUSE_ROLLOUT, RETRY_JOIN, SKIP_LEAVE};
 use crate::observe::{Observed, OwnMachine};
+use crate::{decide, in_place, refused, up_to_date};
 
 /// k0s gives up a join after four minutes, so after this time users are told what may have happened.
 pub const SLOW_JOIN: SignedDuration = SignedDuration::from_mins(5);
-
-pub fn of_step(observed: &Observed, step: &Step) -> (Reason, String) {
-    use membership::Step as Members;
-    let message = match step {
-        Step::Wait(reason, message) => return (*reason, message.clone()),
-        Step::AddFinalizer => "adding the finalizer".to_owned(),
-        Step::Adopt(machine) => format!("adopting Machine {}", machine.name_any()),
-        Step::GenerateCas => "generating the CAs".to_owned(),
-        Step::Members(step) => match step {
-            Members::Wait(cause) => return of_cause(observed, cause),
-            Members::Settled => return (reasons::RECONCILED, "all controllers have joined".to_owned()),
-            Members::Create(name) => {
-                format!("creating Machine {}", name.clone().unwrap_or_else(|| objects::new_name(observed)))
-            }
-            Members::EndCreation => "a Machine was created".to_owned(),
-            Members::AbandonCreation(name) => format!("giving up the creation of Machine {name}"),
-            Members::ReleaseInitLock => "letting another Machine found the cluster".to_owned(),
-            Members::RecordJoining(name) => format!("Machine {name} begins to join"),
-            Members::RecordJoined(name) => format!("Machine {name} has joined"),
-            Members::RecordLeft(name) | Members::CleanUp(name) | Members::DeleteControlNode(name) => {
-                format!("Machine {name} has left")
-            }
-            Members::RecordDangling(name) => format!("Machine {name} has never joined"),
-            Members::ClearDangling => "forgetting the joins that have failed".to_owned(),
-            Members::Delete(name) => format!("deleting Machine {name}, because fewer replicas are desired"),
-            Members::AskToLeave(name) | Members::SignalLeave(name) => {
-                format!("asking Machine {name} to leave etcd")
-            }
-            Members::WithdrawLeave(name, cause) => {
-                format!("Machine {name} stays in etcd for now: {}", of_cause(observed, cause).1)
-            }
-            Members::Release(name) => format!("releasing Machine {name}"),
-            Members::DeleteLease(name) => format!("deleting the lease {name} of a former controller"),
-            Members::DeleteAll => "deleting all Machines".to_owned(),
-            Members::RemoveFinalizer => "removing the finalizer".to_owned(),
-        },
-    };
-    (reasons::PROGRESSING, message)
-}
 
 pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
     let about = |name: &str, detail: &dyn Fn(&OwnMachine) -> Option<String>| {
@@ -70,6 +36,9 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
             command(name)
         )
     };
+    let plan = observed.controllers().and_then(|shown| shown.plan.as_ref());
+    let progress =
+        || plan.map(|plan| format!(": {}", in_place::progress(observed, plan))).unwrap_or_default();
     match cause {
         Cause::Workers => (
             reasons::WAITING_FOR_WORKERS_DELETION,
@@ -80,6 +49,7 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
             format!("waiting for the deletion of Machine {name}{}", about(name, &|it| host_problem(it).or_else(|| drain(it)))),
         ),
         Cause::NoSpec => decide::spec_obstacle(observed).unwrap_or((reasons::WAITING_FOR_CLUSTER, String::new())),
+        Cause::Unreachable if let Some(lost) = &observed.lost_quorum => (reasons::QUORUM_LOST, lost_quorum(observed, lost)),
         Cause::Unreachable => (
             reasons::CONNECTION_DOWN,
             format!(
@@ -163,7 +133,8 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
         Cause::WithoutMachine(name) => (
             reasons::MEMBER_WITHOUT_MACHINE,
             format!(
-                "etcd member {name} has no Machine that stays; to remove it, set spec.leave of its EtcdMember in the \
+                "etcd member {name} has no Machine that stays; it is removed once its k0s has stopped, if it was a \
+                 controller of this control plane; to remove it yourself, set spec.leave of its EtcdMember in the \
                  workload cluster to true"
             ),
         ),
@@ -189,6 +160,13 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
             (reasons::LEAVE_NEEDS_SURVIVING_QUORUM, message)
         }
         Cause::Replacement => (reasons::WAITING_FOR_REPLACEMENT, "a replacement has to join first".to_owned()),
+        Cause::OnlyCopy(name) if observed.machine(name).is_some_and(|it| !it.object.is_deleting()) => (
+            reasons::CHANGE_REFUSED,
+            format!(
+                "Machine {name} has the only copy of the data, so it cannot be replaced; undo the change ({})",
+                differences(observed, name)
+            ),
+        ),
         Cause::OnlyCopy(name) => (
             reasons::MACHINE_HELD,
             format!(
@@ -199,12 +177,98 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
         Cause::JustJoined(name, until) => {
             (reasons::WAITING_FOR_JOIN, format!("Machine {name} has just joined, so none is deleted before {until}"))
         }
+        Cause::NewVersionNeedsSurvivingQuorum => (
+            reasons::LEAVE_NEEDS_SURVIVING_QUORUM,
+            format!(
+                "k0s {} stops a member before it removes it, so the only controller could not leave after its \
+                 replacement has joined; use three replicas, updateStrategy InPlace, or v1.35.5 or later",
+                observed.object.spec.wanted_version().unwrap_or_default()
+            ),
+        ),
+        Cause::RolloutPaused => (
+            reasons::ROLLOUT_PAUSED,
+            format!("no outdated Machine is replaced or updated until you remove the annotation {PAUSE_ROLLOUT}"),
+        ),
+        Cause::RolloutLoop(name) => (
+            reasons::ROLLOUT_LOOP,
+            format!(
+                "Machine {name} was created from the present spec and is outdated already ({}), so its replacement \
+                 would be too; correct the spec, or the webhook that changes new objects and then delete the Machine",
+                differences(observed, name)
+            ),
+        ),
+        Cause::ChangeRefused => (reasons::CHANGE_REFUSED, refused::impossible_change(observed).unwrap_or_default()),
+        Cause::NodeNotReady(name) => {
+            let says = |it: &OwnMachine| Some(find(it.object.conditions(), NODE_READY)?.message.replace('\n', " "));
+            (reasons::WAITING_FOR_NODE, format!("waiting for the Node of Machine {name} to be Ready{}", about(name, &says)))
+        }
+        Cause::OnlyController(name) => (
+            reasons::CANNOT_BE_REMEDIATED,
+            format!("Machine {name} is unhealthy, but it is the only controller; repair its host, or add replicas"),
+        ),
+        Cause::RetriesExhausted(name) => (
+            reasons::CANNOT_BE_REMEDIATED,
+            format!(
+                "Machine {name} is a replacement that has failed too, and spec.remediation.maxRetry allows no more \
+                 attempts; correct the cause, and delete the Machine"
+            ),
+        ),
+        Cause::RetryPeriod(name, at) => (
+            reasons::WAITING_FOR_RETRY,
+            format!("Machine {name} is a replacement that has failed too, and is not replaced before {at}"),
+        ),
+        Cause::Updating(name) => (reasons::WAITING_FOR_UPDATE, format!("Machine {name} is being updated{}", progress())),
+        Cause::PlanRuns => (reasons::WAITING_FOR_UPDATE, format!("waiting for the update in place{}", progress())),
+        Cause::UpdateFailed(again) => (
+            reasons::UPDATE_FAILED,
+            format!(
+                "the update in place has not succeeded{}; the log of k0s on the host has the details; check that the \
+                 hosts can download this version, and spec.k0sConfigSpec.downloadURL and downloadSHA256; the next \
+                 attempt is made when you correct them, or at {again}",
+                progress()
+            ),
+        ),
+        Cause::UpdateCannotDrain(name) => (
+            reasons::UPDATE_FAILED,
+            format!(
+                "the update of Machine {name} has not ended, because its Node cannot be drained; see which pods stay on \
+                 it, and run `kubectl get poddisruptionbudgets -A` in the workload cluster"
+            ),
+        ),
+        Cause::UpdateStuck(name) => (
+            reasons::UPDATE_FAILED,
+            format!(
+                "the update of Machine {name} has not ended{}; if it runs another version than the desired one, correct \
+                 spec.k0sConfigSpec.downloadURL, which may contain {{version}}; its Node may still be cordoned; to repeat \
+                 the same update, run `kubectl delete plan {}` in the workload cluster",
+                progress(),
+                k0s::PLAN_NAME
+            ),
+        ),
+        Cause::ForeignPlan => (
+            reasons::FOREIGN_PLAN,
+            format!(
+                "the workload cluster has a Plan that somebody else has created (id {}){}; when it is no longer needed, \
+                 run `kubectl delete plan {}` there",
+                plan.map_or("", |plan| &plan.id),
+                progress(),
+                k0s::PLAN_NAME
+            ),
+        ),
+        Cause::NoControlNode(name) => (
+            reasons::UPDATE_FAILED,
+            format!(
+                "Machine {name} has no ControlNode, so it cannot be updated in place; restart k0s on its host, or set \
+                 spec.updateStrategy to Recreate if autopilot is disabled"
+            ),
+        ),
     }
 }
 
-/// Why the members are not known.
-pub fn why_unknown(observed: &Observed) -> &str {
-    observed.workload.why_not().unwrap_or("the workload cluster has not listed its EtcdMembers yet")
+/// How a Machine differs from the spec.
+fn differences(observed: &Observed, name: &str) -> String {
+    let mut all = observed.machines.iter().zip(up_to_date::compare(observed));
+    all.find(|(it, _)| it.name() == name).map(|(_, found)| found.differences().join("; ")).unwrap_or_default()
 }
 
 /// Whether a Machine should have joined by now.

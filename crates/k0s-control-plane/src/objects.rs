@@ -2,13 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use api::records::JOINED_AT;
+use api::defaults::RANDOM_LETTERS;
 use api::shared::LabelsAndAnnotations;
-use api::{K0sControllerConfig, K0sControllerConfigSpec};
+use api::{K0sConfigSpec, K0sControllerConfig, K0sControllerConfigSpec};
 use base64::Engine as _;
 use cluster_api::names::{
     ANNOTATION_CLONED_FROM_GROUP_KIND, ANNOTATION_CLONED_FROM_NAME, ANNOTATION_CONTROL_PLANE_HOOK,
-    LABEL_CLUSTER_NAME, LABEL_CONTROL_PLANE, LABEL_CONTROL_PLANE_NAME, LABEL_WATCH_FILTER,
+    ANNOTATION_REMEDIATION_FOR, ANNOTATION_REMEDIATION_IN_PROGRESS, LABEL_CLUSTER_NAME, LABEL_CONTROL_PLANE,
+    LABEL_CONTROL_PLANE_NAME, LABEL_WATCH_FILTER,
 };
 use cluster_api::{Bootstrap, Cluster, ContractVersionedObjectReference as Reference, Machine, MachineSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
@@ -18,9 +19,9 @@ use membership::Facts;
 use serde_json::{Value, json};
 use workload::keys;
 
-use crate::annotations::{CONFIG, CONFIG_HASH, FIXED, JOINING_SINCE, TEMPLATE};
+use crate::annotations::{CONFIG, CONFIG_HASH, CREATED_FROM, FIXED, TEMPLATE};
 use crate::observe::{Observed, WORKER_ENABLED};
-use crate::up_to_date::{config_hash, fixed, template_record};
+use crate::{machine_template, refused, up_to_date};
 
 /// All annotations of an object together may have 256 KiB.
 const LONGEST_RECORD: usize = 100 * 1024;
@@ -51,8 +52,7 @@ pub fn wanted_keys(observed: &Observed, cluster: &Cluster) -> keys::Wanted {
 
 /// A name with five random characters, as Kubernetes generates them.
 pub fn new_name(observed: &Observed) -> String {
-    const LETTERS: &[u8] = b"bcdfghjklmnpqrstvwxz2456789";
-    let letter = |byte: &u8| char::from(LETTERS[usize::from(*byte) % LETTERS.len()]);
+    let letter = |byte: &u8| char::from(RANDOM_LETTERS[usize::from(*byte) % RANDOM_LETTERS.len()]);
     let random: String = observed.seed.to_le_bytes()[..5].iter().map(letter).collect();
     observed.object.spec.machine_name(&observed.object.name_any(), observed.cluster_name(), &random)
 }
@@ -102,20 +102,25 @@ pub fn of_machine(observed: &Observed, facts: &Facts, name: &str) -> Option<[Dyn
         set(machine.labels_mut(), WORKER_ENABLED, "true");
     }
     let annotations = machine.annotations_mut();
-    annotations.retain(|key, _| key != JOINED_AT && key != JOINING_SINCE);
     set(annotations, ANNOTATION_CONTROL_PLANE_HOOK, "");
-    set(annotations, CONFIG_HASH, config_hash(&spec.k0s_config_spec));
-    set(annotations, TEMPLATE, template_record(spec));
-    set(annotations, FIXED, fixed(spec.storage(), &desired.config).to_string());
+    set(annotations, TEMPLATE, machine_template::record(spec).to_string());
+    set(annotations, FIXED, refused::fixed(spec.storage(), &desired.config).to_string());
+    set(annotations, CREATED_FROM, up_to_date::created_from(observed));
+    let remediation = observed.object.annotations().get(ANNOTATION_REMEDIATION_IN_PROGRESS).cloned();
+    let records =
+        config_records(&spec.k0s_config_spec).into_iter().chain([(ANNOTATION_REMEDIATION_FOR, remediation)]);
+    annotations.extend(records.filter_map(|(key, value)| Some((key.to_owned(), value?))));
+    Some([clone, config, machine])
+}
+
+/// The annotations that say with which `k0sConfigSpec` a Machine runs.
+pub fn config_records(spec: &K0sConfigSpec) -> [(&'static str, Option<String>); 2] {
     // The k0s configuration is not compared, and may contain the password of a database.
-    let mut recorded = api::K0sConfigSpec { k0s: None, ..config_spec.config };
+    let mut recorded = K0sConfigSpec { k0s: None, ..spec.clone() };
     // Its presence tells readers that this is v1beta2.
     recorded.provisioner.get_or_insert_default();
-    let recorded = json!(recorded).to_string();
-    if recorded.len() <= LONGEST_RECORD {
-        set(annotations, CONFIG, recorded);
-    }
-    Some([clone, config, machine])
+    let recorded = Some(json!(recorded).to_string()).filter(|text| text.len() <= LONGEST_RECORD);
+    [(CONFIG_HASH, Some(up_to_date::config_hash(spec))), (CONFIG, recorded)]
 }
 
 fn set(map: &mut BTreeMap<String, String>, key: &str, value: impl Into<String>) {
@@ -131,7 +136,7 @@ fn object(
     spec: &Value,
 ) -> DynamicObject {
     let control_plane = &observed.object;
-    let given = control_plane.spec.machine_template.metadata.clone().unwrap_or_default();
+    let given = machine_template::metadata(observed);
     let mut object =
         DynamicObject::new(name, kind).within(observed.namespace()).data(json!({ "spec": spec }));
     object.metadata.owner_references = Some(Vec::from_iter(control_plane.owner_ref(&())));
@@ -160,10 +165,7 @@ fn label_value(name: &str) -> String {
 /// The one with the fewest Machines that will stay.
 fn failure_domain(cluster: &Cluster, facts: &Facts) -> Option<String> {
     cluster.control_plane_failure_domains().into_iter().min_by_key(|domain| {
-        let there = facts
-            .machines
-            .iter()
-            .filter(|it| it.deletion.is_none() && it.failure_domain.as_ref() == Some(domain));
+        let there = facts.active().filter(|it| it.failure_domain.as_ref() == Some(domain));
         (there.clone().filter(|it| !it.outdated).count(), there.count(), domain.clone())
     })
 }

@@ -4,6 +4,7 @@ mod creation;
 mod facts;
 pub mod kept;
 mod machine;
+mod outage;
 
 use std::sync::Arc;
 
@@ -11,16 +12,18 @@ use api::{K0sControlPlane, K0sControllerConfig};
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use cluster_api::{Cluster, ContractVersionedObjectReference as Reference, Machine, ValidationError};
 use jiff::Timestamp;
-use k0s::Controllers;
+use k0s::{ControlNodeFact, Controllers};
 use kube::api::ObjectMeta;
 use kube::{Resource, ResourceExt};
 use membership::Record;
-use reconcile::{Entry, Key, Lookup, Reads, Reconcile};
+use reconcile::{Entry, Key, Lookup, Reads, Reconcile, Referred};
 use workload::{PushState, Reach, keys};
 
 pub use creation::{InitLock, Part, Template};
 pub use machine::{OwnMachine, WORKER_ENABLED};
+pub use outage::LostQuorum;
 
+use crate::annotations::UNHEALTHY_SINCE;
 use crate::config::Desired;
 use crate::{ControlPlanes, GROUP, KIND, objects};
 
@@ -49,6 +52,7 @@ pub struct Observed {
     pub init_lock: Option<InitLock>,
     /// `None` inside while the watches begin.
     pub workload: Reach<Option<Controllers>>,
+    pub lost_quorum: Option<LostQuorum>,
     pub push: PushState,
 }
 
@@ -71,6 +75,7 @@ impl Observed {
             missing: None,
             init_lock: None,
             workload: Reach::No("no controller has started".to_owned()),
+            lost_quorum: None,
             push: PushState::default(),
         }
     }
@@ -87,17 +92,31 @@ impl Observed {
         self.object.metadata.deletion_timestamp.is_some()
     }
 
+    /// The driver knows that only from its cache.
+    pub fn is_paused(&self) -> bool {
+        self.cluster.as_ref().is_some_and(Cluster::paused)
+    }
+
     pub fn controllers(&self) -> Option<&Controllers> {
         self.workload.yes()?.as_ref()
+    }
+
+    pub fn control_node(&self, name: &str) -> Option<&ControlNodeFact> {
+        self.controllers()?.control_nodes.iter().find(|node| node.name == name)
     }
 
     pub fn machine(&self, name: &str) -> Option<&OwnMachine> {
         self.machines.iter().find(|machine| machine.name() == name)
     }
 
-    /// The Machines that have joined and not left.
-    pub fn joined(&self) -> impl Iterator<Item = &OwnMachine> {
+    /// The Machines that have joined and not left, also those that were released without a leave.
+    pub fn voters(&self) -> impl Iterator<Item = &OwnMachine> {
         self.machines.iter().filter(|machine| matches!(machine.record(), Record::Joined(_)))
+    }
+
+    /// The voters whose hosts stay.
+    pub fn joined(&self) -> impl Iterator<Item = &OwnMachine> {
+        self.voters().filter(|machine| !machine.is_released())
     }
 }
 
@@ -141,7 +160,9 @@ pub async fn observe(
     } else {
         observed.init_lock = creation::lock(&controller.client, &key.namespace, &key.name).await?;
     }
-    if matches!(membership::decide(&observed.facts()), membership::Step::Create(_)) {
+    let facts = observed.facts();
+    observed.lost_quorum = outage::lost_quorum(controller, &observed, &facts, &key).await?;
+    if membership::decide(&facts).needs_new_machine() {
         observed.missing = creation::missing_reference(controller, &observed).await?;
     }
     Ok(observed)
@@ -166,20 +187,46 @@ async fn read_machines(
             continue;
         }
         let config = config_named(object.spec.bootstrap.config_ref.as_ref().map_or("", |it| &it.name));
-        let config = found(controller.configs.get(&cached, &config).await);
-        // Its host decides whether a Machine that has not joined may go. Nothing else needs a live read.
-        let is_new = !object.annotations().contains_key(api::records::JOINED_AT) && !observed.is_deleting();
-        let reads = if is_new { reconcile } else { &cached };
-        let infrastructure = controller.infrastructure.get(reads, &object.spec.infrastructure_ref).await;
-        let infrastructure_read = matches!(infrastructure, Lookup::Found(..) | Lookup::Absent);
+        // Its host decides whether a Machine that has not joined or is unhealthy may go. Nothing else needs a live read.
+        let recorded = object.annotations();
+        let in_doubt =
+            !recorded.contains_key(api::records::JOINED_AT) || recorded.contains_key(UNHEALTHY_SINCE);
+        let stays = !object.is_deleting() && !observed.is_deleting();
+        let reads = if in_doubt && !observed.is_deleting() { reconcile } else { &cached };
+        let config = confirmed(&controller.configs, &cached, &config, stays).await;
+        let infrastructure =
+            confirmed(&controller.infrastructure, reads, &object.spec.infrastructure_ref, stays).await;
         observed.machines.push(OwnMachine {
+            infrastructure_kind: controller.infrastructure.resource(&object.spec.infrastructure_ref),
             object,
-            config,
+            config_read: is_read(&config),
+            config: found(config),
+            infrastructure_read: is_read(&infrastructure),
             infrastructure: found(infrastructure),
-            infrastructure_read,
         });
     }
     Ok(())
+}
+
+/// An object that `should_exist` counts as gone only if the API server says so. A cache may simply lack it (I-5).
+async fn confirmed<F: Clone + Send + Sync + 'static>(
+    objects: &Referred<F>,
+    reconcile: &Reconcile<K0sControlPlane>,
+    reference: &Reference,
+    should_exist: bool,
+) -> Lookup<F> {
+    match objects.get(reconcile, reference).await {
+        Lookup::Absent if should_exist && reconcile.reads == Reads::Cached => {
+            let mut live = reconcile.clone();
+            live.reads = Reads::Live;
+            objects.get(&live, reference).await
+        }
+        lookup => lookup,
+    }
+}
+
+fn is_read<F>(lookup: &Lookup<F>) -> bool {
+    matches!(lookup, Lookup::Found(..) | Lookup::Absent)
 }
 
 fn found<F>(lookup: Lookup<F>) -> Option<Arc<Entry<F>>> {

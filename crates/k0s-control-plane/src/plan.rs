@@ -3,7 +3,9 @@
 use api::reasons::k0s_control_plane::{events, reconciled};
 use api::records::{JOINED_AT, LEAVES_AT_SHUTDOWN, LEFT};
 use api::{K0sControlPlane, K0sControlPlaneStatus};
-use cluster_api::names::ANNOTATION_CONTROL_PLANE_HOOK as HOOK;
+use cluster_api::names::{
+    ANNOTATION_CONTROL_PLANE_HOOK as HOOK, ANNOTATION_REMEDIATION_IN_PROGRESS as REMEDIATION,
+};
 use cluster_api::{Machine, Reason};
 use kube::ResourceExt;
 use membership::{Facts, Members};
@@ -11,18 +13,20 @@ use reconcile::{Effect, Event, Guard, ObjectId, Plan};
 use serde_json::{Value, json};
 
 use crate::act::Action;
-use crate::annotations::{CREATING, DANGLING, JOINING_SINCE, RETRIED_JOIN, RETRY_JOIN};
+use crate::annotations::{
+    self, CREATING, DANGLING, JOINING_SINCE, RETRIED_JOIN, RETRY_JOIN, UNHEALTHY_SINCE,
+};
 use crate::decide::{Step, decide};
 use crate::observe::Observed;
 use crate::status::Report;
-use crate::{messages, objects, upkeep};
+use crate::{in_place, machine_template, messages, objects, up_to_date, upkeep};
 
 type OwnPlan = Plan<K0sControlPlaneStatus, Action>;
 
 pub fn plan(observed: &Observed) -> OwnPlan {
     let facts = observed.facts();
     let step = decide(observed, &facts);
-    let (reason, message) = messages::of_step(observed, &step);
+    let (reason, message) = messages::of_step(observed, &facts, &step);
     let name = if reason == reconciled::RECONCILED { "Settled" } else { reason.name };
     let mut plan = Plan::nothing(name, &message);
     plan.effects = match &step {
@@ -39,9 +43,13 @@ pub fn plan(observed: &Observed) -> OwnPlan {
     let harmless = matches!(step, Step::AddFinalizer | Step::Members(membership::Step::EndCreation));
     plan.disruptive = !plan.effects.is_empty() && !harmless;
     plan.independent = upkeep::effects(observed, &facts);
-    plan.next = upkeep::next(observed, &facts, &step);
+    if plan.effects.is_empty() && facts.replicas.is_some() && !facts.deleting && !observed.is_paused() {
+        plan.effects = machine_template::effects(observed);
+    }
+    plan.next = upkeep::next(observed, &facts);
 
-    let report = Report { observed, facts: &facts, members: Members::of(&facts), reason, message };
+    let compared = up_to_date::compare(observed);
+    let report = Report { observed, facts: &facts, members: Members::of(&facts), compared, reason, message };
     if !report.is_premature() {
         plan.status = Some(report.status());
         plan.conditions = report.conditions();
@@ -74,7 +82,8 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
             });
             record.into_iter().chain(missing.map(Effect::create)).collect()
         }
-        Step::EndCreation => vec![record(observed, &json!({ CREATING: null }))],
+        Step::EndCreation => vec![record(observed, &json!({ CREATING: null, REMEDIATION: null }))],
+        Step::EndRemediation => vec![record(observed, &json!({ REMEDIATION: null }))],
         Step::AbandonCreation(_) => {
             let parts = observed.parts.iter().filter(|part| part.ours && !part.deleting);
             let deletions = parts.map(|part| Effect::Delete { what: part.id.clone(), uid: part.uid.clone() });
@@ -101,7 +110,20 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
         Step::ClearDangling => {
             vec![record(observed, &json!({ DANGLING: null, RETRIED_JOIN: recorded.get(RETRY_JOIN) }))]
         }
-        Step::Delete(name) => vec![delete(machine(name)?)],
+        Step::RecordUnhealthy(name) => vec![annotate(machine(name)?, &json!({ UNHEALTHY_SINCE: now }))],
+        Step::RecordHealthy(name) => vec![annotate(machine(name)?, &json!({ UNHEALTHY_SINCE: null }))],
+        Step::RecordVersion(name) => vec![record_version(observed, name)?],
+        Step::Delete(name) | Step::Replace(name) => vec![delete(machine(name)?)],
+        Step::Remediate(name, retries) => {
+            let text = annotations::remediation_text(name, &now, *retries);
+            let is_new = annotations::remediated(recorded).as_ref() != Some(name);
+            let record = is_new.then(|| record(observed, &json!({ REMEDIATION: text })));
+            record.into_iter().chain([delete(machine(name)?)]).collect()
+        }
+        Step::RemoveMember(name) => vec![Effect::Act(Action::RemoveMember(name.clone()))],
+        Step::Forget(name) => vec![Effect::Act(Action::Forget(name.clone()))],
+        Step::StartUpdate(attempt) => vec![Effect::Act(Action::StartUpdate(*attempt))],
+        Step::CancelUpdate => vec![Effect::Act(Action::CancelUpdate)],
         Step::AskToLeave(name) => vec![Effect::Act(Action::SetLeave(name.clone(), true))],
         Step::WithdrawLeave(name, _) => vec![Effect::Act(Action::SetLeave(name.clone(), false))],
         Step::SignalLeave(name) => vec![Effect::Act(Action::SignalLeave(name.clone()))],
@@ -128,12 +150,34 @@ fn event(step: &membership::Step) -> Option<Reason> {
     match step {
         Step::Create(_) => Some(events::MACHINE_CREATED),
         Step::RecordJoined(_) => Some(events::MACHINE_JOINED),
-        Step::Delete(_) | Step::DeleteAll => Some(events::MACHINE_DELETED),
-        Step::AskToLeave(_) | Step::SignalLeave(_) => Some(events::LEAVE_REQUESTED),
+        Step::Delete(_) | Step::Replace(_) | Step::Remediate(..) | Step::DeleteAll => {
+            Some(events::MACHINE_DELETED)
+        }
+        Step::StartUpdate(_) => Some(events::UPDATE_STARTED),
+        Step::CancelUpdate => Some(events::UPDATE_CANCELLED),
+        Step::RecordVersion(_) => Some(events::MACHINE_UPDATED),
+        Step::AskToLeave(_) | Step::SignalLeave(_) | Step::RemoveMember(_) => Some(events::LEAVE_REQUESTED),
         Step::WithdrawLeave(..) => Some(events::LEAVE_WITHDRAWN),
         Step::CleanUp(_) | Step::Release(_) => Some(events::MACHINE_RELEASED),
         _ => None,
     }
+}
+
+/// Version and download are one patch. With only the first, the Machine would be replaced for its URL.
+fn record_version(observed: &Observed, name: &str) -> Option<Effect<Action>> {
+    let (machine, found) =
+        observed.machines.iter().zip(up_to_date::compare(observed)).find(|(it, _)| it.name() == name)?;
+    let version = in_place::new_version(observed, machine).or_else(|| machine.version())?;
+    let mut patch = json!({ "spec": { "version": version.to_string() } });
+    if found.download {
+        patch["metadata"]["annotations"] =
+            objects::config_records(&observed.object.spec.k0s_config_spec).into_iter().collect();
+    }
+    Some(Effect::Patch {
+        what: id(&*machine.object),
+        guard: Guard::Uid(machine.object.uid().unwrap_or_default()),
+        patch,
+    })
 }
 
 fn adopt(observed: &Observed, machine: &Machine) -> Effect<Action> {

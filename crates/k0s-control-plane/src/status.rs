@@ -1,5 +1,6 @@
 //! What users read: counters here, conditions in the files below.
 
+mod changes;
 mod conditions;
 mod machines;
 
@@ -16,22 +17,26 @@ use cluster_api::conditions::{AVAILABLE, READY, is_true};
 use cluster_api::names::{LABEL_CLUSTER_NAME, LABEL_CONTROL_PLANE};
 use jiff::SignedDuration;
 use k0s::Liveness;
-use membership::{Controller, Facts, Members, Record, Role};
+use membership::{Cause, Controller, Facts, Members, Record, Role, Strategy};
 use reconcile::{Condition, Event, PublishWhen};
 
 use crate::observe::{Observed, OwnMachine};
+use crate::up_to_date::Comparison;
 
 /// A controller without a Node counts as available when it has been a member for this long.
 pub const AVAILABLE_AFTER: SignedDuration = SignedDuration::from_mins(1);
 
 /// Reasons of Reconciled that need no user.
-const NORMAL: [Reason; 9] = [
+const NORMAL: [Reason; 12] = [
     reconciled::RECONCILED,
     reconciled::PROGRESSING,
     reconciled::WAITING_FOR_CLUSTER,
     reconciled::WAITING_FOR_JOIN,
     reconciled::WAITING_FOR_LEAVE,
     reconciled::WAITING_FOR_LEASE,
+    reconciled::WAITING_FOR_NODE,
+    reconciled::WAITING_FOR_UPDATE,
+    reconciled::ROLLOUT_PAUSED,
     reconciled::WAITING_FOR_REPLACEMENT,
     reconciled::WAITING_FOR_MACHINE_DELETION,
     reconciled::WAITING_FOR_WORKERS_DELETION,
@@ -42,6 +47,8 @@ pub struct Report<'a> {
     pub observed: &'a Observed,
     pub facts: &'a Facts,
     pub members: Option<Members<'a>>,
+    /// One for each Machine, in their order.
+    pub compared: Vec<Comparison>,
     pub reason: Reason,
     pub message: String,
 }
@@ -49,6 +56,11 @@ pub struct Report<'a> {
 /// A late lease holds up steps, but is not reported as a failure before it has expired.
 fn works(one: &Controller) -> bool {
     one.role == Role::Voter && matches!(one.liveness, Some(Liveness::Fresh | Liveness::Late))
+}
+
+/// Why a voter does not work.
+fn problem(one: &Controller) -> Cause {
+    if one.updating { Cause::Updating(one.name()) } else { Cause::Unhealthy(one.name()) }
 }
 
 impl Report<'_> {
@@ -65,7 +77,11 @@ impl Report<'_> {
             i32::try_from(machines.iter().filter(|it| which(it)).count()).ok()
         };
         let mut versions = BTreeMap::new();
-        for version in machines.iter().filter_map(OwnMachine::version) {
+        // Cluster API would never see the end of an upgrade beside a lost host that cannot be cleaned.
+        let has_successor = self.observed.joined().next().is_some();
+        for version in
+            machines.iter().filter(|it| !(it.is_released() && has_successor)).filter_map(OwnMachine::version)
+        {
             *versions.entry(version).or_default() += 1;
         }
         let notation = object.spec.wanted_version().unwrap_or_default();
@@ -93,7 +109,7 @@ impl Report<'_> {
             replicas: count(&|_| true),
             ready_replicas: count(&|machine| self.is_ready(machine)),
             available_replicas: count(&|machine| self.is_available(machine)),
-            up_to_date_replicas: i32::try_from(self.facts.machines.iter().filter(|it| !it.outdated).count())
+            up_to_date_replicas: i32::try_from(self.compared.iter().filter(|it| it.is_up_to_date()).count())
                 .ok(),
             dynamic_config: push
                 .applied
@@ -128,7 +144,12 @@ impl Report<'_> {
             publish: PublishWhen::MessageChanged(reconciled::TYPE),
             ..Event::warning(events::EVEN_REPLICAS, warning.to_string())
         });
-        repeated.chain(even).collect()
+        let has_no_effect = self.facts.strategy == Strategy::DeleteFirst && !self.facts.deletes_first();
+        let creates_first = (edited && has_no_effect && self.facts.replicas.is_some()).then(|| Event {
+            publish: PublishWhen::MessageChanged(reconciled::TYPE),
+            ..Event::warning(events::CREATES_FIRST, events::CREATES_FIRST.meaning)
+        });
+        repeated.chain(even).chain(creates_first).collect()
     }
 
     fn controller(&self, machine: &OwnMachine) -> Option<&Controller<'_>> {

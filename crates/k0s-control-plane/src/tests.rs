@@ -1,9 +1,11 @@
 //! An observation, and the plan that must follow from it. The rules for members are tested in their own crate.
 
+mod changes;
+
 use std::sync::Arc;
 
+use api::K0sControlPlaneSpec;
 use api::records::JOINED_AT;
-use api::{K0sConfigSpec, K0sControlPlaneSpec};
 use cluster_api::Machine;
 use k0s::{ControlNodeFact, Controllers, LeaseFact, Liveness, MemberFact};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
@@ -16,9 +18,9 @@ use workload::Reach;
 use crate::config::Desired;
 use crate::observe::{Observed, OwnMachine, Template, kept};
 use crate::plan::plan;
-use crate::up_to_date::config_hash;
 use crate::{FINALIZER, GROUP, KIND, objects};
 
+const CREATED: &str = "2026-01-01T00:00:00Z";
 const INFRASTRUCTURE: &str = "infrastructure.cluster.x-k8s.io";
 
 fn entry<F>(meta: ObjectMeta, fact: F) -> Arc<Entry<F>> {
@@ -30,7 +32,8 @@ fn edit(observed: &mut Observed, change: Value) {
     k0s::merge(&mut spec, change);
     let spec: K0sControlPlaneSpec = from_value(spec).unwrap();
     observed.desired = Desired::of(&spec, observed.cluster.as_ref().unwrap());
-    Arc::make_mut(&mut observed.object).spec = spec;
+    let object = Arc::make_mut(&mut observed.object);
+    (object.spec, object.metadata.generation) = (spec, object.metadata.generation.map(|it| it + 1));
 }
 
 fn machine(observed: &mut Observed, at: usize) -> &mut Machine {
@@ -47,7 +50,7 @@ fn with_controllers(count: usize) -> Observed {
     let object = json!({
         "apiVersion": format!("{GROUP}/v1beta2"), "kind": KIND,
         "metadata": {
-            "name": "cp", "namespace": "ns", "uid": "u", "generation": 1, "finalizers": [FINALIZER],
+            "name": "cp", "namespace": "ns", "uid": "u", "generation": 0, "finalizers": [FINALIZER],
             "labels": {"cluster.x-k8s.io/cluster-name": "c"},
         },
         "spec": {"replicas": 3, "version": "v1.36.3", "k0sConfigSpec": {}, "machineTemplate": {"spec": {
@@ -80,11 +83,15 @@ fn with_controllers(count: usize) -> Observed {
     let mut shown = Controllers { leases: vec![lease(k0s::LEADER_LEASE.into())], ..Controllers::default() };
     for name in (0..count).map(|at| format!("m{at}")) {
         let [clone, config, mut machine] = objects::of_machine(&observed, &observed.facts(), &name).unwrap();
-        machine.annotations_mut().insert(JOINED_AT.into(), "2026-01-01T00:00:00Z".into());
+        machine.annotations_mut().insert(JOINED_AT.into(), CREATED.into());
+        machine.metadata.creation_timestamp = Some(Time(CREATED.parse().unwrap()));
+        machine.metadata.uid = Some(name.clone());
         observed.machines.push(OwnMachine {
             object: kept::machine(machine).unwrap().unwrap(),
             config: Some(entry(ObjectMeta::default(), kept::config(config).unwrap())),
             infrastructure_read: true,
+            config_read: true,
+            infrastructure_kind: None,
             infrastructure: Some(entry(clone.metadata, kept::Infrastructure::default())),
         });
         shown.leases.push(lease(format!("k0s-ctrl-{name}")));
@@ -117,32 +124,6 @@ fn the_name_of_a_machine_is_recorded_first_and_the_machine_is_created_last() {
 }
 
 #[test]
-fn spelling_out_a_default_outdates_no_machine() {
-    let spelled = json!({
-        "args": [], "k0sInstallDir": "/usr/local/bin", "downloadURL": "https://get.k0s.sh", "useSystemHostname": false,
-        "provisioner": {"type": "cloud-config", "platform": "linux"}, "tunneling": {"mode": "tunnel"},
-    });
-    assert_eq!(config_hash(&from_value(spelled).unwrap()), config_hash(&K0sConfigSpec::default()));
-}
-
-#[test]
-fn changes_that_need_a_rollout_are_reported() {
-    assert_eq!(plan(&with_controllers(3)).step, "Settled");
-    for (change, field) in [
-        (json!({"version": "v1.36.4"}), "spec.version"),
-        (json!({"k0sConfigSpec": {"args": ["--debug"]}}), "spec.k0sConfigSpec"),
-        (json!({"machineTemplate": {"metadata": {"labels": {"a": ""}}}}), "spec.machineTemplate"),
-        (json!({"machineTemplate": {"spec": {"infrastructureRef": {"name": "other"}}}}), "infrastructureRef"),
-    ] {
-        let mut observed = with_controllers(3);
-        edit(&mut observed, change);
-        let plan = plan(&observed);
-        assert_eq!((plan.step, plan.effects.len()), ("NotSupportedYet", 0));
-        assert!(plan.message.contains(field), "{}", plan.message);
-    }
-}
-
-#[test]
 fn no_controller_is_created_that_would_not_fit_the_running_cluster() {
     let kine = json!({"storage": {"type": "kine", "kine": {"dataSource": "postgres://db"}}});
     for k0s in [kine, json!({"network": {"podCIDR": "10.1.0.0/16"}}), json!({"api": {"k0sApiPort": 9444}})] {
@@ -150,7 +131,7 @@ fn no_controller_is_created_that_would_not_fit_the_running_cluster() {
         observed.machines[0].config = None;
         edit(&mut observed, json!({"k0sConfigSpec": {"k0s": {"spec": k0s}}}));
         let plan = plan(&observed);
-        assert_eq!((plan.step, plan.effects.len()), ("NotSupportedYet", 0));
+        assert_eq!((plan.step, plan.effects.len()), ("ChangeRefused", 0));
         assert!(!plan.independent.contains(&Effect::Act(crate::Action::PushConfig)));
     }
 }
@@ -262,6 +243,10 @@ fn no_controller_is_started_on_another_database() {
     (running.storage, running.k0s) = (k0s::Storage::Shared, observed.desired.clone().map(|it| it.config));
     edit(&mut observed, kine("postgres://user:new@db/one?user=a@b"));
     assert_eq!(plan(&observed).step, "Progressing");
+    let mut overridden = observed.clone();
+    let storage = json!({"kine": {"extraArgs": {"endpoint": "postgres://db/two"}}});
+    edit(&mut overridden, json!({"k0sConfigSpec": {"k0s": {"spec": {"storage": storage}}}}));
+    assert_eq!(plan(&overridden).step, "ChangeRefused");
     edit(&mut observed, kine("postgres://user:new@db/two?user=a@b"));
     let digest = plan(&observed).message.split('"').nth(1).unwrap().to_owned();
     Arc::make_mut(&mut observed.object)
@@ -271,7 +256,7 @@ fn no_controller_is_started_on_another_database() {
     let [.., machine] = objects::of_machine(&observed, &observed.facts(), "m").unwrap();
     assert!(!json!(machine).to_string().contains("user:new"));
     edit(&mut observed, kine("postgres://user:new@db/three?user=a@b"));
-    assert_eq!(plan(&observed).step, "NotSupportedYet", "the confirmation was for another address");
+    assert_eq!(plan(&observed).step, "ChangeRefused", "the confirmation was for another address");
 }
 
 #[test]

@@ -1,13 +1,49 @@
-//! How Machines differ from the spec. What a Machine has no record of counts as equal.
+//! How Machines differ from the spec. What a Machine has no readable record of counts as equal (I-9).
 
-use api::{K0sConfigSpec, K0sControlPlaneSpec};
-use cluster_api::names::{ANNOTATION_CLONED_FROM_GROUP_KIND, ANNOTATION_CLONED_FROM_NAME};
-use k0s::{ClusterConfig, Flag, NODE_LOCAL, Storage};
+use api::K0sConfigSpec;
+use cluster_api::names::{
+    ANNOTATION_CERTIFICATES_EXPIRY, ANNOTATION_CLONED_FROM_GROUP_KIND, ANNOTATION_CLONED_FROM_NAME,
+};
+use jiff::{SignedDuration, Timestamp};
+use k0s::{ClusterConfig, Flag, NODE_LOCAL};
 use kube::ResourceExt;
-use serde_json::{Value, json};
+use serde_json::json;
 
-use crate::annotations::{CONFIG_HASH, FIXED, SAME_DATABASE, TEMPLATE};
+use crate::annotations::{self, CONFIG, CONFIG_HASH, CREATED_FROM};
+use crate::in_place;
 use crate::observe::{Observed, OwnMachine};
+
+/// A later release that compares in another way uses another prefix, and then the two do not misread each other.
+const HASH_FORMAT: &str = "v1:";
+const DAY: SignedDuration = SignedDuration::from_hours(24);
+/// The default lifetime of the certificates that k0s issues to itself.
+const CERTIFICATE_LIFETIME: SignedDuration = SignedDuration::from_hours(8760);
+
+/// How one Machine differs from the spec. The texts are those that Cluster API expects in the condition UpToDate.
+#[derive(Clone, Debug, Default)]
+pub struct Comparison {
+    pub version: Option<String>,
+    /// URL or checksums of the binary have changed, and nothing else in `k0sConfigSpec` has.
+    pub download: bool,
+    /// What only a new Machine gets.
+    pub others: Vec<String>,
+    /// Its replacement would be outdated at once, too.
+    pub repeats: bool,
+    /// Its `k0sConfigSpec` cannot be compared.
+    pub unknown: bool,
+}
+
+impl Comparison {
+    pub fn differences(&self) -> Vec<String> {
+        let download =
+            self.download.then(|| "spec.k0sConfigSpec.downloadURL or downloadSHA256 has changed".to_owned());
+        self.version.iter().cloned().chain(download).chain(self.others.iter().cloned()).collect()
+    }
+
+    pub fn is_up_to_date(&self) -> bool {
+        self.version.is_none() && !self.download && self.others.is_empty()
+    }
+}
 
 /// The digest of what is written to a host only once. It does not depend on whether defaults are spelled out.
 pub fn config_hash(spec: &K0sConfigSpec) -> String {
@@ -17,126 +53,94 @@ pub fn config_hash(spec: &K0sConfigSpec) -> String {
     value["downloadURL"] = json!(host.own_download_url());
     value["provisioner"]["type"] = json!(host.provisioner_type());
     value["provisioner"]["platform"] = json!(host.platform());
-    format!("v1:{}", workload::digest(k0s::canonical(&value).to_string().as_bytes()))
+    format!("{HASH_FORMAT}{}", workload::digest(k0s::canonical(&value).to_string().as_bytes()))
 }
 
-/// The metadata and settings in `machineTemplate`.
-pub fn template_record(spec: &K0sControlPlaneSpec) -> String {
-    let template = &spec.machine_template;
-    let mut settings = template.spec.clone().unwrap_or_default();
-    settings.infrastructure_ref = None;
-    let metadata = template.metadata.clone().unwrap_or_default();
-    k0s::sorted(&json!({ "metadata": metadata, "spec": k0s::canonical(&json!(settings)) })).to_string()
+/// Changes whenever anything does from which Machines are made, apart from the content of templates.
+pub fn created_from(observed: &Observed) -> String {
+    let meta = &observed.object.metadata;
+    let cluster = observed.cluster.as_ref().map(|it| json!([it.endpoint(), it.spec.cluster_network]));
+    k0s::digest(&json!([meta.uid, meta.generation, cluster]))
 }
 
-/// The differences of one Machine, in the form that Cluster API expects in the condition UpToDate.
-pub fn differences(spec: &K0sControlPlaneSpec, machine: &OwnMachine) -> Vec<String> {
-    let mut all = Vec::new();
-    if let Some((is, wanted)) = machine.version().zip(spec.k0s_version())
-        && is != wanted
-    {
-        all.push(format!("Version {is}, {wanted} required"));
-    }
+/// One for each Machine, in their order.
+pub fn compare(observed: &Observed) -> Vec<Comparison> {
+    let (hash, source) = (config_hash(&observed.object.spec.k0s_config_spec), created_from(observed));
+    let one = |machine: &OwnMachine| {
+        let mut found = with_spec(observed, machine, &hash);
+        found.repeats = !found.is_up_to_date() && machine.annotation(CREATED_FROM) == Some(&source);
+        for (at, why) in rollout_times(observed, machine).into_iter().filter(|(at, _)| *at <= observed.now) {
+            found.repeats |= why == EXPIRING
+                && !machine.has(ANNOTATION_CERTIFICATES_EXPIRY)
+                && at.duration_since(machine.created()) < DAY;
+            found.others.push(why.to_owned());
+        }
+        found
+    };
+    observed.machines.iter().map(one).collect()
+}
+
+fn with_spec(observed: &Observed, machine: &OwnMachine, hash: &str) -> Comparison {
+    let spec = &observed.object.spec;
+    let versions = in_place::other_version(observed, machine).zip(spec.k0s_version());
+    let mut found = Comparison {
+        version: versions.map(|(is, wanted)| format!("Version {is}, {wanted} required")),
+        ..Comparison::default()
+    };
     if let Some((clone, (template, field))) = machine.infrastructure.as_ref().zip(spec.infrastructure_ref()) {
         let differs = |key, wanted: &str| clone.annotation(key).is_some_and(|is| is != wanted);
         let kind = format!("{}.{}", template.kind, template.api_group);
         if differs(ANNOTATION_CLONED_FROM_NAME, &template.name)
             || differs(ANNOTATION_CLONED_FROM_GROUP_KIND, &kind)
         {
-            all.push(format!("{field} has changed"));
+            found.others.push(format!("{field} has changed"));
         }
     }
-    for (key, wanted, field) in [
-        (CONFIG_HASH, config_hash(&spec.k0s_config_spec), "spec.k0sConfigSpec"),
-        (TEMPLATE, template_record(spec), "spec.machineTemplate"),
-    ] {
-        if machine.object.annotations().get(key).is_some_and(|is| *is != wanted) {
-            all.push(format!("{field} has changed"));
+    match machine.annotation(CONFIG_HASH).filter(|is| is.starts_with(HASH_FORMAT)) {
+        None => found.unknown = true,
+        Some(is) if is == hash => {}
+        Some(is) if with_former_download(&spec.k0s_config_spec, machine).as_deref() == Some(is) => {
+            found.download = true;
         }
+        Some(_) => found.others.push("spec.k0sConfigSpec has changed".to_owned()),
     }
-    all
-}
-
-/// A change with which a new controller would not fit the running cluster, and the remedy.
-pub fn impossible_change(observed: &Observed) -> Option<String> {
-    let wanted = &observed.desired.as_ref()?.version;
-    let versions: Vec<_> = observed.joined().filter_map(OwnMachine::version).collect();
-    match versions.iter().max() {
-        Some(running) if !versions.contains(wanted) => Some(format!(
-            "spec.version: a change from {running} to {wanted} is not supported yet; set it back"
-        )),
-        _ => refused_config(observed),
-    }
-}
-
-/// The same for the k0s configuration alone.
-pub fn refused_config(observed: &Observed) -> Option<String> {
-    let wanted = &observed.desired.as_ref()?.config;
-    let wanted = fixed(observed.object.spec.storage(), wanted);
-    let recorded: Vec<_> = observed.joined().filter_map(fixed_of).collect();
-    let differs = |key: &str| recorded.first().filter(|_| recorded.iter().all(|is| is[key] != wanted[key]));
-    if differs("storage").is_some() {
-        return Some(
-            "spec.k0sConfigSpec: the kind of storage (k0s.spec.storage, --single) cannot change in a cluster that \
-             exists; set it back"
-                .to_owned(),
+    let includes_local = spec.rollout.as_ref().and_then(|it| it.include_node_local_config) == Some(true);
+    if includes_local && has_drifted(observed, machine) {
+        found.others.push(
+            "a part of spec.k0sConfigSpec.k0s has changed that k0s reads only from its file".to_owned(),
         );
     }
-    if let Some(port) = differs("joinPort").and_then(|is| is["joinPort"].as_u64()) {
-        return Some(format!(
-            "spec.k0sConfigSpec.k0s.spec.api.k0sApiPort: {}: a new controller could not join the others at this port; \
-             set it back to {port}",
-            wanted["joinPort"]
-        ));
-    }
-    let confirmed =
-        observed.object.annotations().get(SAME_DATABASE).is_some_and(|it| wanted["database"] == **it);
-    if differs("database").is_some() && !confirmed {
-        return Some(format!(
-            "spec.k0sConfigSpec.k0s.spec.storage names another database, in which a new controller would found a \
-             second cluster; set it back, or annotate the control plane with {SAME_DATABASE}={} if only its address \
-             has changed",
-            wanted["database"]
-        ));
-    }
-    let network =
-        |of: &Value| ClusterConfig::from_user(Some(&json!({"spec": {"network": of["network"]}}))).ok();
-    let refused = k0s::changes_refused(&network(differs("network")?)?, &network(&wanted)?);
-    refused.first().map(|error| format!("spec.k0sConfigSpec.k0s.{error}"))
+    found
 }
 
-/// What must be the same for all controllers of a cluster.
-pub fn fixed(storage: Storage, config: &ClusterConfig) -> Value {
-    json!({
-        "storage": storage, "database": k0s::digest(&database(config)), "network": config.network(),
-        "joinPort": config.join_port(),
-    })
+/// The digest that the spec would have with the download of this Machine.
+fn with_former_download(spec: &K0sConfigSpec, machine: &OwnMachine) -> Option<String> {
+    let K0sConfigSpec { download_url, download_sha256, .. } =
+        serde_json::from_str(machine.annotation(CONFIG)?).ok()?;
+    Some(config_hash(&K0sConfigSpec { download_url, download_sha256, ..spec.clone() }))
 }
 
-/// The storage with which a Machine was created.
-pub fn storage_of(machine: &OwnMachine) -> Option<Storage> {
-    serde_json::from_value(fixed_of(machine)?.get("storage")?.clone()).ok()
+const EXPIRING: &str = "its certificates expire within spec.rollout.before.certificatesExpiryDays";
+
+/// When time alone makes a Machine outdated, and why.
+pub fn rollout_times(observed: &Observed, machine: &OwnMachine) -> Vec<(Timestamp, &'static str)> {
+    let spec = &observed.object.spec;
+    let after = spec.rollout.as_ref().and_then(|rollout| Some(rollout.after.as_ref()?.0));
+    let after = after
+        .filter(|after| machine.created() < *after)
+        .map(|at| (at, "it is older than spec.rollout.after"));
+    let before = spec.certificates_expiry_days().and_then(|days| {
+        Some((certificates_expiry(machine)?.checked_sub(DAY.checked_mul(days)?).ok()?, EXPIRING))
+    });
+    after.into_iter().chain(before).collect()
 }
 
-/// A Machine has its own record, because its config can be deleted while our hook holds it. An adopted one has none.
-fn fixed_of(machine: &OwnMachine) -> Option<Value> {
-    let config = machine.config.as_ref().and_then(|it| Some(fixed(it.fact.storage, it.fact.k0s.as_ref()?)));
-    config.or_else(|| serde_json::from_str(machine.object.annotations().get(FIXED)?).ok())
-}
-
-/// What tells one shared database from another. Credentials may change.
-fn database(config: &ClusterConfig) -> Value {
-    if config.text("storage.type") == Some("kine") {
-        let source = config.text("storage.kine.dataSource").unwrap_or_default();
-        let (address, query) = source.split_once('?').unwrap_or((source, ""));
-        let locates = |pair: &&str| {
-            matches!(pair.split('=').next(), Some("host" | "port" | "dbname" | "search_path" | "bucket"))
-        };
-        return json!([address.rsplit('@').next(), query.split('&').filter(locates).collect::<Vec<_>>()]);
-    }
-    json!(
-        ["endpoints", "etcdPrefix"].map(|field| config.get(&format!("storage.etcd.externalCluster.{field}")))
-    )
+/// k0s issues its certificates again at each start, so they expire no sooner than this.
+fn certificates_expiry(machine: &OwnMachine) -> Option<Timestamp> {
+    let config = machine.config.as_ref().and_then(|config| config.fact.k0s.as_ref());
+    let lifetime = config.and_then(|it| it.text("api.ca.certificatesExpireAfter")?.parse().ok());
+    annotations::time(machine.object.annotations(), ANNOTATION_CERTIFICATES_EXPIRY)
+        .or_else(|| machine.created().checked_add(lifetime.unwrap_or(CERTIFICATE_LIFETIME)).ok())
 }
 
 /// Whether the file on a host differs from the spec in a part that k0s does not take from the running cluster.

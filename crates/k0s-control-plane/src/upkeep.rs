@@ -5,24 +5,28 @@ use std::time::Duration;
 use api::records::CLUSTER_ID;
 use cluster_api::Cluster;
 use kube::{Resource, ResourceExt};
-use membership::{Cause, Facts, JOIN_TIMEOUT, MachineFact, Record};
+use membership::{Facts, Record};
 use reconcile::{Effect, Guard, Next, ObjectId};
 use serde_json::json;
 use workload::keys;
 
 use crate::act::Action;
-use crate::decide::Step;
 use crate::messages::SLOW_JOIN;
 use crate::observe::Observed;
 use crate::status::AVAILABLE_AFTER;
-use crate::up_to_date;
+use crate::{refused, up_to_date};
 
 /// Referenced Secrets, ConfigMaps and pools are not watched, because they matter only before a Machine is created.
 const LOOK_FOR_REFERENCES: Duration = Duration::from_secs(10);
 
+/// Nothing reports whether a cluster that does not answer has lost its quorum.
+const LOOK_AT_OUTAGE: Duration = Duration::from_secs(15);
+/// Users can name times that no timer can count to.
+const LONGEST_TIMER: Duration = Duration::from_hours(30 * 24);
+
 /// The digest of the k0s configuration that the running cluster should have.
 pub fn config_digest(observed: &Observed) -> Option<String> {
-    let desired = observed.desired.as_ref().filter(|_| up_to_date::refused_config(observed).is_none())?;
+    let desired = observed.desired.as_ref().filter(|_| refused::refused_config(observed).is_none())?;
     Some(k0s::digest(&desired.config.dynamic_part()))
 }
 
@@ -66,23 +70,26 @@ fn own_template(observed: &Observed, cluster: &Cluster) -> Option<Effect<Action>
     })
 }
 
-/// When time alone changes a decision or a message. The watch of a lease reports when that expires.
-pub fn next(observed: &Observed, facts: &Facts, step: &Step) -> Next {
-    let of_machines = facts.machines.iter().flat_map(|machine| match machine.record {
-        Record::Joining(since) => [SLOW_JOIN, JOIN_TIMEOUT].map(|after| since.checked_add(after).ok()),
-        Record::Joined(at) => [at.checked_add(AVAILABLE_AFTER).ok(), None],
-        Record::None | Record::Left => [None, None],
+/// When time alone changes a decision or a message.
+pub fn next(observed: &Observed, facts: &Facts) -> Next {
+    let of_messages = facts.machines.iter().map(|machine| match machine.record {
+        Record::Joining(since) => since.checked_add(SLOW_JOIN).ok(),
+        Record::Joined(at) => at.checked_add(AVAILABLE_AFTER).ok(),
+        Record::None | Record::Left => None,
     });
-    let of_step = match step {
-        Step::Members(membership::Step::Wait(Cause::JustJoined(_, until))) => Some(*until),
-        _ => observed.missing.as_ref().and_then(|_| observed.now.checked_add(LOOK_FOR_REFERENCES).ok()),
-    };
+    let of_rollouts =
+        observed.machines.iter().flat_map(|it| up_to_date::rollout_times(observed, it)).map(|(at, _)| at);
+    let is_out = facts.initialized && !facts.deleting && observed.workload.why_not().is_some();
+    let polls = [observed.missing.as_ref().map(|_| LOOK_FOR_REFERENCES), is_out.then_some(LOOK_AT_OUTAGE)];
     let times =
-        of_machines.chain([of_step, observed.keys.timer, observed.push.failed.as_ref().map(|it| it.again)]);
-    let first = times
-        .chain(facts.machines.iter().map(MachineFact::may_join_until))
-        .flatten()
+        of_messages.chain([observed.keys.timer, observed.push.failed.as_ref().map(|it| it.again)]).flatten();
+    let waits = times
+        .chain(of_rollouts)
+        .chain(membership::deadlines(facts))
         .filter(|time| *time > observed.now)
-        .min();
-    first.map_or(Next::OnChange, |time| Next::In(time.duration_since(observed.now).unsigned_abs()))
+        .map(|time| time.duration_since(observed.now).unsigned_abs());
+    waits
+        .chain(polls.into_iter().flatten())
+        .min()
+        .map_or(Next::OnChange, |wait| Next::In(wait.min(LONGEST_TIMER)))
 }

@@ -1,4 +1,6 @@
-//! What a cluster shows of its controllers: EtcdMembers, ControlNodes and leases.
+//! What a cluster shows of its controllers: EtcdMembers, ControlNodes, leases and the Plan of autopilot.
+
+use crate::{PlanFact, Signal};
 
 /// The lease of each controller has this prefix and the name of its node.
 pub const CONTROLLER_LEASE_PREFIX: &str = "k0s-ctrl-";
@@ -14,6 +16,8 @@ pub struct Controllers {
     pub control_nodes: Vec<ControlNodeFact>,
     /// The leases of the controllers, and [`LEADER_LEASE`].
     pub leases: Vec<LeaseFact>,
+    /// The Plan of autopilot.
+    pub plan: Option<PlanFact>,
 }
 
 /// What matters of an EtcdMember.
@@ -52,6 +56,8 @@ pub struct ControlNodeFact {
     pub version: String,
     /// It has the annotation that makes its host leave etcd at shutdown.
     pub leave: bool,
+    /// The last update that autopilot has asked of it.
+    pub signal: Option<Signal>,
 }
 
 /// What matters of a lease.

@@ -5,6 +5,7 @@
 //! Does not know the clock and random numbers (they are arguments), Kubernetes clients, and what the controllers do
 //! with these facts.
 
+mod autopilot;
 mod bootstrap_secret;
 mod canonical;
 mod cluster_config;
@@ -25,6 +26,7 @@ mod token;
 mod upgrade;
 mod version;
 
+pub use autopilot::{PLAN_NAME, PlanFact, Signal, UPDATE_TIMEOUT, Update};
 pub use bootstrap_secret::bootstrap_secret;
 pub use canonical::{canonical, digest, sorted, without_empty};
 pub use cluster_config::{ClusterConfig, ConfigError, NODE_LOCAL, Parts, STATIC, changes_refused, merge};
@@ -33,7 +35,7 @@ pub use controller_flags::{FlagError, controller_flags, dynamic_config_enabled};
 pub use controllers::{
     CONTROLLER_LEASE_PREFIX, ControlNodeFact, Controllers, LEADER_LEASE, LeaseFact, Liveness, MemberFact,
 };
-pub use download::{Download, DownloadError};
+pub use download::{ARCHITECTURES, Binary, Checksums, Download, DownloadError, binaries};
 pub use etcd_member::LeaveLevel;
 pub use features::Feature;
 pub use flags::{Flag, data_dir, flags, is_workerish};
@@ -41,7 +43,7 @@ pub use install::{NodeArgs, START_WORKER, install_controller, install_worker};
 pub use network::with_network;
 pub use notation::in_notation;
 pub use posix_words::{SplitError, split_words};
-pub use storage::{Storage, database_outside, quorum};
+pub use storage::{Storage, database_outside, kine_source, quorum};
 pub use token::{BootstrapToken, JoinToken, Role, TokenError};
 pub use upgrade::{Kubelet, UpgradeBlocked, UpgradeFacts, judge_upgrade};
 pub use version::{Version, VersionError, image_tag};

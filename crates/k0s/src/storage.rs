@@ -38,9 +38,9 @@ impl Storage {
             let external = config.get("storage.etcd.externalCluster").is_some();
             return if external { Self::Shared } else { Self::OwnEtcd };
         }
-        match config.text("storage.kine.dataSource").and_then(|source| source.split_once("://")) {
+        match kine_source(config).1.split_once("://") {
             None | Some(("sqlite", _)) => Self::Local,
-            Some(("nats", address)) if !has_parameter(address, "noEmbed") => Self::Local,
+            Some(("nats", address)) if parameter(address, "noEmbed").is_none() => Self::Local,
             Some(_) => Self::Shared,
         }
     }
@@ -53,33 +53,49 @@ impl Storage {
 
 /// A place outside of the data directory in which a controller keeps its database, and the field that says so. `k0s
 /// reset` leaves it as it is.
-pub fn database_outside(config: &ClusterConfig, data_dir: &str) -> Option<(&'static str, String)> {
-    const SOURCE: &str = "storage.kine.dataSource";
+pub fn database_outside(config: &ClusterConfig, data_dir: &str) -> Option<(String, String)> {
     let places = if config.text("storage.type") == Some("kine") {
-        match config.text(SOURCE).filter(|source| !source.is_empty()) {
-            // This default does not follow `--data-dir`.
-            None => vec![(SOURCE, format!("{DATA_DIR}/db/state.db"))],
-            Some(source) => Vec::from_iter(sqlite_file(source).map(|file| (SOURCE, file.to_owned()))),
-        }
+        let (field, source) = kine_source(config);
+        Vec::from_iter(place_on_host(&source).map(|place| (field, place.to_owned())))
     } else {
-        let extra = ["storage.etcd.extraArgs.data-dir", "storage.etcd.extraArgs.wal-dir"];
-        let extra = extra.into_iter().filter_map(|field| Some((field, config.text(field)?.to_owned())));
-        let raw = config.get("storage.etcd.rawArgs").and_then(Value::as_array).into_iter().flatten();
-        let raw: Vec<_> = raw.filter_map(Value::as_str).collect();
-        let raw = flags(&raw).into_iter().filter(|flag| matches!(flag.name, "--data-dir" | "--wal-dir"));
-        extra.chain(raw.filter_map(|flag| Some(("storage.etcd.rawArgs", flag.value?.to_owned())))).collect()
+        [arguments(config, "etcd", "data-dir"), arguments(config, "etcd", "wal-dir")].concat()
     };
     places.into_iter().find(|(_, place)| !Path::new(place).starts_with(data_dir) || place.contains("/../"))
 }
 
-fn sqlite_file(source: &str) -> Option<&str> {
-    let address = source.strip_prefix("sqlite://")?;
-    address.trim_start_matches("file:").split('?').next()
+/// The field that decides where kine keeps its data, and its value.
+pub fn kine_source(config: &ClusterConfig) -> (String, String) {
+    const SOURCE: &str = "storage.kine.dataSource";
+    // This default does not follow `--data-dir`.
+    let default = format!("sqlite://{DATA_DIR}/db/state.db");
+    let source = config.text(SOURCE).filter(|source| !source.is_empty()).map_or(default, str::to_owned);
+    arguments(config, "kine", "endpoint").pop().unwrap_or((SOURCE.to_owned(), source))
 }
 
-fn has_parameter(address: &str, name: &str) -> bool {
-    let query = address.split_once('?').map_or("", |(_, query)| query);
-    query.split('&').any(|parameter| parameter.split('=').next() == Some(name))
+/// The values that the configuration gives to a flag of etcd or kine, each with its field. The last one wins.
+fn arguments(config: &ClusterConfig, program: &str, name: &str) -> Vec<(String, String)> {
+    let (extra, raw) = (format!("storage.{program}.extraArgs.{name}"), format!("storage.{program}.rawArgs"));
+    let words = config.get(&raw).and_then(Value::as_array).into_iter().flatten();
+    let words: Vec<_> = words.filter_map(Value::as_str).collect();
+    let of_raw = flags(&words).into_iter().filter(|flag| flag.name.trim_start_matches('-') == name);
+    let of_raw = of_raw.filter_map(|flag| Some((raw.clone(), flag.value?.to_owned())));
+    config.text(&extra).map(|value| (extra.clone(), value.to_owned())).into_iter().chain(of_raw).collect()
+}
+
+fn place_on_host(source: &str) -> Option<&str> {
+    match source.split_once("://")? {
+        ("sqlite", address) => address.trim_start_matches("file:").split('?').next(),
+        ("nats", address) if parameter(address, "noEmbed").is_none() => {
+            parameter(address, "dataDir").or(Some("/tmp/nats"))
+        }
+        _ => None,
+    }
+}
+
+fn parameter<'a>(address: &'a str, name: &str) -> Option<&'a str> {
+    let (_, query) = address.split_once('?')?;
+    let mut all = query.split('&').map(|parameter| parameter.split_once('=').unwrap_or((parameter, "")));
+    all.find_map(|(key, value)| (key == name).then_some(value))
 }
 
 #[cfg(test)]
@@ -103,6 +119,10 @@ mod tests {
             (json!({"Type": "kine", "kine": {"datasource": "postgres://db"}}), Storage::Shared),
             (json!({"type": "kine"}), Storage::Local),
             (kine("sqlite:///state.db"), Storage::Local),
+            (
+                json!({"type": "kine", "kine": {"dataSource": "postgres://db", "rawArgs": ["-endpoint=sqlite:///db"]}}),
+                Storage::Local,
+            ),
             (kine("nats://n"), Storage::Local),
             (kine("nats://n?bucket=b&noEmbed"), Storage::Shared),
         ] {

@@ -1,4 +1,4 @@
-//! Whether a hosted control plane may be changed to another version (H-27).
+//! Whether a control plane may be changed to another version (H-27).
 
 use crate::Version;
 

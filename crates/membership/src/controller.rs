@@ -3,6 +3,7 @@
 use jiff::{SignedDuration, Timestamp};
 use k0s::{
     CONTROLLER_LEASE_PREFIX, ControlNodeFact, Controllers, LeaseFact, LeaveLevel, Liveness, MemberFact,
+    Signal,
 };
 
 use crate::facts::{Facts, MachineFact, Record, Storage};
@@ -41,6 +42,10 @@ pub struct Controller<'a> {
     pub lease: Option<&'a LeaseFact>,
     /// Whether its k0s runs; `None` if it has no lease.
     pub liveness: Option<Liveness>,
+    /// Autopilot is updating it, so it may restart at any moment.
+    pub updating: bool,
+    /// Its update has had its time, and autopilot is still draining its Node.
+    pub drain_is_blocked: bool,
 }
 
 impl<'a> Controller<'a> {
@@ -52,7 +57,7 @@ impl<'a> Controller<'a> {
             all.any(|known| known.eq_ignore_ascii_case(address))
         };
         let member = member_of(machine, facts, shown.members.as_deref().unwrap_or_default(), has_address);
-        let lease = lease_of(machine, member, &shown.leases, has_address);
+        let lease = lease_of(&machine.name, member, &shown.leases, has_address);
         let liveness = match facts.storage {
             // The only controller has no lease, but its API server has answered.
             Storage::Local => machine.can_join.then_some(Liveness::Fresh),
@@ -69,7 +74,12 @@ impl<'a> Controller<'a> {
             (None, _) if facts.storage != Storage::Etcd && liveness == Some(Liveness::Fresh) => Role::Voter,
             (None, _) => Role::Joiner,
         };
-        Self { machine, role, member, control_node, lease, liveness }
+        let signal = control_node.and_then(|node| node.signal.as_ref());
+        let in_time = signal.and_then(Signal::restarts_until).is_some_and(|until| facts.now < until);
+        let drain_is_blocked =
+            !in_time && signal.is_some_and(Signal::is_draining) && liveness == Some(Liveness::Fresh);
+        let updating = in_time || drain_is_blocked;
+        Self { machine, role, member, control_node, lease, liveness, updating, drain_is_blocked }
     }
 
     /// The name of its Machine.
@@ -102,7 +112,7 @@ impl<'a> Controller<'a> {
     /// Whether it is alive and nothing is about to end that.
     pub fn is_reliable(&self) -> bool {
         let unprotected = self.is_deleting() && (!self.machine.hook || self.machine.skip_leave);
-        self.is_alive() && !self.is_leaving() && !unprotected
+        self.is_alive() && !self.is_leaving() && !self.updating && !unprotected
     }
 
     /// Why a voter is not reliable.
@@ -112,6 +122,8 @@ impl<'a> Controller<'a> {
                 Cause::WithoutMachine(member.name.clone())
             }
             _ if self.is_leaving() => Cause::Leaving(self.name()),
+            _ if self.drain_is_blocked => Cause::UpdateCannotDrain(self.name()),
+            _ if self.updating => Cause::Updating(self.name()),
             _ if self.liveness == Some(Liveness::Unknown) => Cause::Unobserved(self.name()),
             Some(member) if member.joined.is_none() => Cause::CannotBeAsked(self.name()),
             _ => Cause::Unhealthy(self.name()),
@@ -123,6 +135,11 @@ impl MachineFact {
     /// Whether a Machine that has not joined may have asked to.
     pub(crate) fn may_have_asked(&self) -> bool {
         self.can_join || self.record != Record::None
+    }
+
+    /// Whether it has been dead or without its host for this long.
+    pub(crate) fn is_unhealthy_for(&self, time: SignedDuration, now: Timestamp) -> bool {
+        self.unhealthy_since.is_some_and(|since| now.duration_since(since) >= time)
     }
 
     /// Whether it has had its time to join.
@@ -173,8 +190,8 @@ fn member_of<'a>(
     })
 }
 
-fn lease_of<'a>(
-    machine: &MachineFact,
+pub(crate) fn lease_of<'a>(
+    name: &str,
     member: Option<&MemberFact>,
     leases: &'a [LeaseFact],
     has_address: impl Fn(&str) -> bool,
@@ -187,7 +204,7 @@ fn lease_of<'a>(
     let holder = member.and_then(|member| member.holder.as_ref());
     all()
         .find(|(_, lease)| Some(&lease.holder) == holder)
-        .or_else(|| all().find(|(node, _)| *node == machine.name))
+        .or_else(|| all().find(|(node, _)| *node == name))
         .or_else(|| all().find(|(node, _)| has_address(node)))
         .map(|(_, lease)| lease)
 }

@@ -1,27 +1,34 @@
 //! The rules, in order.
 
-use crate::controller::Role;
+use crate::controller::{Controller, Role};
 use crate::facts::{Facts, MachineFact, Record};
 use crate::quorum::Members;
 use crate::step::{Cause, Step};
-use crate::{leave, scale};
+use crate::{leave, orphans, repair, rollout, scale, update};
 
 /// The next step:
 ///
 /// 1. The control plane is being deleted: workers go first, then all controllers at once, then the finalizer.
 /// 2. The creation of a Machine is complete or obsolete: remove its record.
 /// 3. A deleted Machine need not leave, because no cluster was founded or a user says so: release it.
-/// 4. A controller can join or has joined: record that.
+/// 4. A controller can join, has joined, has failed, has recovered or was updated: record that.
 /// 5. No cluster was founded: create the first Machine, once a former one is gone.
 /// 6. The members are not known: do nothing.
 /// 7. Controllers of deleted Machines leave, one at a time (`leave.rs`).
-/// 8. Machines are created or deleted, one at a time (`scale.rs`).
+/// 8. What is left of controllers without a Machine is removed (`orphans.rs`).
+/// 9. Unhealthy Machines are deleted, the most broken one first (`repair.rs`).
+/// 10. Machines are created or deleted, one at a time (`scale.rs`), also to replace outdated ones (`rollout.rs`).
+/// 11. The version is changed in place. While a Plan runs, rules 7 to 10 only repair (`update.rs`).
 pub fn decide(facts: &Facts) -> Step {
     if facts.deleting {
         return deletion(facts);
     }
     let members = Members::of(facts);
-    let early = creation(facts).or_else(|| release(facts)).or_else(|| record(facts, members.as_ref()));
+    let early = creation(facts)
+        .or_else(|| release(facts))
+        .or_else(|| record(facts, members.as_ref()))
+        .or_else(|| repair::record(facts, members.as_ref()))
+        .or_else(|| update::record(facts));
     if let Some(step) = early {
         return step;
     }
@@ -31,9 +38,47 @@ pub fn decide(facts: &Facts) -> Step {
     match members {
         None if facts.machines.is_empty() => Step::Wait(Cause::AllLost),
         None => Step::Wait(Cause::Unreachable),
-        Some(members) => {
-            leave::next(&members).unwrap_or_else(|| scale::next(&members).unwrap_or_else(Step::Wait))
+        Some(members) => update::beside_plan(&members, of_members(&members)),
+    }
+}
+
+fn of_members(members: &Members) -> Step {
+    match leave::next(members) {
+        // A drain may wait for a pod on a dead host, so the repair of that must not wait for the drain.
+        Some(draining @ Step::Wait(Cause::Draining(_))) => {
+            let is_dead = |step: &Step| matches!(step, Step::Remediate(name, _) if !members.named(name).is_some_and(Controller::is_alive));
+            let repair = || repair::next(members.facts, Some(members))?.ok().filter(is_dead);
+            return orphans::next(members).or_else(repair).unwrap_or(draining);
         }
+        Some(step) => return step,
+        None => {}
+    }
+    if let Some(step) = orphans::next(members) {
+        return step;
+    }
+    let deferred = match repair::next(members.facts, Some(members)) {
+        Some(Ok(step)) => return step,
+        Some(Err(cause)) => Some(cause),
+        None => None,
+    };
+    match (scale::next(members).unwrap_or_else(Step::Wait), deferred) {
+        (Step::Wait(Cause::Unhealthy(_) | Cause::NeverJoined(_)), Some(cause)) => Step::Wait(cause),
+        (Step::Settled, _) if members.facts.remediation.is_some() => Step::EndRemediation,
+        // The clean-up of a lost host may never end, so it counts as settled, unless a rollout waits for it.
+        (step @ (Step::Settled | Step::Wait(Cause::Deleting(_))), deferred)
+            if members.facts.active().all(|it| !it.outdated) =>
+        {
+            let lacks_none = Some(members.active().count()) >= members.facts.replicas;
+            if lacks_none && members.facts.remediation.is_some() {
+                return Step::EndRemediation;
+            }
+            update::next(members).or(deferred.map(Step::Wait)).unwrap_or(step)
+        }
+        // Another version may be the way out.
+        (step @ Step::Wait(Cause::NeedsSurvivingQuorum(_) | Cause::OnlyCopy(_)), _) => {
+            update::next(members).unwrap_or(step)
+        }
+        (step, _) => step,
     }
 }
 
@@ -90,7 +135,13 @@ fn first_controller(facts: &Facts) -> Step {
     match facts.machines.first() {
         // Its host may still run a cluster with the same CA behind the same load balancer.
         Some(former) if former.deletion.is_some() => Step::Wait(Cause::Deleting(former.name.clone())),
-        Some(first) => Step::Wait(first.joining(facts.now)),
+        // With several Machines there is a cluster, and only the records of that are lost.
+        Some(first) if facts.machines.len() > 1 => Step::Wait(first.joining(facts.now)),
+        Some(first) => match repair::next(facts, None) {
+            Some(step) => step.unwrap_or_else(Step::Wait),
+            None if rollout::replaces_first(facts, first) => Step::Replace(first.name.clone()),
+            None => Step::Wait(first.joining(facts.now)),
+        },
         None if facts.replicas.is_none() => Step::Wait(Cause::NoSpec),
         None => scale::create(facts),
     }

@@ -1,7 +1,9 @@
 //! Everything that a decision looks at.
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use k0s::{Controllers, LeaveLevel};
+
+use crate::step::Cause;
 
 /// A control plane at one moment.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -26,10 +28,79 @@ pub struct Facts {
     pub dangling: Vec<String>,
     /// A user has confirmed that there is no such member.
     pub retry_join: bool,
+    /// How outdated Machines are replaced.
+    pub strategy: Strategy,
+    /// Why no Machine is replaced or updated for being outdated.
+    pub hold: Option<Cause>,
+    /// How the desired version of k0s lets a controller leave.
+    pub new_level: Option<LeaveLevel>,
+    /// The digest of the desired update in place; `None` if versions are not changed in place.
+    pub update: Option<String>,
+    /// The beginning of the ids of our Plans.
+    pub plan_prefix: String,
+    /// When unhealthy Machines are replaced.
+    pub limits: Limits,
+    /// The remediation whose replacement has not been created yet.
+    pub remediation: Option<Remediation>,
+    /// The EtcdMembers and ControlNodes without a Machine that have names such as we give. Others may be the user's own.
+    pub former_names: Vec<String>,
     /// Its Machines.
     pub machines: Vec<MachineFact>,
     /// What the workload cluster shows; `None` if it does not answer.
     pub workload: Option<Controllers>,
+}
+
+impl Facts {
+    /// The Machines that are not being deleted.
+    pub fn active(&self) -> impl Iterator<Item = &MachineFact> + Clone {
+        self.machines.iter().filter(|machine| machine.deletion.is_none())
+    }
+
+    /// Whether a rollout deletes a Machine before it creates one. Fewer than three controllers cannot spare one.
+    pub fn deletes_first(&self) -> bool {
+        self.strategy == Strategy::DeleteFirst && self.replicas.is_some_and(|replicas| replicas >= 3)
+    }
+}
+
+/// How an outdated Machine is replaced.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Strategy {
+    /// It is deleted when its replacement has joined.
+    #[default]
+    CreateFirst,
+    /// Its replacement is created when it is gone.
+    DeleteFirst,
+}
+
+/// When unhealthy Machines are replaced.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Limits {
+    /// After this time a dead controller is replaced without a health check.
+    pub lost_after: Option<SignedDuration>,
+    /// How often a replacement that fails is replaced in turn.
+    pub max_retry: Option<u32>,
+    /// The time between such retries.
+    pub retry_period: SignedDuration,
+    /// A replacement that fails later than this is a new case.
+    pub min_healthy: SignedDuration,
+}
+
+/// The replacement of an unhealthy Machine.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Remediation {
+    /// When that was deleted.
+    pub at: Timestamp,
+    /// How many replacements had failed in a row by then.
+    pub retries: u32,
+}
+
+/// Somebody else wants a Machine to be replaced.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Mark {
+    /// A user.
+    Forced,
+    /// A MachineHealthCheck, since this time.
+    Failed(Timestamp),
 }
 
 /// Where controllers keep the data of their cluster.
@@ -83,8 +154,24 @@ pub struct MachineFact {
     pub level: LeaveLevel,
     /// It should have a Node that is Ready, and has none.
     pub node_unready: bool,
-    /// It differs from the spec.
+    /// It differs from the spec in something that only a new Machine gets.
     pub outdated: bool,
+    /// It needs an update in place.
+    pub behind: bool,
+    /// It has had one, which is not recorded on it yet.
+    pub updated: bool,
+    /// Its infrastructure machine is being deleted, or the API server has said that there is none.
+    pub host_gone: bool,
+    /// Its provider then destroys the host without waiting for our hook.
+    pub host_stops: bool,
+    /// Since when it has been dead or without its host, as recorded on it.
+    pub unhealthy_since: Option<Timestamp>,
+    /// Who wants it to be replaced.
+    pub mark: Option<Mark>,
+    /// A user does not want it to be replaced for being unhealthy.
+    pub skip_remediation: bool,
+    /// The remediation for which it was created.
+    pub replaces: Option<Remediation>,
     /// A user wants it to go first when the control plane is scaled down.
     pub delete_first: bool,
     /// A user wants it to go without leaving etcd.

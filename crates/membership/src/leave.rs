@@ -103,6 +103,13 @@ impl Members<'_> {
         if leaver.is_deleting() && leaver.machine.skip_leave {
             return Err(leaver.problem());
         }
+        match self.unobserved() {
+            Some(one) => Err(one.problem()),
+            None => self.can_be_asked(leaver).and_then(|()| self.may_remove(leaver)),
+        }
+    }
+
+    pub(crate) fn can_be_asked(&self, leaver: &Controller) -> Result<(), Cause> {
         // k0s ignores an EtcdMember whose status it has failed to write.
         let can_be_asked = leaver.member.is_some_and(|member| member.joined.is_some())
             || match self.facts.storage {
@@ -110,12 +117,11 @@ impl Members<'_> {
                 Storage::EtcdWithoutMembers => leaver.control_node.is_some() && leaver.is_alive(),
                 Storage::Shared | Storage::Local => true,
             };
-        if let Some(one) = self.unobserved() {
-            Err(one.problem())
-        } else if can_be_asked {
-            self.may_remove(leaver)
-        } else {
-            Err(Cause::CannotBeAsked(leaver.name()))
-        }
+        if can_be_asked { Ok(()) } else { Err(Cause::CannotBeAsked(leaver.name())) }
+    }
+
+    /// Fails if a deleted Machine may not leave yet.
+    pub(crate) fn none_held(&self) -> Result<(), Cause> {
+        self.with_role(Role::Voter).filter(|one| one.is_deleting()).try_for_each(|one| self.may_leave(one))
     }
 }

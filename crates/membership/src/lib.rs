@@ -1,4 +1,4 @@
-//! When a control plane on machines gains or loses a controller: [`decide`] turns [`Facts`] into one [`Step`].
+//! When a control plane on machines gains, loses or updates a controller: [`decide`] turns [`Facts`] into one [`Step`].
 //!
 //! Promises: no step costs etcd its quorum (I-1), one controller joins or leaves at a time (I-2), and what is not known
 //! is never taken for good news (I-5). A cluster is founded only once (I-6), and no Machine is created twice (I-7).
@@ -10,15 +10,25 @@ mod controller;
 mod decide;
 mod facts;
 mod leave;
+mod orphans;
 mod quorum;
+mod repair;
+mod rollout;
 mod scale;
 mod step;
+mod timers;
+mod update;
 
 #[cfg(test)]
 mod tests;
 
 pub use controller::{Controller, JOIN_TIMEOUT, Role};
 pub use decide::decide;
-pub use facts::{Creating, Deletion, Facts, MachineFact, Record, Storage};
+pub use facts::{
+    Creating, Deletion, Facts, Limits, MachineFact, Mark, Record, Remediation, Storage, Strategy,
+};
+pub use orphans::Orphan;
 pub use quorum::Members;
+pub use repair::{Trouble, may_remediate, trouble};
 pub use step::{Cause, Step};
+pub use timers::deadlines;

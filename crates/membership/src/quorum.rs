@@ -47,6 +47,16 @@ impl<'a> Members<'a> {
         self.controllers.iter().filter(move |one| one.role == role)
     }
 
+    /// The controllers whose Machines are not being deleted.
+    pub(crate) fn active(&self) -> impl Iterator<Item = &Controller<'a>> {
+        self.controllers.iter().filter(|one| !one.is_deleting())
+    }
+
+    /// Whether a controller is known to work, which proves that the cluster does not depend on those that seem gone.
+    pub(crate) fn has_live_voter(&self) -> bool {
+        self.controllers.iter().any(Controller::is_alive)
+    }
+
     /// The number of members that are known to vote.
     pub fn voters(&self) -> usize {
         self.with_role(Role::Voter).count() + self.without_machine.len()
@@ -77,6 +87,15 @@ impl<'a> Members<'a> {
     /// Fails if the cluster could never shrink to one controller.
     pub(crate) fn can_shrink_to_one(&self) -> Result<(), Cause> {
         self.stops_first().map_or(Ok(()), |one| Err(Cause::NeedsSurvivingQuorum(one.name())))
+    }
+
+    /// Fails if the only controller could not leave after a new one has joined.
+    pub(crate) fn can_replace_only_one(&self) -> Result<(), Cause> {
+        self.can_shrink_to_one()?;
+        if self.facts.storage.is_etcd() && self.facts.new_level == Some(LeaveLevel::L2) {
+            return Err(Cause::NewVersionNeedsSurvivingQuorum);
+        }
+        Ok(())
     }
 
     fn no_joiner(&self) -> Result<(), Cause> {
@@ -151,9 +170,12 @@ impl<'a> Members<'a> {
     }
 
     fn remaining(&self, leaver: &Controller) -> usize {
-        self.controllers
-            .iter()
-            .filter(|one| one.machine.name != leaver.machine.name && one.is_reliable())
+        // A drain may wait for pods on the dead host, and a dead member is of no help when the other one restarts.
+        let is_held_up = |one: &Controller| leaver.is_dead() && one.drain_is_blocked;
+        let others = self.controllers.iter().filter(|one| one.machine.name != leaver.machine.name);
+        others
+            .map(|one| Controller { updating: one.updating && !is_held_up(one), ..*one })
+            .filter(|one| one.is_reliable() && !one.machine.host_stops)
             .count()
     }
 

@@ -9,27 +9,34 @@ use crate::controller::{Controller, Role};
 use crate::facts::{Facts, Record, Storage};
 use crate::leave::is_dispensable;
 use crate::quorum::Members;
+use crate::rollout;
 use crate::step::{Cause, Step};
 
 /// k0s restarts konnectivity on all controllers after a join, and a load balancer needs a moment to use the new one.
-const AFTER_JOIN: SignedDuration = SignedDuration::from_mins(1);
+pub const AFTER_JOIN: SignedDuration = SignedDuration::from_mins(1);
 
 /// The next step, or what it waits for.
 pub fn next(members: &Members) -> Result<Step, Cause> {
     let replicas = members.facts.replicas.ok_or(Cause::NoSpec)?;
-    let active = members.controllers.iter().filter(|one| !one.is_deleting()).count();
-    match active.cmp(&replicas) {
+    match members.active().count().cmp(&replicas) {
+        _ if rollout::is_due(members.facts, replicas) => rollout::next(members, replicas),
         Ordering::Less => up(members, replicas),
         Ordering::Greater => down(members, replicas).map(Step::Delete),
         Ordering::Equal => {
-            members.is_complete()?;
-            none_held(members)?;
-            match members.with_role(Role::Former).min_by_key(|one| one.is_deleting()) {
-                Some(former) if former.is_deleting() => Err(Cause::Deleting(former.name())),
-                Some(former) => Err(Cause::Unhealthy(former.name())),
-                None => Ok(abandoned_lease(members).map_or(Step::Settled, Step::DeleteLease)),
-            }
+            is_at_rest(members)?;
+            Ok(abandoned_lease(members).map_or(Step::Settled, Step::DeleteLease))
         }
+    }
+}
+
+/// Fails unless each Machine is a reliable voter.
+pub fn is_at_rest(members: &Members) -> Result<(), Cause> {
+    members.is_complete()?;
+    members.none_held()?;
+    match members.with_role(Role::Former).min_by_key(|one| one.is_deleting()) {
+        Some(former) if former.is_deleting() => Err(Cause::Deleting(former.name())),
+        Some(former) => Err(Cause::Unhealthy(former.name())),
+        None => Ok(()),
     }
 }
 
@@ -46,19 +53,16 @@ fn abandoned_lease(members: &Members) -> Option<String> {
     matches!(members.facts.storage, Storage::Shared | Storage::EtcdWithoutMembers).then(|| lease.name.clone())
 }
 
-fn none_held(members: &Members) -> Result<(), Cause> {
-    members.with_role(Role::Voter).filter(|one| one.is_deleting()).try_for_each(|one| members.may_leave(one))
-}
-
 /// A Machine that has left does not count, because the clean-up of a destroyed host may never end.
 fn up(members: &Members, replicas: usize) -> Result<Step, Cause> {
     members.may_add()?;
+    rollout::has_room(members.facts, replicas)?;
     if members.voters() > replicas {
-        none_held(members)?;
+        members.none_held()?;
     }
     if replicas == 1 {
         // Otherwise the replacement would be of no use.
-        members.can_shrink_to_one()?;
+        members.can_replace_only_one()?;
     }
     Ok(create(members.facts))
 }
@@ -67,48 +71,65 @@ fn up(members: &Members, replicas: usize) -> Result<Step, Cause> {
 ///
 /// 1. One that is no member and is not about to become one.
 /// 2. A dead one.
-/// 3. If all are healthy and none is held: preferably one whose Node is not Ready, that a user has chosen, that is
-///    outdated, that does not lead, that is in the fullest failure domain, that is the oldest.
+/// 3. If all are healthy and none is held: the one that is missed least.
 fn down(members: &Members, replicas: usize) -> Result<String, Cause> {
-    let facts = members.facts;
-    let active = || members.controllers.iter().filter(|one| !one.is_deleting());
-    let useless = |one: &&Controller| match one.role {
-        Role::Former => true,
-        Role::Joiner => is_dispensable(facts, one.machine),
-        Role::Voter => one.is_dead() && !one.machine.skip_leave && members.may_leave(one).is_ok(),
-    };
-    if let Some(one) =
-        active().filter(|one| !one.machine.paused).filter(useless).min_by_key(|one| one.role == Role::Voter)
-    {
+    if let Some(one) = useless(members, |_| true) {
         return Ok(one.name());
     }
     members.is_complete()?;
-    none_held(members)?;
+    members.none_held()?;
     if replicas == 1 {
         // Not even the first steps are taken, because two members are less available than three.
         members.can_shrink_to_one()?;
     }
+    let victim = missed_least(members, |_| true)?;
+    may_delete(members, victim).map(|()| victim.name())
+}
+
+/// One of these Machines that does nothing for the cluster, and may go at once.
+pub fn useless<'a>(members: &'a Members, which: impl Fn(&Controller) -> bool) -> Option<&'a Controller<'a>> {
+    let is_useless = |one: &&Controller| match one.role {
+        Role::Former => members.has_live_voter(),
+        Role::Joiner => is_dispensable(members.facts, one.machine),
+        Role::Voter => one.is_dead() && !one.machine.skip_leave && members.may_leave(one).is_ok(),
+    };
+    let candidates = members.active().filter(|one| !one.machine.paused && which(one));
+    candidates.filter(is_useless).min_by_key(|one| one.role == Role::Voter)
+}
+
+/// Of these Machines preferably one whose Node is not Ready, that a user has chosen, that is outdated, that is in the
+/// fullest failure domain, that does not lead, that is the oldest.
+pub fn missed_least<'a>(
+    members: &'a Members,
+    which: impl Fn(&Controller) -> bool,
+) -> Result<&'a Controller<'a>, Cause> {
     let leader = members.leader().ok_or(Cause::NoLeader)?;
     let order = |one: &&Controller| {
         let machine = one.machine;
         let leads = one.lease.is_some_and(|lease| lease.holder == leader.holder);
         let neighbours =
-            active().filter(|other| other.machine.failure_domain == machine.failure_domain).count();
-        let wanted = Reverse((machine.node_unready, machine.delete_first, machine.outdated));
+            members.active().filter(|other| other.machine.failure_domain == machine.failure_domain).count();
+        let wanted = Reverse((machine.node_unready, machine.delete_first, machine.outdated, neighbours));
         // A Machine that skips its leave would take a vote with it.
-        (machine.paused || machine.skip_leave, wanted, leads, Reverse(neighbours), machine.created)
+        (machine.paused || machine.skip_leave, wanted, leads, machine.created)
     };
-    let victim = active().min_by_key(order).ok_or(Cause::AllLost)?;
-    if victim.machine.skip_leave {
-        return Err(Cause::SkipsLeave(victim.name()));
+    match members.active().filter(|one| which(one)).min_by_key(order) {
+        None => Err(Cause::AllLost),
+        Some(victim) if victim.machine.skip_leave => Err(Cause::SkipsLeave(victim.name())),
+        Some(victim) if victim.machine.paused => Err(Cause::Paused(victim.name())),
+        Some(victim) => Ok(victim),
     }
+}
+
+/// Whether the Machine of a voter that works may be deleted now.
+pub fn may_delete(members: &Members, victim: &Controller) -> Result<(), Cause> {
     members.may_leave(victim)?;
     let joins = members.controllers.iter().filter_map(|one| match one.machine.record {
         Record::Joined(at) => Some((at.checked_add(AFTER_JOIN).ok()?, one)),
         _ => None,
     });
     match joins.max_by_key(|(until, _)| *until) {
-        Some((until, newest)) if until > facts.now => Err(Cause::JustJoined(newest.name(), until)),
-        _ => Ok(victim.name()),
+        Some((until, newest)) if until > members.facts.now => Err(Cause::JustJoined(newest.name(), until)),
+        _ => Ok(()),
     }
 }

@@ -25,8 +25,28 @@ pub enum Step {
     RecordDangling(String),
     /// Record that there are no such members.
     ClearDangling,
+    /// Record that it is dead or without its host from now on.
+    RecordUnhealthy(String),
+    /// Remove that record.
+    RecordHealthy(String),
+    /// Record the version that it runs after an update in place.
+    RecordVersion(String),
     /// Delete it, because there are too many.
     Delete(String),
+    /// Delete it to make room for its replacement, because it is outdated.
+    Replace(String),
+    /// Record a remediation with so many retries, and delete it.
+    Remediate(String, u32),
+    /// Remove the record of a remediation that needs no replacement.
+    EndRemediation,
+    /// Ask this dead member to leave, which no Machine holds.
+    RemoveMember(String),
+    /// Delete the EtcdMember, lease and ControlNode of this former controller.
+    Forget(String),
+    /// Create a Plan for all controllers, in place of our former one. So many attempts have failed before.
+    StartUpdate(u32),
+    /// Delete our Plan.
+    CancelUpdate,
     /// Ask its member to leave.
     AskToLeave(String),
     /// Withdraw that request, for this reason.
@@ -47,6 +67,13 @@ pub enum Step {
     RemoveFinalizer,
     /// Wait.
     Wait(Cause),
+}
+
+impl Step {
+    /// Whether it must be possible to create a Machine, now or in the next step (I-11).
+    pub fn needs_new_machine(&self) -> bool {
+        matches!(self, Self::Create(_) | Self::Replace(_) | Self::Remediate(..))
+    }
 }
 
 /// Why something is not done now.
@@ -101,4 +128,34 @@ pub enum Cause {
     NoLeader,
     /// It has just joined, and no Machine is deleted before this time.
     JustJoined(String, Timestamp),
+    /// The desired version stops a member before it is removed, so it cannot replace the only controller.
+    NewVersionNeedsSurvivingQuorum,
+    /// A user has paused rollouts.
+    RolloutPaused,
+    /// It was made from the present spec and is outdated all the same, so its replacement would be, too.
+    RolloutLoop(String),
+    /// The running cluster cannot be changed as the spec says.
+    ChangeRefused,
+    /// It is up to date, and its Node is not Ready.
+    NodeNotReady(String),
+    /// It is unhealthy, and no other controller could keep the data while it is replaced.
+    OnlyController(String),
+    /// It is a replacement that has failed, and no more are allowed.
+    RetriesExhausted(String),
+    /// It is a replacement that has failed, and the next one is not created before this time.
+    RetryPeriod(String, Timestamp),
+    /// Autopilot is updating it.
+    Updating(String),
+    /// Our Plan is running.
+    PlanRuns,
+    /// Our Plan has failed, and the next one is not created before this time.
+    UpdateFailed(Timestamp),
+    /// Its update has not ended in time, so the same one is not tried again.
+    UpdateStuck(String),
+    /// Its update has not ended in time, because autopilot cannot drain its Node.
+    UpdateCannotDrain(String),
+    /// There is a Plan of somebody else.
+    ForeignPlan,
+    /// It has no ControlNode, so autopilot cannot update it.
+    NoControlNode(String),
 }

@@ -158,6 +158,7 @@ fn undo(job: &Job, leave: Leave) -> CleanUp {
         facts: job.payload.facts.clone(),
         commands: None,
         pooled: false,
+        must_remove_k0s: false,
         leave,
         limit: Duration::from_mins(1),
     }

@@ -493,15 +493,40 @@ async fn r4_a_kubelet_directory_that_the_commands_of_the_user_leave_is_noticed_a
 }
 
 #[tokio::test]
-async fn r34_changed_bootstrap_data_resets_no_controller_that_has_started() {
+async fn i6_commands_that_leave_the_k0s_of_a_first_controller_fail_each_time() {
     let host = Host::start();
     host.add_k0s();
+    let commands = ["k0s install controller", "mkdir -p /var/lib/k0s/etcd/member", SENTINEL];
+    let job = job_of("uid-1", payload(vec![], &commands));
     let access = access(&host, host.port);
-    let held = |commands: &[&str]| Job { held: true, ..job_of("uid-1", payload(vec![], commands)) };
-    run(&access, &held(&["false"])).await.unwrap_err();
-    let started = run(&access, &held(&["mkdir -p /var/lib/k0s/etcd/member", "false"])).await.unwrap_err();
-    assert_eq!(started.reason, Reason::CommandFailed);
-    let refusal = run(&access, &held(&["k0s install controller", SENTINEL])).await.unwrap_err();
-    assert!(refusal.message.contains("delete the Machine"), "{refusal}");
-    assert!(host.test("[ -d /var/lib/k0s/etcd/member ]"));
+    run(&access, &job).await.unwrap();
+    let with =
+        |command: &str| CleanUp { commands: Some(vec![command.into()]), must_remove_k0s: true, ..undo(&job) };
+    let without_marks = format!("rm -rf /var/lib/k0smotron {}", job.working_dir);
+    for command in ["true", "rm /etc/init.d/k0sworker", &without_marks, "true"] {
+        let failure = clean_up(&access, &with(command)).await.unwrap_err();
+        assert_eq!(failure.reason, Reason::CleanUpFailed, "{command}");
+    }
+    host.sh("rm -r /var/lib/k0s");
+    let cleaned = clean_up(&access, &with("true")).await;
+    assert!(matches!(cleaned, Ok(CleanedUp::NotOurs { in_use: false, .. })), "{cleaned:?}");
+}
+
+#[tokio::test]
+async fn r34_changed_bootstrap_data_resets_no_controller_that_has_started() {
+    for (install, database) in
+        [("true", "/var/lib/k0s/etcd/member"), ("k0s install controller", "/var/lib/k0s/disk")]
+    {
+        let host = Host::start();
+        host.add_k0s();
+        let access = access(&host, host.port);
+        let held = |commands: &[&str]| Job { held: true, ..job_of("uid-1", payload(vec![], commands)) };
+        run(&access, &held(&["false"])).await.unwrap_err();
+        let started =
+            run(&access, &held(&[install, &format!("mkdir -p {database}"), "false"])).await.unwrap_err();
+        assert_eq!(started.reason, Reason::CommandFailed);
+        let refusal = run(&access, &held(&["k0s install controller", SENTINEL])).await.unwrap_err();
+        assert!(refusal.message.contains("delete the Machine"), "{refusal}");
+        assert!(host.test(&format!("[ -d {database} ]")));
+    }
 }

@@ -3,7 +3,7 @@
 
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader, Read, Seek, SeekFrom, Write};
-use std::net::{TcpListener, TcpStream};
+use std::net::{Ipv4Addr, TcpListener, TcpStream};
 use std::path::Path;
 use std::process::Command;
 
@@ -26,7 +26,16 @@ pub enum Behaviour {
 /// Serves a folder on a free port of the loopback interface until this process ends, and returns the URL. `behaviour`
 /// is called with the path of each request.
 pub fn serve(folder: &Path, behaviour: impl Fn(&str) -> Behaviour + Send + Sync + 'static) -> Result<String> {
-    let listener = TcpListener::bind("127.0.0.1:0").context("cannot listen")?;
+    serve_at(Ipv4Addr::LOCALHOST, folder, behaviour)
+}
+
+/// The same at another address of this computer, such as the gateway of hosts.
+pub fn serve_at(
+    address: Ipv4Addr,
+    folder: &Path,
+    behaviour: impl Fn(&str) -> Behaviour + Send + Sync + 'static,
+) -> Result<String> {
+    let listener = TcpListener::bind((address, 0)).context("cannot listen")?;
     let url = format!("http://{}", listener.local_addr()?);
     let folder = folder.to_owned();
     let behaviour = std::sync::Arc::new(behaviour);

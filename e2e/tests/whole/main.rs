@@ -35,13 +35,17 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
         "hosted" => Box::pin(hosted(run)).await?,
         "machines" => Box::pin(on_machines(run)).await?,
         "faults" => with_other_namespaces_left_alone(run, Box::pin(faults(run))).await?,
-        other => bail!("K0SMOTRON_SCENARIO={other}: use `hosted`, `machines` or `faults`, or unset it"),
+        "updates" => Box::pin(updates(run)).await?,
+        "repairs" => Box::pin(repairs(run)).await?,
+        other => {
+            bail!("K0SMOTRON_SCENARIO={other}: use hosted, machines, faults, updates or repairs, or unset it")
+        }
     }
     rights::no_manager_lacks_a_right(run)
 }
 
-/// Scenarios that measure gaps between writes run alone. With many API servers on two cores, gaps would say nothing
-/// about the managers.
+/// Scenarios that measure gaps between writes run beside no other one. With the API servers of many clusters on two cores,
+/// gaps would say nothing about the managers.
 async fn all_scenarios(run: &TestRun) -> Result<()> {
     let first = Box::pin(async { try_join!(Hosted::comes_up(run), faults(run)) });
     let (hosted, ()) = with_other_namespaces_left_alone(run, first).await?;
@@ -53,6 +57,10 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
     hosted.all_storages_work_and_all_clusters_settle(run).await?;
     try_join!(on_machines.delete(), hosted.delete(run))?;
     hosted_etcd(run).await?;
+    if testbed::is_long_run() {
+        Box::pin(updates(run)).await?;
+        Box::pin(repairs(run)).await?;
+    }
     rights::no_manager_has_a_right_that_it_never_uses(run).await
 }
 
@@ -79,6 +87,16 @@ async fn faults(run: &TestRun) -> Result<()> {
         Box::pin(machines::a_cache_that_is_behind_causes_no_duplicate_and_keeps_the_finalizer(&behind)),
     )
     .map(drop)
+}
+
+async fn updates(run: &TestRun) -> Result<()> {
+    let run = run.within("updates", run.bed.k0s.clone())?;
+    machines::a_control_plane_is_updated_in_place_and_replaced_while_a_client_writes(&run).await
+}
+
+async fn repairs(run: &TestRun) -> Result<()> {
+    let run = run.within("repairs", run.bed.k0s.clone())?;
+    machines::lost_hosts_are_replaced_and_a_lost_quorum_is_recovered(&run).await
 }
 
 /// The first hosted cluster, and the hosts for workers.

@@ -36,6 +36,12 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
     ("control-plane", "delete", "bootstrap.cluster.x-k8s.io/k0scontrollerconfigs", INTERRUPTED),
     ("control-plane", "delete", "infrastructure.cluster.x-k8s.io/*", INTERRUPTED),
     (
+        "control-plane",
+        "patch",
+        "bootstrap.cluster.x-k8s.io/k0scontrollerconfigs",
+        "changed labels in machineTemplate; tested in crates/k0s-control-plane",
+    ),
+    (
         "infrastructure",
         "get",
         "infrastructure.cluster.x-k8s.io/pooledremotemachines",

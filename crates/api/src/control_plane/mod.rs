@@ -40,18 +40,18 @@ pub struct K0sControlPlaneSpec {
     /// How the Machines are named.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub machine_naming: Option<MachineNaming>,
-    /// How existing controllers are updated. Default `InPlace`. Updates are not supported yet; a condition reports a
-    /// change that needs one.
+    /// How existing controllers are updated. Default `InPlace`, which changes only the version on the same hosts and
+    /// otherwise acts like `Recreate`. So does `RecreateDeleteFirst` with fewer than three replicas.
     #[schemars(extend("default" = "InPlace"))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub update_strategy: Option<UpdateStrategy>,
     /// Labels and annotations of the Secret with the kubeconfig.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kubeconfig_secret_metadata: Option<LabelsAndAnnotations>,
-    /// Limits for the replacement of unhealthy Machines. Not supported yet.
+    /// Limits for the replacement of unhealthy Machines.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub remediation: Option<Remediation>,
-    /// Further causes for replacing Machines. Not supported yet.
+    /// Further causes for replacing Machines.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rollout: Option<MachineRollout>,
     /// A backup from which the first controller starts. Not supported yet.
@@ -77,15 +77,20 @@ pub enum UpdateStrategy {
 #[serde(rename_all = "camelCase")]
 pub struct Remediation {
     /// How often a replacement that fails is replaced in turn. Default: no limit.
+    #[schemars(range(min = 0))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub max_retry: Option<i32>,
     /// Seconds between such retries. Default 0.
+    #[schemars(range(min = 0))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub retry_period_seconds: Option<i32>,
     /// Seconds after which the failure of a replacement no longer counts as a retry. Default 3600.
+    #[schemars(range(min = 0))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub min_healthy_period_seconds: Option<i32>,
-    /// Seconds after which an unhealthy controller is replaced without a MachineHealthCheck. Default: never.
+    /// Seconds after which a controller whose lease has expired is replaced without a MachineHealthCheck. If it is set,
+    /// so is one that has not joined a running cluster within 20 minutes. Default: never.
+    #[schemars(range(min = 30))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lost_node_timeout_seconds: Option<i32>,
 }
@@ -104,7 +109,8 @@ pub struct MachineRollout {
     /// false.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub include_node_local_config: Option<bool>,
-    /// Whether a change of a Secret or ConfigMap in `contentFrom` replaces Machines. Default false.
+    /// Whether a change of a Secret or ConfigMap in `contentFrom` replaces Machines. Default false; true is not supported
+    /// yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub include_referenced_content: Option<bool>,
 }
@@ -113,7 +119,9 @@ pub struct MachineRollout {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct RolloutBefore {
-    /// So many days before their certificates expire.
+    /// So many days before their certificates expire. That is their lifetime after the creation of the Machine, unless
+    /// it has the annotation `machine.cluster.x-k8s.io/certificates-expiry`.
+    #[schemars(range(min = 7))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub certificates_expiry_days: Option<i32>,
 }

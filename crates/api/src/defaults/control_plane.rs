@@ -3,8 +3,10 @@
 use cluster_api::ContractVersionedObjectReference;
 use k0s::{Storage, Version};
 
-use crate::control_plane::K0sControlPlaneSpec;
+use crate::control_plane::{K0sControlPlaneSpec, UpdateStrategy};
 
+/// The characters of the random part of a name, as Kubernetes generates them.
+pub const RANDOM_LETTERS: &[u8] = b"bcdfghjklmnpqrstvwxz2456789";
 const NAMING: &str = "{{ .k0sControlPlane.name }}-{{ .random }}";
 /// The name of a Machine is the value of a label on its Node.
 const LONGEST_NAME: usize = 63;
@@ -54,6 +56,16 @@ impl K0sControlPlaneSpec {
         Some((reference, "spec.machineTemplate.infrastructureRef"))
     }
 
+    /// Whether a new version is installed on the hosts that exist.
+    pub fn updates_in_place(&self) -> bool {
+        self.update_strategy.unwrap_or_default() == UpdateStrategy::InPlace
+    }
+
+    /// How many days before their certificates expire Machines are replaced.
+    pub fn certificates_expiry_days(&self) -> Option<i32> {
+        self.rollout.as_ref()?.before.as_ref()?.certificates_expiry_days
+    }
+
     pub(crate) fn naming_template(&self) -> &str {
         let own = self.machine_naming.as_ref().and_then(|naming| naming.template.as_deref());
         own.filter(|template| !template.is_empty()).unwrap_or(NAMING)
@@ -75,6 +87,15 @@ impl K0sControlPlaneSpec {
             rest = after;
         }
         name + rest
+    }
+
+    /// Whether [`Self::machine_name`] can have given this name.
+    pub fn is_machine_name(&self, control_plane: &str, cluster: &str, name: &str) -> bool {
+        let mut parts = (0..name.len()).filter_map(|at| name.get(at..at + 5));
+        parts.any(|random| {
+            random.bytes().all(|letter| RANDOM_LETTERS.contains(&letter))
+                && self.machine_name(control_plane, cluster, random) == name
+        })
     }
 
     /// The name of a new Machine. `random` is five letters or digits.

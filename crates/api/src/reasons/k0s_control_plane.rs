@@ -52,9 +52,9 @@ reasons! {
             next: "The controller creates no Machine until then.",
             remedy: "Create it, or correct the field that the message names.",
         }
-        NOT_SUPPORTED_YET "NotSupportedYet" {
-            meaning: "The spec asks for a change that this release cannot make.",
-            next: "The controller leaves the existing Machines as they are.",
+        CHANGE_REFUSED "ChangeRefused" {
+            meaning: "The spec asks for a change that the running cluster cannot make.",
+            next: "The controller creates, replaces and updates no Machine.",
             remedy: "Do what the message says, or undo the change.",
         }
         MIXED_MANAGEMENT "MixedManagement" {
@@ -66,6 +66,11 @@ reasons! {
             meaning: "The members of etcd cannot be read.",
             next: "The controller keeps trying, and neither creates nor releases Machines.",
             remedy: "Check the load balancer and the hosts.",
+        }
+        QUORUM_LOST "QuorumLost" {
+            meaning: "Too few members of etcd are left.",
+            next: "The controller neither creates nor deletes Machines.",
+            remedy: "Start the lost hosts again, or follow the steps in the message.",
         }
         ALL_CONTROLLERS_LOST "AllControllersLost" {
             meaning: "The cluster was founded, and none of its controllers is left.",
@@ -133,6 +138,46 @@ reasons! {
             next: "The controller keeps all Machines.",
             remedy: "Use three replicas, or a version that the message names.",
         }
+        ROLLOUT_PAUSED "RolloutPaused" {
+            meaning: "Machines are outdated, and a user has paused rollouts.",
+            next: "The controller only scales and repairs.",
+            remedy: "Remove the annotation k0smotron.io/pause-rollout.",
+        }
+        ROLLOUT_LOOP "RolloutLoop" {
+            meaning: "A Machine that was made from the present spec is outdated already.",
+            next: "The controller replaces no outdated Machine.",
+            remedy: "Correct the spec, or the webhook that changes new objects.",
+        }
+        WAITING_FOR_NODE "WaitingForNode" {
+            meaning: "The Node of an up-to-date Machine is not Ready.",
+            next: "The controller replaces no outdated Machine until then.",
+            remedy: "",
+        }
+        WAITING_FOR_RETRY "WaitingForRetry" {
+            meaning: "A replacement has failed too.",
+            next: "The controller replaces it after spec.remediation.retryPeriodSeconds.",
+            remedy: "",
+        }
+        CANNOT_BE_REMEDIATED "CannotBeRemediated" {
+            meaning: "An unhealthy Machine is the only one, or too many replacements have failed.",
+            next: "The controller leaves it as it is.",
+            remedy: "Correct the cause, and delete the Machine.",
+        }
+        WAITING_FOR_UPDATE "WaitingForUpdate" {
+            meaning: "Autopilot is updating the controllers.",
+            next: "The controller only repairs until then.",
+            remedy: "",
+        }
+        UPDATE_FAILED "UpdateFailed" {
+            meaning: "An update in place has failed, or cannot begin.",
+            next: "The controller tries again later, and at once if version, URL or checksum change.",
+            remedy: "Correct what the message names.",
+        }
+        FOREIGN_PLAN "ForeignPlan" {
+            meaning: "The workload cluster has a Plan of autopilot that somebody else has created.",
+            next: "The controller only repairs, and never touches that Plan.",
+            remedy: "Delete the Plan when it is no longer needed.",
+        }
         MACHINE_HELD "MachineHeld" {
             meaning: "A Machine cannot be removed safely.",
             next: "The controller holds it.",
@@ -187,6 +232,11 @@ reasons! {
             meaning: "A member does not work, and etcd would not survive another failure.",
             next: "The controller waits.",
             remedy: "Repair its host, or delete its Machine.",
+        }
+        QUORUM_LOST "QuorumLost" {
+            meaning: "Too few members are left.",
+            next: "The controller neither creates nor deletes Machines.",
+            remedy: "Start the lost hosts again, or follow the steps in the message.",
         }
         LEARNER_PRESENT "LearnerPresent" {
             meaning: "All members work, and another one is joining.",
@@ -255,8 +305,8 @@ reasons! {
         }
         NOT_UP_TO_DATE "NotUpToDate" {
             meaning: "The message names Machines and how they differ.",
-            next: "The controller leaves them as they are.",
-            remedy: "Do what the condition Reconciled says.",
+            next: "The controller goes on as the condition Reconciled says.",
+            remedy: "",
         }
     }
 
@@ -281,7 +331,7 @@ reasons! {
         NODE_LOCAL_DRIFT "NodeLocalDrift" {
             meaning: "A part has changed that k0s reads only from the file on its host.",
             next: "Only new Machines get it.",
-            remedy: "Delete the Machines one after the other.",
+            remedy: "Set spec.rollout.after or spec.rollout.includeNodeLocalConfig.",
         }
     }
 
@@ -323,10 +373,30 @@ reasons! {
             next: "There is nothing to do.",
             remedy: "",
         }
-        NOT_SUPPORTED_YET "NotSupportedYet" {
-            meaning: "Some are outdated, and this release does not replace them.",
-            next: "The controller leaves them as they are.",
-            remedy: "Do what the message says.",
+        ROLLING_OUT "RollingOut" {
+            meaning: "Some are outdated; the message tells how, and what is waited for.",
+            next: "The controller replaces or updates one at a time.",
+            remedy: "",
+        }
+    }
+
+    condition in_place_update "InPlaceUpdate" {
+        tells: "Whether autopilot is changing the version of the controllers.",
+
+        IDLE "Idle" {
+            meaning: "It is not.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        PROGRESSING "Progressing" {
+            meaning: "It is; the message has the state of each controller.",
+            next: "The controller waits.",
+            remedy: "",
+        }
+        FAILED "Failed" {
+            meaning: "The last attempt has failed; the message tells where.",
+            next: "The controller tries again later, and at once if version, URL or checksum change.",
+            remedy: "Correct what the message names.",
         }
     }
 
@@ -334,14 +404,19 @@ reasons! {
         tells: "Whether unhealthy Machines are being replaced.",
 
         NOT_REMEDIATING "NotRemediating" {
-            meaning: "No health check asks for that.",
+            meaning: "No Machine is to be replaced for being unhealthy.",
             next: "There is nothing to do.",
             remedy: "",
         }
-        NOT_SUPPORTED_YET "NotSupportedYet" {
-            meaning: "A health check asks for that, and this release does not do it.",
-            next: "The controller leaves the Machine as it is.",
-            remedy: "Delete the Machine; it is then replaced safely.",
+        REMEDIATING "Remediating" {
+            meaning: "The message names unhealthy Machines, and what is waited for.",
+            next: "The controller replaces one at a time.",
+            remedy: "",
+        }
+        CANNOT_BE_REMEDIATED "CannotBeRemediated" {
+            meaning: "An unhealthy Machine is the only one, or too many replacements have failed.",
+            next: "The controller leaves it as it is.",
+            remedy: "Correct the cause, and delete the Machine.",
         }
     }
 
@@ -386,6 +461,26 @@ reasons! {
             meaning: "The pre-terminate hook of a Machine was removed.",
             next: "Cluster API deletes its host.",
             remedy: "",
+        }
+        UPDATE_STARTED "UpdateStarted" {
+            meaning: "The controller has created a Plan of autopilot.",
+            next: "Autopilot updates one controller after the other.",
+            remedy: "",
+        }
+        UPDATE_CANCELLED "UpdateCancelled" {
+            meaning: "The controller has deleted its Plan.",
+            next: "A controller that has begun its update completes it.",
+            remedy: "",
+        }
+        MACHINE_UPDATED "MachineUpdated" {
+            meaning: "A controller runs the new version.",
+            next: "The next one follows.",
+            remedy: "",
+        }
+        CREATES_FIRST "CreatesFirst" {
+            meaning: "Fewer than three controllers cannot spare one, so RecreateDeleteFirst acts like Recreate.",
+            next: "The controller creates each replacement first.",
+            remedy: "Provide one more host, or use three replicas.",
         }
         EVEN_REPLICAS "EvenReplicas" {
             meaning: "An even number of etcd members survives no more failures than one member less.",

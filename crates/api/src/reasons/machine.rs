@@ -33,8 +33,8 @@ reasons! {
         }
         NOT_UP_TO_DATE "NotUpToDate" {
             meaning: "The message tells how it differs.",
-            next: "The controller leaves it as it is.",
-            remedy: "Do what the conditions of the control plane say.",
+            next: "The controller replaces or updates it, as the conditions of the control plane say.",
+            remedy: "",
         }
     }
 
@@ -66,6 +66,26 @@ reasons! {
             meaning: "Its cluster does not answer.",
             next: "The controller keeps trying.",
             remedy: "Check the load balancer and the hosts.",
+        }
+    }
+
+    condition owner_remediated "OwnerRemediated" {
+        tells: "What a K0sControlPlane does about a Machine that has failed its MachineHealthCheck.",
+
+        REMEDIATION_DEFERRED "RemediationDeferred" {
+            meaning: "It cannot be replaced now; the message tells why.",
+            next: "The controller replaces it later.",
+            remedy: "",
+        }
+        CANNOT_BE_REMEDIATED "CannotBeRemediated" {
+            meaning: "It is the only controller, or too many replacements have failed.",
+            next: "The controller leaves it as it is.",
+            remedy: "Correct the cause, and delete the Machine.",
+        }
+        MACHINE_DELETING "MachineDeleting" {
+            meaning: "It is being deleted.",
+            next: "The controller creates its replacement.",
+            remedy: "",
         }
     }
 

@@ -18,7 +18,12 @@ impl Validate for K0sControlPlaneSpec {
             new_cluster(self),
         ];
         let config = self.k0s_config_spec.errors("spec.k0sConfigSpec", self.wanted_version());
-        own.into_iter().flatten().chain(config).chain(not_yet::control_plane(self)).collect()
+        own.into_iter()
+            .flatten()
+            .chain(limits(self))
+            .chain(config)
+            .chain(not_yet::control_plane(self))
+            .collect()
     }
 
     /// Whether a change is possible depends on the Machines that exist, so the controller compares the spec with those.
@@ -73,6 +78,25 @@ fn strategy(spec: &K0sControlPlaneSpec) -> Option<ValidationError> {
     (strategy != UpdateStrategy::InPlace && spec.storage() == Storage::Single).then(|| {
         let remedy = "must be InPlace with --single, because no other controller can take over the data";
         ValidationError::new("spec.updateStrategy", format!("{strategy:?}"), remedy)
+    })
+}
+
+fn limits(spec: &K0sControlPlaneSpec) -> impl Iterator<Item = ValidationError> {
+    let remediation = spec.remediation.clone().unwrap_or_default();
+    let all = [
+        ("remediation.maxRetry", remediation.max_retry, 0),
+        ("remediation.retryPeriodSeconds", remediation.retry_period_seconds, 0),
+        ("remediation.minHealthyPeriodSeconds", remediation.min_healthy_period_seconds, 0),
+        ("remediation.lostNodeTimeoutSeconds", remediation.lost_node_timeout_seconds, 30),
+        ("rollout.before.certificatesExpiryDays", spec.certificates_expiry_days(), 7),
+    ];
+    all.into_iter().filter_map(|(field, value, least)| {
+        let value = value.filter(|value| *value < least)?;
+        Some(ValidationError::new(
+            format!("spec.{field}"),
+            value,
+            format!("must be at least {least}, or not set"),
+        ))
     })
 }
 

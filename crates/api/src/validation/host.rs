@@ -46,6 +46,7 @@ impl K0sConfigSpec {
         let common = self.host();
         let mut errors = host(spec, common);
         errors.extend(not_yet::controller(spec, self));
+        errors.extend(checksums(spec, common));
         let of_k0s = match (self.cluster_config(), &version) {
             (Ok(config), Some(version)) => k0s::unknown_fields(&config.spec(), version),
             (Ok(_), None) => Vec::new(),
@@ -62,6 +63,7 @@ impl K0sConfigSpec {
         let download = k0s::Download::choose(
             common.pre_installed_k0s,
             common.download_url,
+            common.checksums,
             version.as_ref(),
             common.install_dir(),
         );
@@ -81,6 +83,22 @@ impl K0sConfigSpec {
         );
         Some(ValidationError::new(format!("{spec}.k0s.spec.{field}"), place, remedy))
     }
+}
+
+fn checksums(spec: &str, host: HostSpec<'_>) -> Vec<ValidationError> {
+    let error = |(architecture, sum): (&String, &String)| {
+        let remedy = if !k0s::ARCHITECTURES.contains(&architecture.as_str()) {
+            "the key must be amd64, arm64 or arm"
+        } else if sum.len() != 64 || !sum.chars().all(|digit| digit.is_ascii_hexdigit()) {
+            "must be the 64 hexadecimal digits that sha256sum prints"
+        } else if host.own_download_url().is_some_and(|url| url.starts_with("oci://")) {
+            "an oci:// URL has its own digest; remove this checksum"
+        } else {
+            return None;
+        };
+        Some(ValidationError::new(format!("{spec}.downloadSHA256.{architecture}"), sum, remedy))
+    };
+    host.checksums.iter().filter_map(error).collect()
 }
 
 fn version(version: Option<&str>) -> Option<ValidationError> {

@@ -6,7 +6,7 @@
 use cluster_api::ValidationError;
 
 use crate::{
-    control_plane::{K0sControlPlaneSpec, Remediation},
+    control_plane::K0sControlPlaneSpec,
     controller_config::K0sConfigSpec,
     defaults::HostSpec,
     hosted::{HostedControlPlaneSpec, StorageType},
@@ -89,17 +89,12 @@ pub(super) fn hosted(spec: &HostedControlPlaneSpec) -> Vec<ValidationError> {
 /// Fields of a K0sControlPlane.
 pub(super) fn control_plane(spec: &K0sControlPlaneSpec) -> Vec<ValidationError> {
     let rollout = spec.rollout.clone().unwrap_or_default();
-    let by_hand = "remove it, and delete a Machine to have it replaced";
     refuse([
         (
-            spec.remediation.as_ref().is_some_and(|limits| *limits != Remediation::default()),
-            "spec.remediation",
-            by_hand,
+            rollout.include_referenced_content == Some(true),
+            "spec.rollout.includeReferencedContent",
+            "remove it, and set spec.rollout.after when the content has changed",
         ),
-        (rollout.after.is_some(), "spec.rollout.after", by_hand),
-        (rollout.before.is_some(), "spec.rollout.before", by_hand),
-        (rollout.include_node_local_config == Some(true), "spec.rollout.includeNodeLocalConfig", by_hand),
-        (rollout.include_referenced_content == Some(true), "spec.rollout.includeReferencedContent", by_hand),
         (spec.restore.is_some(), "spec.restore", "remove it"),
     ])
 }

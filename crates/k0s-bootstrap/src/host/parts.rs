@@ -48,8 +48,13 @@ impl<'a> Parts<'a> {
         let version = version(spec.version(), owner, &mut errors);
         let spec = spec.common();
         let install_dir = spec.k0s_install_dir.unwrap_or(k0s::names::INSTALL_DIR);
-        let download =
-            Download::choose(spec.pre_installed_k0s, spec.download_url, version.as_ref(), install_dir);
+        let download = Download::choose(
+            spec.pre_installed_k0s,
+            spec.download_url,
+            spec.checksums,
+            version.as_ref(),
+            install_dir,
+        );
         let download = download
             .map_err(|why| errors.push(ValidationError::new("spec.downloadURL", "", why.to_string())))
             .ok();

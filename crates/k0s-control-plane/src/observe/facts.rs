@@ -1,15 +1,24 @@
 //! An observation in the terms of the rules for members.
 
+use api::control_plane::UpdateStrategy;
 use api::records::CLUSTER_ID;
 use cluster_api::conditions::{NODE_READY, WAITING_FOR_PRE_TERMINATE_HOOK, is_true};
-use cluster_api::names::{ANNOTATION_CONTROL_PLANE_HOOK, ANNOTATION_DELETE_MACHINE, ANNOTATION_PAUSED};
+use cluster_api::names::{
+    ANNOTATION_CONTROL_PLANE_HOOK, ANNOTATION_DELETE_MACHINE, ANNOTATION_PAUSED, ANNOTATION_REMEDIATION_FOR,
+    ANNOTATION_REMEDIATION_IN_PROGRESS, ANNOTATION_SKIP_REMEDIATION,
+};
+use jiff::SignedDuration;
 use k0s::{Feature, LeaveLevel, Version};
 use kube::ResourceExt;
-use membership::{Creating, Deletion, Facts, MachineFact, Record, Storage};
+use membership::{Cause, Creating, Deletion, Facts, Limits, MachineFact, Record, Storage, Strategy};
 
 use super::{Observed, OwnMachine};
-use crate::annotations::{self, RETRIED_JOIN, RETRY_JOIN, SKIP_LEAVE};
-use crate::{decide, up_to_date};
+use crate::annotations::{self, PAUSE_ROLLOUT, RETRIED_JOIN, RETRY_JOIN, SKIP_LEAVE, UNHEALTHY_SINCE};
+use crate::up_to_date::{self, Comparison};
+use crate::{decide, in_place, refused};
+
+/// The default of `minHealthyPeriodSeconds`, as in KubeadmControlPlane.
+const MIN_HEALTHY: SignedDuration = SignedDuration::from_hours(1);
 
 impl Observed {
     pub fn facts(&self) -> Facts {
@@ -19,6 +28,9 @@ impl Observed {
             obsolete: generation != self.object.metadata.generation
                 || self.parts.iter().any(|part| part.deleting || !part.ours),
         });
+        let compared: Vec<_> = self.machines.iter().zip(up_to_date::compare(self)).collect();
+        let updates = spec.updates_in_place()
+            && compared.iter().any(|(it, found)| found.version.is_some() && !it.object.is_deleting());
         Facts {
             now: self.now,
             replicas: usize::try_from(spec.effective_replicas())
@@ -34,7 +46,18 @@ impl Observed {
             retry_join: recorded
                 .get(RETRY_JOIN)
                 .is_some_and(|value| recorded.get(RETRIED_JOIN) != Some(value)),
-            machines: self.machines.iter().map(|machine| self.fact_of(machine)).collect(),
+            strategy: match spec.update_strategy.unwrap_or_default() {
+                UpdateStrategy::InPlace | UpdateStrategy::Recreate => Strategy::CreateFirst,
+                UpdateStrategy::RecreateDeleteFirst => Strategy::DeleteFirst,
+            },
+            hold: self.hold(&compared),
+            new_level: spec.k0s_version().as_ref().map(LeaveLevel::of),
+            update: in_place::update(self).map(|update| update.digest()),
+            plan_prefix: in_place::plan_prefix(self),
+            limits: self.limits(),
+            remediation: annotations::remediation(recorded, ANNOTATION_REMEDIATION_IN_PROGRESS),
+            former_names: self.former_names(),
+            machines: compared.iter().map(|(machine, found)| self.fact_of(machine, found, updates)).collect(),
             workload: self.controllers().cloned(),
         }
     }
@@ -55,16 +78,15 @@ impl Observed {
 
     /// The version that runs, which need not be that of the Machine if k0s was installed before.
     pub fn running_version(&self, machine: &OwnMachine) -> Option<Version> {
-        let node = self
-            .controllers()
-            .and_then(|it| it.control_nodes.iter().find(|node| node.name == machine.name()));
-        node.and_then(|node| node.version.parse().ok()).or_else(|| machine.version())
+        self.control_node(machine.name())
+            .and_then(|node| node.version.parse().ok())
+            .or_else(|| machine.version())
     }
 
     /// What exists counts, not the spec: an edit must not release Machines that are members of etcd.
     fn storage(&self) -> Storage {
         let has_members = self.controllers().is_some_and(|it| it.members.iter().flatten().next().is_some());
-        let of_machines = self.joined().chain(&self.machines).find_map(up_to_date::storage_of);
+        let of_machines = self.joined().chain(&self.machines).find_map(refused::storage_of);
         let is_old =
             |it| self.running_version(it).is_some_and(|version| !Feature::EtcdMember.in_version(&version));
         match of_machines.unwrap_or_else(|| self.object.spec.storage()) {
@@ -78,14 +100,50 @@ impl Observed {
         }
     }
 
-    fn fact_of(&self, machine: &OwnMachine) -> MachineFact {
-        let object = &machine.object;
+    fn hold(&self, compared: &[(&OwnMachine, Comparison)]) -> Option<Cause> {
+        if refused::impossible_change(self).is_some() {
+            return Some(Cause::ChangeRefused);
+        }
+        if annotations::is_on(self.object.annotations(), PAUSE_ROLLOUT) {
+            return Some(Cause::RolloutPaused);
+        }
+        let (machine, _) =
+            compared.iter().find(|(machine, found)| found.repeats && !machine.object.is_deleting())?;
+        Some(Cause::RolloutLoop(machine.name().to_owned()))
+    }
+
+    fn limits(&self) -> Limits {
+        let given = self.object.spec.remediation.clone().unwrap_or_default();
+        let duration =
+            |seconds: Option<i32>| seconds.map(|seconds| SignedDuration::from_secs(seconds.into()));
+        Limits {
+            lost_after: duration(given.lost_node_timeout_seconds),
+            max_retry: given.max_retry.and_then(|count| count.try_into().ok()),
+            retry_period: duration(given.retry_period_seconds).unwrap_or_default(),
+            min_healthy: duration(given.min_healthy_period_seconds).unwrap_or(MIN_HEALTHY),
+        }
+    }
+
+    fn former_names(&self) -> Vec<String> {
+        let Some(shown) = self.controllers() else { return Vec::new() };
+        let members = shown.members.iter().flatten().map(|member| &member.name);
+        let is_ours =
+            |name: &str| self.object.spec.is_machine_name(&self.object.name_any(), self.cluster_name(), name);
+        let names = members.chain(shown.control_nodes.iter().map(|node| &node.name));
+        names.filter(|name| self.machine(name).is_none() && is_ours(name)).cloned().collect()
+    }
+
+    /// While an update in place is under way (`updates`), a new URL belongs to it. That also holds for Machines that
+    /// have the new version already, because a URL may be corrected halfway.
+    fn fact_of(&self, machine: &OwnMachine, found: &Comparison, updates: bool) -> MachineFact {
+        let (object, in_place) = (&machine.object, self.object.spec.updates_in_place());
+        let behind = in_place && found.version.is_some();
         let at_hook = object.deletion_reason() == Some(WAITING_FOR_PRE_TERMINATE_HOOK)
             && machine.other_hook().is_none();
         let addresses = machine.addresses().map(|it| it.address.as_str()).chain(object.node_name());
         MachineFact {
             name: machine.name().to_owned(),
-            created: object.creation_timestamp().map(|time| time.0).unwrap_or_default(),
+            created: machine.created(),
             deletion: object
                 .metadata
                 .deletion_timestamp
@@ -102,9 +160,19 @@ impl Observed {
             // This level allows the least.
             level: self.running_version(machine).map_or(LeaveLevel::L2, |version| LeaveLevel::of(&version)),
             node_unready: machine.has_kubelet() && !is_true(object.conditions(), NODE_READY),
-            outdated: !up_to_date::differences(&self.object.spec, machine).is_empty(),
+            outdated: !found.others.is_empty()
+                || (found.version.is_some() && !in_place)
+                || (found.download && !updates && !behind),
+            behind,
+            updated: in_place::new_version(self, machine).is_some() || (found.download && updates && !behind),
+            host_gone: machine.is_host_gone(),
+            host_stops: machine.is_host_gone() && !machine.is_remote(),
+            unhealthy_since: annotations::time(object.annotations(), UNHEALTHY_SINCE),
+            mark: machine.mark(),
+            skip_remediation: machine.has(ANNOTATION_SKIP_REMEDIATION),
+            replaces: annotations::remediation(object.annotations(), ANNOTATION_REMEDIATION_FOR),
             delete_first: machine.has(ANNOTATION_DELETE_MACHINE),
-            skip_leave: object.annotations().get(SKIP_LEAVE).is_some_and(|value| value != "false"),
+            skip_leave: annotations::is_on(object.annotations(), SKIP_LEAVE),
             paused: machine.has(ANNOTATION_PAUSED),
             failure_domain: object.spec.failure_domain.clone(),
         }

@@ -15,7 +15,7 @@ use jiff::Timestamp;
 use k0s::{ClusterConfig, Storage};
 use kube::ResourceExt;
 use kube::api::DynamicObject;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use crate::{KIND, annotations};
 
@@ -48,7 +48,12 @@ pub fn machine(mut object: DynamicObject) -> anyhow::Result<Option<Arc<Machine>>
     if !owned && !object.labels().contains_key(LABEL_CONTROL_PLANE) {
         return Ok(None);
     }
-    object.annotations_mut().remove(annotations::CONFIG);
+    // The rest is compared by its digest, and can be large.
+    if let Some(config) = object.annotations_mut().get_mut(annotations::CONFIG) {
+        let mut fields: Map<String, Value> = serde_json::from_str(config).unwrap_or_default();
+        fields.retain(|key, _| key.starts_with("download"));
+        *config = Value::from(fields).to_string();
+    }
     Ok(Some(Arc::new(reconcile::typed(object)?)))
 }
 

@@ -3,12 +3,18 @@
 use std::net::IpAddr;
 use std::sync::Arc;
 
-use cluster_api::names::{ANNOTATION_CONTROL_PLANE_HOOK, ANNOTATION_PRE_TERMINATE_PREFIX};
+use api::K0sControllerConfig;
+use cluster_api::conditions::{HEALTH_CHECK_SUCCEEDED, OWNER_REMEDIATED, find, is_false};
+use cluster_api::names::{
+    ANNOTATION_CONTROL_PLANE_HOOK, ANNOTATION_PRE_TERMINATE_PREFIX, ANNOTATION_REMEDIATE_MACHINE,
+};
 use cluster_api::{Machine, MachineAddress};
+use jiff::Timestamp;
 use k0s::Version;
 use kube::ResourceExt;
-use membership::Record;
-use reconcile::Entry;
+use kube::api::ApiResource;
+use membership::{Mark, Record};
+use reconcile::{Entry, ObjectId};
 
 use super::kept::{Config, Infrastructure};
 use crate::annotations;
@@ -24,6 +30,10 @@ pub struct OwnMachine {
     pub infrastructure: Option<Arc<Entry<Infrastructure>>>,
     /// The infrastructure machine was found, or is known not to exist.
     pub infrastructure_read: bool,
+    /// The same for the config.
+    pub config_read: bool,
+    /// The kind of the infrastructure machine.
+    pub infrastructure_kind: Option<ApiResource>,
 }
 
 impl OwnMachine {
@@ -33,6 +43,67 @@ impl OwnMachine {
 
     pub fn has(&self, annotation: &str) -> bool {
         self.object.annotations().contains_key(annotation)
+    }
+
+    pub fn annotation(&self, key: &str) -> Option<&str> {
+        self.object.annotations().get(key).map(String::as_str)
+    }
+
+    pub fn created(&self) -> Timestamp {
+        self.object.creation_timestamp().map(|time| time.0).unwrap_or_default()
+    }
+
+    /// Whether [`Self::parts`] is complete.
+    pub fn is_read(&self) -> bool {
+        self.infrastructure_read && self.config_read
+    }
+
+    /// Its infrastructure machine and its config, with their uids.
+    pub fn parts(&self) -> impl Iterator<Item = (ObjectId, String)> + use<> {
+        let id = |resource, name: &str| ObjectId {
+            resource,
+            namespace: self.object.namespace(),
+            name: name.to_owned(),
+        };
+        let infrastructure = self.infrastructure_kind.clone().zip(self.infrastructure.as_ref());
+        let infrastructure = infrastructure.map(|(kind, it)| (id(kind, it.name()), it.uid().to_owned()));
+        let config_kind = ApiResource::erase::<K0sControllerConfig>(&());
+        let config = self.config.as_ref().map(|it| (id(config_kind, it.name()), it.uid().to_owned()));
+        infrastructure.into_iter().chain(config)
+    }
+
+    pub fn is_remote(&self) -> bool {
+        self.object.spec.infrastructure_ref.kind == "RemoteMachine"
+    }
+
+    /// A RemoteMachine that is deleted stays until its controller has left.
+    pub fn is_host_gone(&self) -> bool {
+        self.infrastructure.as_ref().map_or(self.infrastructure_read, |it| it.deleting())
+    }
+
+    /// A MachineHealthCheck that has its own template for remediation leaves `OwnerRemediated` unset.
+    pub fn mark(&self) -> Option<Mark> {
+        if self.has(ANNOTATION_REMEDIATE_MACHINE) {
+            return Some(Mark::Forced);
+        }
+        let conditions = self.object.conditions();
+        let check = find(conditions, HEALTH_CHECK_SUCCEEDED).filter(|check| check.status == "False")?;
+        (is_false(conditions, OWNER_REMEDIATED) && !self.lacks_only_a_node())
+            .then_some(Mark::Failed(check.last_transition_time.0))
+    }
+
+    /// Whether a health check waits for the Node of a controller that has joined and has no kubelet. Each replacement
+    /// would fail in the same way.
+    pub fn lacks_only_a_node(&self) -> bool {
+        let check = find(self.object.conditions(), HEALTH_CHECK_SUCCEEDED);
+        check.is_some_and(|it| it.reason == "NodeStartupTimeout")
+            && !self.has_kubelet()
+            && matches!(self.record(), Record::Joined(_))
+    }
+
+    /// It is deleted and no longer held, so it only waits for the clean-up of its host, which may never end.
+    pub fn is_released(&self) -> bool {
+        self.object.is_deleting() && !self.has(ANNOTATION_CONTROL_PLANE_HOOK)
     }
 
     /// A login or a download may fail for hours and then succeed, so the time to join begins again when k0s is started.
@@ -46,7 +117,7 @@ impl OwnMachine {
 
     /// It is deleted and held, and its RemoteMachine may start k0s at any moment.
     pub fn is_held_while_starting(&self) -> bool {
-        let unread = !self.infrastructure_read && self.object.spec.infrastructure_ref.kind == "RemoteMachine";
+        let unread = !self.infrastructure_read && self.is_remote();
         let bootstrapping = self.infrastructure.as_ref().map_or(unread, |it| it.fact.bootstrapping);
         bootstrapping && self.object.is_deleting() && self.has(ANNOTATION_CONTROL_PLANE_HOOK)
     }
@@ -74,7 +145,7 @@ impl OwnMachine {
     /// A RemoteMachine publishes its addresses before it runs a command. Other providers promise no such thing.
     pub fn can_join(&self) -> bool {
         let spec = &self.object.spec;
-        let without_host = spec.infrastructure_ref.kind == "RemoteMachine"
+        let without_host = self.is_remote()
             && self.infrastructure_read
             && spec.provider_id.is_none()
             && self.addresses().next().is_none();

@@ -3,23 +3,20 @@
 use api::reasons::k0s_control_plane::{
     available, certificates_available as certificates, control_plane_components_healthy as components,
     deleting, etcd_cluster_healthy as etcd, initialized, k0s_config_synced as synced,
-    machines_ready as ready, machines_up_to_date as current, reconciled, remediating, rolling_out,
-    scaling_down as down, scaling_up as up,
+    machines_ready as ready, reconciled, scaling_down as down, scaling_up as up,
 };
 use api::records::JOINED_AT;
 use cluster_api::Reason;
-use cluster_api::conditions::{HEALTH_CHECK_SUCCEEDED, is_false};
-use cluster_api::names::ANNOTATION_REMEDIATE_MACHINE;
 use membership::{Cause, Controller, Members, Role};
 use reconcile::{Condition, ConditionStatus};
 
-use super::{Report, works};
-use crate::messages::{is_slow, of_cause, why_unknown};
+use super::{Report, problem, works};
+use crate::messages::{is_slow, lost_quorum, of_cause, why_unknown};
 use crate::observe::OwnMachine;
-use crate::{decide, up_to_date, upkeep};
+use crate::{refused, up_to_date, upkeep};
 
 /// A condition that has the `usual` status and reason unless there is a message.
-fn unless(
+pub fn unless(
     type_: &'static str,
     usual: (bool, Reason),
     otherwise: (bool, Reason),
@@ -56,23 +53,12 @@ impl Report<'_> {
         let (staying, existing) =
             (observed.joined().filter(|it| !it.object.is_deleting()).count(), facts.machines.len());
         let unready = self.those(|it| !self.is_ready(it)).map(|names| format!("not ready: {names}"));
-        let outdated = self.those(|it| !up_to_date::differences(spec, it).is_empty());
-        let unhealthy = self.those(|it| {
-            let asked = is_false(it.object.conditions(), HEALTH_CHECK_SUCCEEDED)
-                || it.has(ANNOTATION_REMEDIATE_MACHINE);
-            asked && !it.object.is_deleting()
-        });
         all.push(self.certificates());
         all.extend(facts.storage.is_etcd().then(|| self.etcd()));
         all.extend([
             self.components(),
             unless(ready::TYPE, (true, ready::READY), (false, ready::NOT_READY), unready),
-            unless(
-                current::TYPE,
-                (true, current::UP_TO_DATE),
-                (false, current::NOT_UP_TO_DATE),
-                outdated.map(|names| format!("outdated: {names}")),
-            ),
+            self.machines_up_to_date(),
             self.synced(),
             unless(
                 up::TYPE,
@@ -86,20 +72,9 @@ impl Report<'_> {
                 (true, down::SCALING_DOWN),
                 (existing > wanted).then(|| format!("{existing} Machines instead of {wanted}; {step}")),
             ),
-            unless(
-                rolling_out::TYPE,
-                (false, rolling_out::NOT_ROLLING_OUT),
-                (false, rolling_out::NOT_SUPPORTED_YET),
-                decide::outdated(observed, facts),
-            ),
-            unless(
-                remediating::TYPE,
-                (false, remediating::NOT_REMEDIATING),
-                (false, remediating::NOT_SUPPORTED_YET),
-                unhealthy.map(|names| {
-                    format!("remediation is not supported yet; delete {names} to get a replacement")
-                }),
-            ),
+            self.rolling_out(&step),
+            self.in_place_update(),
+            self.remediating(&step),
             Condition::new(deleting::TYPE, false, deleting::NOT_DELETING, ""),
         ]);
         all
@@ -170,6 +145,9 @@ impl Report<'_> {
         let with = |healthy: bool, reason, cause| {
             Condition::new(etcd::TYPE, healthy, reason, of_cause(observed, &cause).1)
         };
+        if let Some(lost) = &observed.lost_quorum {
+            return Condition::new(etcd::TYPE, false, etcd::QUORUM_LOST, lost_quorum(observed, lost));
+        }
         let Some(members) = &self.members else {
             return Condition::new(
                 etcd::TYPE,
@@ -180,11 +158,7 @@ impl Report<'_> {
         };
         if let Some(one) = failed(members) {
             let spare = members.controllers.iter().filter(|one| works(one)).count() > members.needed();
-            return with(
-                false,
-                if spare { etcd::NOT_HEALTHY } else { etcd::QUORUM_AT_RISK },
-                Cause::Unhealthy(one.name()),
-            );
+            return with(false, if spare { etcd::NOT_HEALTHY } else { etcd::QUORUM_AT_RISK }, problem(one));
         }
         if let Some(member) = members.without_machine.first() {
             return with(false, etcd::MEMBER_WITHOUT_MACHINE, Cause::WithoutMachine(member.name.clone()));
@@ -211,8 +185,8 @@ impl Report<'_> {
                 why,
             );
         };
-        let problem = failed(members).map(|one| of_cause(self.observed, &Cause::Unhealthy(one.name())).1);
-        unless(components::TYPE, (true, components::HEALTHY), (false, components::NOT_HEALTHY), problem)
+        let why = failed(members).map(|one| of_cause(self.observed, &problem(one)).1);
+        unless(components::TYPE, (true, components::HEALTHY), (false, components::NOT_HEALTHY), why)
     }
 
     fn synced(&self) -> Condition {
@@ -220,7 +194,7 @@ impl Report<'_> {
         let digest = upkeep::config_digest(observed).unwrap_or_default();
         let failure =
             observed.push.failure(&digest).map(|it| format!("spec.k0sConfigSpec.k0s: {}", it.message));
-        if let Some(why) = up_to_date::refused_config(observed).or(failure) {
+        if let Some(why) = refused::refused_config(observed).or(failure) {
             return Condition::new(synced::TYPE, false, synced::FAILED, why);
         }
         if up_to_date::is_dynamic(observed) && !observed.push.is_applied(&digest) {
@@ -229,7 +203,7 @@ impl Report<'_> {
         let drifted = self.those(|machine| up_to_date::has_drifted(observed, machine)).map(|names| {
             format!(
                 "spec.k0sConfigSpec.k0s has changed in a part that k0s reads only from its file, such as api or \
-                 storage; to apply that, delete these Machines one after the other: {names}"
+                 storage; to apply that to {names}, set spec.rollout.after or spec.rollout.includeNodeLocalConfig"
             )
         });
         unless(synced::TYPE, (true, synced::SYNCED), (false, synced::NODE_LOCAL_DRIFT), drifted)

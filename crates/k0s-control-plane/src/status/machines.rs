@@ -1,18 +1,20 @@
 //! Our conditions on the Machines.
 
-use api::reasons::machine::{api_server_healthy as health, up_to_date as current};
-use cluster_api::names::{ANNOTATION_CONTROL_PLANE_HOOK, ANNOTATION_PAUSED};
+use api::reasons::machine::{
+    api_server_healthy as health, owner_remediated as remediated, up_to_date as current,
+};
+use cluster_api::conditions::{HEALTH_CHECK_SUCCEEDED, OWNER_REMEDIATED};
 use cluster_api::{Machine, conditions};
 use kube::ResourceExt;
-use membership::{Cause, Controller, Role};
+use membership::{Cause, Controller, MachineFact, Role};
 use reconcile::{Condition, ConditionStatus, Effect, ObjectId, part_of};
 use serde_json::json;
 
-use super::{Report, works};
+use super::{Report, problem, works};
 use crate::act::Action;
 use crate::messages::of_cause;
 use crate::observe::OwnMachine;
-use crate::up_to_date::differences;
+use crate::up_to_date::Comparison;
 
 /// k0s shows no more of a member than that it has joined and that its controller runs, so this repeats `APIServerHealthy`.
 const ETCD_MEMBER_HEALTHY: &str = "EtcdMemberHealthy";
@@ -21,9 +23,40 @@ impl Report<'_> {
     /// A Machine without our hook may be gone at any moment, and gets no more conditions.
     pub fn machine_conditions(&self) -> impl Iterator<Item = Effect<Action>> {
         let observed = !self.facts.deleting && self.observed.cluster.is_some();
-        let all = self.observed.machines.iter();
-        all.filter(move |it| observed && it.has(ANNOTATION_CONTROL_PLANE_HOOK) && !it.has(ANNOTATION_PAUSED))
-            .filter_map(|machine| self.apply(machine))
+        let all = self.observed.machines.iter().zip(&self.compared).zip(&self.facts.machines);
+        all.filter(move |(_, fact)| observed && fact.hook && !fact.paused).filter_map(
+            |((machine, found), fact)| {
+                self.apply(machine, found).or_else(|| self.answer_health_check(machine, fact))
+            },
+        )
+    }
+
+    /// The MachineHealthCheck owns `OwnerRemediated` too, so no apply could remove it. The list is patched as a whole.
+    fn answer_health_check(&self, machine: &OwnMachine, fact: &MachineFact) -> Option<Effect<Action>> {
+        let mut all = machine.object.conditions().to_vec();
+        let at = all.iter().position(|it| it.type_ == OWNER_REMEDIATED && it.status == "False")?;
+        if fact.deletion.is_some() {
+            (all[at].reason, all[at].message) =
+                (remediated::MACHINE_DELETING.name.into(), "it is being replaced".into());
+        } else if conditions::is_true(&all, HEALTH_CHECK_SUCCEEDED) {
+            all.remove(at);
+        } else if machine.lacks_only_a_node() {
+            let why = "this controller has no kubelet; set checks.nodeStartupTimeoutSeconds of the MachineHealthCheck to 0";
+            (all[at].reason, all[at].message) = (remediated::CANNOT_BE_REMEDIATED.name.into(), why.into());
+        } else if fact.mark.is_some() && !fact.skip_remediation {
+            let deferral = self.deferral(fact);
+            let reason = if deferral.for_good {
+                remediated::CANNOT_BE_REMEDIATED
+            } else {
+                remediated::REMEDIATION_DEFERRED
+            };
+            (all[at].reason, all[at].message) = (reason.name.into(), deferral.why);
+        }
+        (all != machine.object.conditions()).then(|| Effect::PatchStatus {
+            what: ObjectId::of::<Machine>(self.observed.namespace(), machine.name()),
+            version: machine.object.resource_version().unwrap_or_default(),
+            patch: json!({ "status": { "conditions": all } }),
+        })
     }
 
     /// Why a deleted Machine stays a member.
@@ -43,9 +76,8 @@ impl Report<'_> {
         Some(why)
     }
 
-    fn apply(&self, machine: &OwnMachine) -> Option<Effect<Action>> {
-        let lines: Vec<_> =
-            differences(&self.observed.object.spec, machine).iter().map(|it| format!("* {it}")).collect();
+    fn apply(&self, machine: &OwnMachine, found: &Comparison) -> Option<Effect<Action>> {
+        let lines: Vec<_> = found.differences().iter().map(|it| format!("* {it}")).collect();
         let reason = if lines.is_empty() { current::UP_TO_DATE } else { current::NOT_UP_TO_DATE };
         let health = self.health(machine);
         let mut wanted =
@@ -89,9 +121,7 @@ impl Report<'_> {
             Role::Voter if works(one) => {
                 Condition::new(health::TYPE, true, health::HEALTHY, held.unwrap_or_default())
             }
-            Role::Voter => {
-                bad(health::NOT_HEALTHY, &held.unwrap_or_else(|| words(Cause::Unhealthy(one.name()))))
-            }
+            Role::Voter => bad(health::NOT_HEALTHY, &held.unwrap_or_else(|| words(problem(one)))),
         }
     }
 }

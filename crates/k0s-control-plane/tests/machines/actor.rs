@@ -2,13 +2,16 @@
 //! the test when the manager does something that would endanger them. It shares no rule with the manager.
 
 use anyhow::{Result, ensure};
+use api::records::JOINED_AT;
 use cluster_api::names::{ANNOTATION_CONTROL_PLANE_HOOK, LABEL_CONTROL_PLANE};
+use jiff::Timestamp;
 use reconcile::clock;
 use serde_json::{Value, json};
 use testbed::faults::Relay;
 
 use crate::objects::{Objects, as_owner, is_deleting, name};
 
+const LONG_AGO: Timestamp = Timestamp::constant(1_700_000_000, 0);
 /// These versions stop a member while it still has its vote.
 const STOP_FIRST: [&str; 1] = ["v1.35.2+k0s.0"];
 /// These have no labels on their EtcdMembers.
@@ -33,7 +36,7 @@ pub struct Host {
     /// It differs from the name of the Machine, and the lease is named after it.
     name: String,
     address: String,
-    version: String,
+    pub version: String,
     drained: bool,
     reported: Value,
 }
@@ -43,7 +46,7 @@ impl Host {
         matches!(self.state, State::Voting | State::Asked)
     }
 
-    fn works(&self) -> bool {
+    pub fn works(&self) -> bool {
         self.votes() && self.k0s_runs
     }
 
@@ -59,6 +62,7 @@ pub struct Held {
     pub drains: bool,
     pub leaves: bool,
     pub clean_ups: bool,
+    pub updates: bool,
 }
 
 pub struct Actor {
@@ -69,6 +73,10 @@ pub struct Actor {
     pub held: Held,
     /// The whole control plane is deleted, so members need not leave.
     pub teardown: bool,
+    /// Joins are moved into the past, so that the manager does not wait for a minute after each.
+    pub hurries: bool,
+    /// The fewest voters and the most Machines that there have been since a test has set this.
+    pub extremes: (usize, usize),
 }
 
 impl Actor {
@@ -91,6 +99,8 @@ impl Actor {
                 _ => {}
             }
         }
+        self.extremes = (self.extremes.0.min(self.count(Host::votes)), self.extremes.1.max(machines.len()));
+        self.carry_out_plan().await?;
         for host in self.hosts.iter().filter(|host| host.votes()) {
             self.renew(&host.lease(), if host.k0s_runs { &host.name } else { "" }).await?;
         }
@@ -108,7 +118,7 @@ impl Actor {
         self.hosts.iter().filter(|host| which(host)).count()
     }
 
-    fn nobody_joins_or_leaves(&self) -> bool {
+    pub fn nobody_joins_or_leaves(&self) -> bool {
         self.count(|host| matches!(host.state, State::Joining | State::Asked)) == 0
     }
 
@@ -184,6 +194,13 @@ impl Actor {
                 host.state = State::Gone;
             }
             return Ok(());
+        }
+        let joined =
+            machine["metadata"]["annotations"][JOINED_AT].as_str().and_then(|time| time.parse().ok());
+        if self.hurries && !is_deleting(machine) && joined.is_some_and(|at: Timestamp| at > LONG_AGO) {
+            self.objects
+                .patch("Machine", name, json!({"metadata": {"annotations": {JOINED_AT: LONG_AGO}}}))
+                .await?;
         }
         let ready = host.works() && host.kubelet_runs;
         let mut conditions =

@@ -4,16 +4,25 @@ use std::time::Duration;
 
 use anyhow::Result;
 use serde_json::{Value, json};
-use testbed::ControlPlaneOnly;
 use testbed::faults::{Fault, FaultHandle, Rule};
 
-use crate::actor::State::{Gone, Joining, Voting};
+use crate::actor::State::{self, Gone, Joining, Voting};
 use crate::world::{KIND, World, api_server};
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_manager_that_is_killed_after_any_write_ends_with_the_same_objects() -> Result<()> {
+    ends_the_same_if_killed(life).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn so_does_one_that_is_killed_during_an_update_a_rollout_and_a_remediation() -> Result<()> {
+    ends_the_same_if_killed(changes).await
+}
+
+/// `stages` returns the objects after each of its stages.
+async fn ends_the_same_if_killed(stages: impl AsyncFn(&mut World<'_>) -> Result<Vec<Value>>) -> Result<()> {
     let server = api_server().await?;
-    let (undisturbed, _) = life(&server, "undisturbed", |_| ()).await?;
+    let undisturbed = stages(&mut World::new(&server, "undisturbed", 1, "v1.36.3").await?).await?;
     // A manager that is killed just before its second write has also done what follows the first in the workload cluster.
     let everyday = [("before", 2)];
     let long = [("after", 1), ("after", 2), ("after", 3), ("after", 5), ("before", 4)];
@@ -22,45 +31,76 @@ async fn a_manager_that_is_killed_after_any_write_ends_with_the_same_objects() -
             faults.events_do_not_count();
             if when == "after" { faults.cut_after_write(n) } else { faults.cut_before_write(n) }
         };
-        let (objects, starts) = life(&server, &format!("{when}-{n}"), kill).await?;
-        assert!(starts > 30 / n, "only {starts} managers were started");
+        let mut world = World::new(&server, &format!("{when}-{n}"), 1, "v1.36.3").await?;
+        world.prepare = Box::new(kill);
+        let objects = stages(&mut world).await?;
+        assert!(world.starts > 30 / n, "only {} managers were started", world.starts);
         assert_eq!(objects, undisturbed, "killed {when} write {n}");
     }
     Ok(())
 }
 
-/// Creates, scales up, scales down and deletes. Returns the objects after each stage, and the number of managers.
-async fn life(
-    server: &ControlPlaneOnly,
-    namespace: &str,
-    prepare: impl Fn(&FaultHandle) + 'static,
-) -> Result<(Vec<Value>, usize)> {
-    let mut world = World::new(server, namespace, 1, "v1.36.3").await?;
-    world.prepare = Box::new(prepare);
+/// Creates, scales up, scales down and deletes.
+async fn life(world: &mut World<'_>) -> Result<Vec<Value>> {
     let mut objects = Vec::new();
     for (replicas, states) in [(1, &[Voting][..]), (3, &[Voting; 3]), (1, &[Voting, Gone, Gone])] {
         world.age().await?;
         world.edit(json!({ "replicas": replicas })).await?;
-        let control_plane = world.settles(replicas).await?;
-        assert_eq!(world.actor.states(), states, "{namespace}");
-        objects.push(comparable(&world, &control_plane["status"]));
-        for kind in [KIND, "Machine", "RemoteMachine", "K0sControllerConfig", "ClusterConfig"] {
-            objects.extend(world.objects.list(kind).await?.iter().map(|one| {
-                let kept =
-                    ["labels", "annotations", "finalizers", "ownerReferences"].map(|it| &one["metadata"][it]);
-                comparable(&world, &json!([kind, kept, one["spec"]]))
-            }));
-        }
-        objects.push(json!(world.objects.names("Secret").await?));
+        objects.extend(settled(world, states).await?);
     }
     world.delete().await?;
     world.vanishes().await?;
-    Ok((objects, world.starts))
+    Ok(objects)
+}
+
+async fn changes(world: &mut World<'_>) -> Result<Vec<Value>> {
+    world.actor.hurries = true;
+    world.settles(1).await?;
+    world.edit(json!({"version": "v1.36.4", "k0sConfigSpec": {"downloadURL": "https://files/k0s"}})).await?;
+    let mut objects = settled(world, &[Voting]).await?;
+    world.edit(json!({"replicas": 2, "k0sConfigSpec": {"args": ["--enable-worker", "--debug"]}})).await?;
+    objects.extend(settled(world, &[Gone, Voting, Voting]).await?);
+    world.health_check(2, false).await?;
+    world.until("the deletion", |world, _| world.actor.hosts[2].state == Gone).await?;
+    objects.extend(settled(world, &[Gone, Voting, Gone, Voting]).await?);
+    Ok(objects)
+}
+
+/// The objects when the hosts have come to rest in these states.
+async fn settled(world: &mut World<'_>, states: &[State]) -> Result<Vec<Value>> {
+    let voters = states.iter().filter(|state| **state == Voting).count();
+    world.settles(voters).await?;
+    // A manager that is killed before each write of the status may leave that of the stage before, which looks the same.
+    for index in (0..states.len()).filter(|index| states[*index] == Voting) {
+        let has_joined = |it: &Value| it["metadata"]["annotations"][api::records::JOINED_AT].is_string();
+        world.until_machine(index, "the record of its join", has_joined).await?;
+    }
+    let control_plane = world.settles(voters).await?;
+    assert_eq!(world.actor.states(), states, "{}", world.objects.namespace);
+    let mut objects =
+        vec![comparable(world, &control_plane["status"]), json!(world.objects.names("Secret").await?)];
+    for kind in [KIND, "Machine", "RemoteMachine", "K0sControllerConfig", "ClusterConfig"] {
+        objects.extend(world.objects.list(kind).await?.iter().map(|one| {
+            let kept =
+                ["labels", "annotations", "finalizers", "ownerReferences"].map(|it| &one["metadata"][it]);
+            comparable(world, &json!([kind, kept, one["spec"]]))
+        }));
+    }
+    // The names of Machines are random, and so is their order.
+    objects.sort_by_key(Value::to_string);
+    Ok(objects)
 }
 
 /// Without what is random or depends on the time.
 fn comparable(world: &World, value: &Value) -> Value {
-    const VARYING: [&str; 4] = ["uid", "namespace", "lastTransitionTime", api::records::JOINED_AT];
+    const VARYING: [&str; 6] = [
+        "uid",
+        "namespace",
+        "lastTransitionTime",
+        api::records::JOINED_AT,
+        "k0smotron.io/created-from",
+        cluster_api::names::ANNOTATION_REMEDIATION_FOR,
+    ];
     match value {
         Value::Object(fields) => fields
             .iter()

@@ -23,7 +23,7 @@ async fn a_control_plane_is_created_changed_and_deleted() -> Result<()> {
     a_changed_mtu_reaches_the_running_cluster(world).await?;
     a_stopped_kubelet_lowers_the_ready_replicas(world).await?;
     nothing_is_sent_at_rest_and_nothing_is_written_after_a_restart(world).await?;
-    no_machine_is_created_with_another_version_or_without_a_ca(world).await?;
+    no_machine_is_created_with_a_skipped_version_or_without_a_ca(world).await?;
     a_deletion_needs_neither_the_workload_cluster_nor_the_end_of_a_join(world).await
 }
 
@@ -146,17 +146,18 @@ async fn nothing_is_sent_at_rest_and_nothing_is_written_after_a_restart(world: &
     Ok(())
 }
 
-async fn no_machine_is_created_with_another_version_or_without_a_ca(world: &mut World<'_>) -> Result<()> {
+async fn no_machine_is_created_with_a_skipped_version_or_without_a_ca(world: &mut World<'_>) -> Result<()> {
     world.actor.held.joins = true;
-    world.edit(json!({"version": "v1.36.4"})).await?;
-    let object =
-        world.says("Reconciled", &["NotSupportedYet", "spec.version", "v1.36.4", "set it back"]).await?;
+    world.edit(json!({"version": "v1.38.1"})).await?;
+    let object = world
+        .says("Reconciled", &["ChangeRefused", "spec.version", "v1.38.1", "one minor version at a time"])
+        .await?;
     assert_eq!(
         (&object["status"]["version"], &object["status"]["upToDateReplicas"]),
         (&json!("v1.36.3"), &json!(0))
     );
     world.edit(json!({"replicas": 5})).await?;
-    world.says("ScalingUp", &["3 of 5", "not supported yet"]).await?;
+    world.says("ScalingUp", &["3 of 5", "version skip"]).await?;
 
     let ca = world.objects.get("Secret", "c-etcd").await?;
     world.objects.delete("Secret", "c-etcd").await?;

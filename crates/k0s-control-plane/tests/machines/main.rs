@@ -6,8 +6,11 @@
 #![allow(clippy::unwrap_used)] // clippy allows it in test functions only; these helpers are theirs
 
 mod actor;
+mod autopilot;
+mod changes;
 mod failures;
 mod leaving;
 mod lifecycle;
 mod objects;
+mod repairs;
 mod world;

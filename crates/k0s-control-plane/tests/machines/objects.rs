@@ -22,7 +22,7 @@ impl Objects {
             "K0sControlPlane" => ("controlplane.cluster.x-k8s.io", "v1beta2", own),
             "K0sControllerConfig" => ("bootstrap.cluster.x-k8s.io", "v1beta2", own),
             "EtcdMember" => ("etcd.k0sproject.io", "v1beta1", None),
-            "ControlNode" => ("autopilot.k0sproject.io", "v1beta2", None),
+            "ControlNode" | "Plan" => ("autopilot.k0sproject.io", "v1beta2", None),
             "ClusterConfig" => ("k0s.k0sproject.io", "v1beta1", Some("kube-system")),
             "Lease" => ("coordination.k8s.io", "v1", Some("kube-node-lease")),
             _ => ("infrastructure.cluster.x-k8s.io", "v1beta2", own),
@@ -67,9 +67,20 @@ impl Objects {
         patched.map(drop).with_context(|| format!("patch {kind} {name} with {patch}"))
     }
 
+    /// Sets conditions of a Machine, as a MachineHealthCheck does with its own field manager.
+    pub async fn report_health(&self, name: &str, conditions: Value) -> Result<()> {
+        let (api, version) = self.api("Machine");
+        let body = json!({"apiVersion": version, "kind": "Machine", "status": {"conditions": conditions}});
+        let applied =
+            api.patch_status(name, &PatchParams::apply("health-check").force(), &Patch::Apply(&body)).await;
+        applied.map(drop).with_context(|| format!("apply {body}"))
+    }
+
     pub async fn delete(&self, kind: &str, name: &str) -> Result<()> {
-        let deleted = self.api(kind).0.delete(name, &DeleteParams::default()).await;
-        deleted.map(drop).with_context(|| format!("delete {kind} {name}"))
+        match self.api(kind).0.delete(name, &DeleteParams::default()).await {
+            Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
+            deleted => deleted.map(drop).with_context(|| format!("delete {kind} {name}")),
+        }
     }
 }
 

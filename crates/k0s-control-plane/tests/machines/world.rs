@@ -12,11 +12,11 @@ use testbed::{ControlPlaneOnly, yaml};
 use tokio_util::sync::CancellationToken;
 use workload::WorkloadClusters;
 
-use crate::actor::{Actor, Held, State};
+use crate::actor::{self, Actor, Held, State};
 use crate::objects::{Objects, as_owner, condition};
 
 /// Longer than any wait takes on a busy machine.
-const PATIENCE: Duration = Duration::from_mins(2);
+const PATIENCE: Duration = Duration::from_mins(5);
 /// The users of the manager in the management cluster and in the workload cluster.
 const USERS: [&str; 2] = ["manager", "kubernetes-admin"];
 pub const KIND: &str = "K0sControlPlane";
@@ -54,7 +54,7 @@ impl<'a> World<'a> {
         version: &str,
     ) -> Result<Self> {
         let objects = Objects { client: server.client().await?, namespace: namespace.to_owned() };
-        for kind in ["EtcdMember", "ControlNode", "Lease", "ClusterConfig"] {
+        for kind in ["EtcdMember", "ControlNode", "Lease", "ClusterConfig", "Plan"] {
             for name in objects.names(kind).await? {
                 objects.delete(kind, &name).await?;
             }
@@ -93,6 +93,8 @@ impl<'a> World<'a> {
             hosts: vec![],
             held: Held::default(),
             teardown: false,
+            hurries: false,
+            extremes: (0, 0),
         };
         let (prepare, faults) = (Box::new(|_: &FaultHandle| ()), FaultHandle::new());
         Ok(Self { server, objects, actor, prepare, faults, starts: 0, watch_filter: None, manager: None })
@@ -187,6 +189,7 @@ impl<'a> World<'a> {
         let (mut names, mut leases): (Vec<_>, Vec<_>) =
             voters.map(|it| (it.machine.clone(), it.lease())).unzip();
         names.sort();
+        leases.sort();
         for kind in ["Machine", "RemoteMachine", "K0sControllerConfig", "EtcdMember", "ControlNode"] {
             assert_eq!(self.objects.names(kind).await?, names, "{kind}");
         }
@@ -211,6 +214,35 @@ impl<'a> World<'a> {
 
     pub async fn edit(&self, spec: Value) -> Result<()> {
         self.objects.patch(KIND, "cp", json!({ "spec": spec })).await
+    }
+
+    /// Lets a Machine fail its health check, or pass it again.
+    pub async fn health_check(&self, host: usize, passed: bool) -> Result<()> {
+        let mut check = actor::condition("HealthCheckSucceeded", passed, "Checked", "its disk is full");
+        check["lastTransitionTime"] = format!("{:.0}", clock::now()).into();
+        let machine = self.objects.get("Machine", &self.machine(host)).await?;
+        let mut all = machine["status"]["conditions"].as_array().into_iter().flatten();
+        let waiting = actor::condition("OwnerRemediated", false, "WaitingForRemediation", "");
+        let answer = all.find(|one| one["type"] == "OwnerRemediated").unwrap_or(&waiting);
+        self.objects.report_health(&self.machine(host), json!([check, answer])).await
+    }
+
+    /// Waits until a Machine is as wanted.
+    pub async fn until_machine(
+        &mut self,
+        host: usize,
+        what: &str,
+        holds: impl Fn(&Value) -> bool,
+    ) -> Result<Value> {
+        let began = Instant::now();
+        loop {
+            let machine = self.objects.get("Machine", &self.machine(host)).await?;
+            if holds(&machine) {
+                return Ok(machine);
+            }
+            ensure!(began.elapsed() < PATIENCE, "waiting for {what} with {machine}");
+            self.pass(Duration::from_millis(50)).await?;
+        }
     }
 
     /// The name of the Machine of a host.

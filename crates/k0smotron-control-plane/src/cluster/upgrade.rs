@@ -37,7 +37,7 @@ pub fn blocked(
     let served: Vec<Version> =
         ready.chain(seen.status.version.as_ref().and_then(|text| text.parse().ok())).collect();
     let allowed =
-        seen.origin.annotations.get("k0smotron.io/allow-downgrade").and_then(|text| text.parse().ok());
+        seen.origin.annotations.get(api::records::ALLOW_DOWNGRADE).and_then(|text| text.parse().ok());
     let kubelets = seen
         .workload
         .as_ref()

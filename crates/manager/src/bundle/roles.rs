@@ -67,7 +67,7 @@ const CONTROL_PLANE: &[Rule] = &[
     ("cluster.x-k8s.io", &["machinepools"], WATCH),
     ("cluster.x-k8s.io", &["machines"], &["list", "watch", "create", "patch", "delete"]),
     ("cluster.x-k8s.io", &["machines/status"], PATCH),
-    ("bootstrap.cluster.x-k8s.io", &["k0scontrollerconfigs"], &["get", "list", "watch", "create", "delete"]),
+    ("bootstrap.cluster.x-k8s.io", &["k0scontrollerconfigs"], OWN),
     ("controlplane.cluster.x-k8s.io", &["k0smotroncontrolplanes", "k0scontrolplanes"], READ_PATCH),
     ("controlplane.cluster.x-k8s.io", &["k0smotroncontrolplanes/status", "k0scontrolplanes/status"], PATCH),
     // The k0smotron.io Cluster of a K0smotronControlPlane.

@@ -1,2 +1,5 @@
 mod model;
+mod repairs;
+mod rollouts;
 mod rules;
+mod updates;

@@ -6,20 +6,26 @@ use super::model::world::World;
 use crate::{Cause, Deletion, Facts, Members, Record, Role, Step, Storage, decide};
 
 /// Healthy controllers m1, m2 and so on.
-fn healthy(level: LeaveLevel, replicas: usize, controllers: usize) -> Facts {
+pub fn healthy(level: LeaveLevel, replicas: usize, controllers: usize) -> Facts {
     World::new(level, replicas, controllers).facts()
 }
 
-fn shown(facts: &mut Facts) -> &mut Controllers {
+pub fn shown(facts: &mut Facts) -> &mut Controllers {
     facts.workload.as_mut().unwrap()
 }
 
-fn member(facts: &mut Facts, at: usize) -> &mut MemberFact {
+pub fn member(facts: &mut Facts, at: usize) -> &mut MemberFact {
     &mut shown(facts).members.as_mut().unwrap()[at]
 }
 
-fn delete(facts: &mut Facts, at: usize) {
+pub fn delete(facts: &mut Facts, at: usize) {
     facts.machines[at].deletion = Some(Deletion { since: facts.now, at_hook: true });
+}
+
+/// Its lease has just expired, and that is recorded.
+pub fn kill(facts: &mut Facts, at: usize) {
+    shown(facts).leases[at].liveness = Liveness::Stale;
+    facts.machines[at].unhealthy_since = Some(facts.now);
 }
 
 #[test]
@@ -60,7 +66,7 @@ fn the_machine_that_is_missed_least_is_deleted() {
     assert_eq!(decide(&facts), Step::Delete("m4".into()));
     shown(&mut facts).leases[4].liveness = Liveness::Late;
     assert_eq!(decide(&facts), Step::Wait(Cause::Unhealthy("m5".into())));
-    shown(&mut facts).leases[4].liveness = Liveness::Stale;
+    kill(&mut facts, 4);
     assert_eq!(decide(&facts), Step::Delete("m5".into()));
 }
 
@@ -80,7 +86,7 @@ fn a_scale_down_never_deletes_a_machine_that_would_skip_its_leave() {
     assert_eq!(decide(&facts), Step::Delete("m2".into()));
     facts.machines[1].skip_leave = true;
     assert_eq!(decide(&facts), Step::Wait(Cause::SkipsLeave("m1".into())));
-    shown(&mut facts).leases[1].liveness = Liveness::Stale;
+    kill(&mut facts, 1);
     assert_eq!(decide(&facts), Step::Wait(Cause::Unhealthy("m2".into())), "its etcd may still run");
 }
 
@@ -106,7 +112,7 @@ fn without_etcd_members_a_host_leaves_at_shutdown_and_nothing_else_happens_until
 fn with_a_shared_database_one_healthy_controller_is_enough() {
     let mut facts = Facts { storage: Storage::Shared, ..healthy(LeaveLevel::L2, 3, 3) };
     shown(&mut facts).members = None;
-    shown(&mut facts).leases[..2].iter_mut().for_each(|lease| lease.liveness = Liveness::Stale);
+    (0..2).for_each(|at| kill(&mut facts, at));
     delete(&mut facts, 2);
     assert!(matches!(decide(&facts), Step::Wait(_)));
     delete(&mut facts, 0);
@@ -157,7 +163,7 @@ fn a_deletion_needs_no_workload_cluster_and_waits_for_workers() {
 #[test]
 fn one_of_two_members_that_may_be_restarting_stays_if_its_version_would_stop_it_first() {
     let mut facts = healthy(LeaveLevel::L2, 1, 2);
-    shown(&mut facts).leases[1].liveness = Liveness::Stale;
+    kill(&mut facts, 1);
     assert_eq!(decide(&facts), Step::Wait(Cause::Unhealthy("m2".into())));
     delete(&mut facts, 1);
     assert!(matches!(decide(&facts), Step::Wait(_)));
@@ -194,9 +200,10 @@ fn with_a_shared_database_the_lease_of_a_former_controller_is_deleted_when_it_ha
 #[test]
 fn a_member_that_seems_dead_is_not_stopped_while_the_quorum_depends_on_its_etcd() {
     let mut facts = healthy(LeaveLevel::L2, 3, 4);
-    shown(&mut facts).leases[..2].iter_mut().for_each(|lease| lease.liveness = Liveness::Stale);
+    (0..2).for_each(|at| kill(&mut facts, at));
     delete(&mut facts, 0);
     assert!(matches!(decide(&facts), Step::Wait(_)));
     shown(&mut facts).leases[1].liveness = Liveness::Fresh;
+    facts.machines[1].unhealthy_since = None;
     assert_eq!(decide(&facts), Step::AskToLeave("m1".into()));
 }

@@ -36,6 +36,8 @@ pub struct CleanUp {
     /// The host may serve another cluster next, so the files of the bootstrap, which can hold secrets, are removed
     /// after those commands too.
     pub pooled: bool,
+    /// Those commands count as failed if they leave a k0s service or its database.
+    pub must_remove_k0s: bool,
     /// Whether a controller leaves the etcd cluster first.
     pub leave: Leave,
     /// Time limit for the whole clean-up.
@@ -89,7 +91,7 @@ pub async fn clean_up(access: &Access, job: &CleanUp) -> Result<CleanedUp, Failu
         let undo = Undo { owner: &job.owner, working_dir: &job.working_dir, limit: job.limit, holder: "" };
         let found = find_owner(&shell, &undo, &job.facts, false).await?;
         let done = match not_ours(&found, job) {
-            Some(why) => left_alone(&found, why),
+            Some(why) => left_alone(&found, job, why)?,
             None => undo.all(&shell, job).await?,
         };
         Ok(done)
@@ -152,8 +154,23 @@ fn has_k0s(found: &Inspection) -> bool {
     found.data || !found.services.is_empty()
 }
 
-fn left_alone(found: &Inspection, why: String) -> CleanedUp {
-    CleanedUp::NotOurs { why, in_use: found.owner.is_some() || has_k0s(found) }
+fn left_alone(found: &Inspection, job: &CleanUp, why: String) -> Result<CleanedUp, Failure> {
+    // The user's commands may have removed our mark in an earlier attempt.
+    if found.owner.is_none() && job.marked && job.commands.is_some() {
+        refuse_remains(found, job)?;
+    }
+    Ok(CleanedUp::NotOurs { why, in_use: found.owner.is_some() || has_k0s(found) })
+}
+
+/// A database without a service counts too, because its k0s may still run.
+fn refuse_remains(found: &Inspection, job: &CleanUp) -> Result<(), Failure> {
+    let remains = found.services.first().or(found.database.as_ref()).filter(|_| job.must_remove_k0s);
+    let Some(remains) = remains else { return Ok(()) };
+    let message = format!(
+        "spec.cleanUpCommands have left {remains} on a first controller that may run a cluster; they must remove k0s \
+         and its data, and must succeed when they are repeated"
+    );
+    Err(Failure::new(Reason::CleanUpFailed, message))
 }
 
 /// The built-in clean-up.
@@ -208,17 +225,23 @@ impl Undo<'_> {
         // Another machine may have got the host before we got the lock.
         let found = find_owner(shell, self, &job.facts, true).await?;
         if let Some(why) = not_ours(&found, job) {
-            return Ok(left_alone(&found, why));
+            return left_alone(&found, job, why);
         }
         let facts = job.facts.clone().or_of_service(found.command.as_deref());
         let Some(commands) = &job.commands else {
             return built_in(shell, self, &facts, job.leave).await.map(CleanedUp::Clean);
         };
         custom(shell, self, commands).await?;
-        let k0s_left = has_k0s(&find_owner(shell, self, &facts, true).await?);
+        let after = find_owner(shell, self, &facts, true).await?;
+        // Before the sweep, which removes the mark that lets a later attempt go on.
+        refuse_remains(&after, job)?;
+        let k0s_left = has_k0s(&after);
         let word = |yes| if yes { "yes" } else { "no" };
         let variables = [("BROUGHT", word(job.pooled)), ("K0S_LEFT", word(k0s_left)), ("FILES", "")];
         let remarks = self.clean(shell, &variables, SWEEP).await?;
+        // What looked like the data of k0s may have been only our own uploads.
+        let k0s_left =
+            k0s_left && find_owner(shell, self, &facts, true).await.ok().is_none_or(|it| has_k0s(&it));
         Ok(if k0s_left { CleanedUp::K0sLeft(remarks) } else { CleanedUp::Clean(remarks) })
     }
 

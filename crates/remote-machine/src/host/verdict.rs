@@ -66,13 +66,14 @@ pub fn judge(
     }
 }
 
-/// Fails if a former run of this machine has started a database. A reset would take a vote from etcd, or destroy the only
-/// copy of the data (R-34).
+/// Fails if a former run of this machine may have started a database, which need not be in its usual place. A reset would
+/// take a vote from etcd, or destroy the only copy of the data (R-34).
 pub fn spare_member(found: &Inspection, owner: &Owner) -> Result<(), Failure> {
-    if found.database.is_none() || !found.others.iter().any(|(_, mark, _)| owner.is(mark)) {
+    let has_k0s = found.database.is_some() || !found.services.is_empty();
+    if !has_k0s || !found.others.iter().any(|(_, mark, _)| owner.is(mark)) {
         return Ok(());
     }
-    let message = "the bootstrap data has changed, but k0s has already started on this controller and is not reset; \
+    let message = "the bootstrap data has changed, but k0s is already installed on this controller and is not reset; \
                    restore the former data, or delete the Machine to have it replaced";
     Err(Failure::new(Reason::HostNotClean, message))
 }

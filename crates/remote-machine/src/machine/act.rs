@@ -6,7 +6,7 @@ use api::remote_machine::{HostKeyPolicy, RemoteMachine};
 use reconcile::Reconcile;
 
 use super::RemoteMachines;
-use super::deletion::leave;
+use super::deletion::{is_unseen_founder, leave};
 use super::force::owner_to_replace;
 use super::observe::{MachineFacts, Observed};
 use crate::facts::{CleanUpFacts, Role};
@@ -160,6 +160,7 @@ fn clean_up_job(observed: &Observed) -> CleanUp {
         facts,
         commands: spec.clean_up_commands.clone(),
         pooled: super::pooled::uses_pool(&observed.remote),
+        must_remove_k0s: is_unseen_founder(observed),
         leave: leave(observed),
         limit: spec.deadlines().clean_up,
     }

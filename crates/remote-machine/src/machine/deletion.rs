@@ -54,20 +54,49 @@ fn on_host(observed: &Observed) -> Step {
     if skips {
         let why =
             "the host is not cleaned, because of annotation k0smotron.io/skip-clean-up or cleanUpPolicy Skip";
-        return remove_finalizer(why, true);
+        return leave_k0s(observed, why, true);
     }
     if spec.clean_up_commands.as_ref().is_some_and(Vec::is_empty) {
-        return remove_finalizer(
+        return leave_k0s(
+            observed,
             "the host is not cleaned, because spec.cleanUpCommands is an empty list",
             true,
         );
     }
     if spec.provision_job.is_some() || spec.jump_host.is_some() {
         let why = "the host is not cleaned, because spec.provisionJob and spec.jumpHost have no effect in this release yet";
-        return remove_finalizer(why, true);
+        return leave_k0s(observed, why, true);
     }
 
     clean_up(observed)
+}
+
+/// A first controller that was never seen may have founded a cluster. If its Machine went, the next one would found a
+/// second cluster with the same CA (I-6).
+pub(super) fn is_unseen_founder(observed: &Observed) -> bool {
+    observed.machine.as_ref().is_some_and(|machine| machine.of_control_plane)
+        && observed.cluster.is_some_and(|cluster| !cluster.initialized && !cluster.deleting)
+}
+
+fn may_give_up(observed: &Observed) -> bool {
+    observed.remote.spec.effective_clean_up_policy() == CleanUpPolicy::BestEffort
+        && !is_unseen_founder(observed)
+}
+
+/// Ends the deletion although k0s may still run on the host.
+fn leave_k0s(observed: &Observed, why: &str, dirty: bool) -> Step {
+    if !is_unseen_founder(observed) || observed.requested(SKIP_CLEAN_UP) {
+        return remove_finalizer(why, dirty);
+    }
+    let message = format!(
+        "{why}; this first controller may have founded a cluster, and the next one would found a second with the same \
+         CA, so change that setting, or run `k0s stop` and `k0s reset` on the host and then skip the clean-up"
+    );
+    Step::CleanUpFailed {
+        failure: Failure::new(Reason::CleanUpFailed, message),
+        attempts: 0,
+        again: retry::LOOK_AGAIN,
+    }
 }
 
 /// Rule 5.
@@ -86,7 +115,7 @@ fn clean_up(observed: &Observed) -> Step {
             next_clean_up(observed)
         };
     };
-    let best_effort = observed.remote.spec.effective_clean_up_policy() == CleanUpPolicy::BestEffort;
+    let best_effort = may_give_up(observed);
     let most_attempts = match failure.reason {
         Reason::HostBusy => retry::BEST_EFFORT_ATTEMPTS_WHILE_BUSY,
         _ => retry::BEST_EFFORT_ATTEMPTS,
@@ -119,7 +148,7 @@ fn next_clean_up(observed: &Observed) -> Step {
             Step::RecordHostKey { fingerprint: fingerprint.clone() }
         }
         Some(Task { work: Work::Learn, state: State::Failed { failure, at }, failures, .. }) => {
-            let best_effort = observed.remote.spec.effective_clean_up_policy() == CleanUpPolicy::BestEffort;
+            let best_effort = may_give_up(observed);
             match remaining(observed, *failures, *at) {
                 _ if best_effort && *failures >= retry::BEST_EFFORT_ATTEMPTS => give_up(failure),
                 Some(again) => Step::CleanUpFailed { failure: failure.clone(), attempts: *failures, again },

@@ -92,6 +92,8 @@ impl MachineFacts {
 pub struct ClusterFacts {
     /// Its infrastructure is provisioned, so machines may be created.
     pub infrastructure_provisioned: bool,
+    /// Its control plane has answered.
+    pub initialized: bool,
     /// The Cluster as a whole is being deleted.
     pub deleting: bool,
 }
@@ -100,6 +102,7 @@ impl ClusterFacts {
     pub(super) fn of(cluster: &Cluster) -> Self {
         Self {
             infrastructure_provisioned: cluster.infrastructure_provisioned(),
+            initialized: cluster.control_plane_initialized(),
             deleting: cluster.metadata.deletion_timestamp.is_some(),
         }
     }

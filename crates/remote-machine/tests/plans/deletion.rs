@@ -69,6 +69,34 @@ fn r4_best_effort_gives_up_after_three_attempts_and_skip_at_once() {
 }
 
 #[test]
+fn i6_best_effort_does_not_give_up_on_a_first_controller_that_may_have_founded_a_cluster() {
+    for (cluster, gives_up) in
+        [(json!({}), false), (json!({"initialized": true}), true), (json!({"deleting": true}), true)]
+    {
+        let machine = json!({"ofControlPlane": true, "deleting": true});
+        let changes = json!({"remote": {"spec": {"cleanUpPolicy": "BestEffort"}}, "machine": machine, "cluster": cluster});
+        let step = decide(&task(deleting(changes), "CleanUp", failed("ConnectFailed"), 3));
+        assert_eq!(matches!(step, Step::RemoveFinalizer { .. }), gives_up, "{cluster}");
+    }
+}
+
+#[test]
+fn i6_only_a_user_lets_such_a_controller_go_without_a_clean_up() {
+    for spec in [json!({"cleanUpPolicy": "Skip"}), json!({"cleanUpCommands": []})] {
+        let with = |annotations| {
+            let remote = json!({"spec": spec, "metadata": {"annotations": annotations}});
+            deleting(
+                json!({"remote": remote, "machine": {"ofControlPlane": true, "deleting": true}, "cluster": {}}),
+            )
+        };
+        let message = condition(&with(json!({})), "Deleting").2;
+        assert!(message.contains("k0s stop") && message.contains("skip-clean-up"), "{message}");
+        let released = with(json!({"k0smotron.io/skip-clean-up": "true"}));
+        assert!(matches!(decide(&released), Step::RemoveFinalizer { .. }));
+    }
+}
+
+#[test]
 fn with_an_empty_list_of_clean_up_commands_the_host_is_left_as_it_is() {
     let empty = deleting(json!({"remote": {"spec": {"cleanUpCommands": []}}}));
     assert!(matches!(decide(&empty), Step::RemoveFinalizer { .. }));

@@ -80,7 +80,7 @@ async fn patch<K: Kind>(client: Client, name: &str, change: Value) -> kube::Resu
     client.request_text(request.map_err(kube::Error::BuildRequest)?).await.map(drop)
 }
 
-async fn delete<K: Kind>(client: Client, name: &str, uid: &str) -> kube::Result<()> {
+pub(super) async fn delete<K: Kind>(client: Client, name: &str, uid: &str) -> kube::Result<()> {
     let guard = Preconditions { uid: Some(uid.to_owned()), resource_version: None };
     let request = Request::new(K::PATH).delete(name, &DeleteParams::default().preconditions(guard));
     match client.request_text(request.map_err(kube::Error::BuildRequest)?).await {

@@ -1,5 +1,6 @@
-//! The controllers of a workload cluster that runs on hosts: its EtcdMembers, ControlNodes and leases.
+//! The controllers of a workload cluster that runs on hosts: its EtcdMembers, ControlNodes, leases and Plan.
 
+mod autopilot;
 mod leases;
 mod leave;
 mod objects;

@@ -2,10 +2,11 @@
 //! are shortened (H-62).
 
 use jiff::Timestamp;
-use k0s::{ControlNodeFact, MemberFact};
+use k0s::{ControlNodeFact, MemberFact, Signal};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 
+use super::autopilot::{self, Plan};
 use crate::messages::shortened;
 
 /// k0s reports two addresses of a controller.
@@ -38,6 +39,7 @@ macro_rules! kind {
 
 kind!(EtcdMember, "/apis/etcd.k0sproject.io/v1beta1/etcdmembers");
 kind!(ControlNode, "/apis/autopilot.k0sproject.io/v1beta2/controlnodes");
+kind!(Plan, "/apis/autopilot.k0sproject.io/v1beta2/plans");
 kind!(Lease, "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases");
 kind!(Crd, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions");
 
@@ -62,7 +64,7 @@ pub(super) struct Metadata {
     #[serde(default)]
     labels: Labels,
     #[serde(default)]
-    annotations: Annotations,
+    pub(super) annotations: Annotations,
 }
 
 #[derive(Clone, Default, Deserialize)]
@@ -76,9 +78,16 @@ struct Labels {
 }
 
 #[derive(Clone, Default, Deserialize)]
-struct Annotations {
+#[serde(default)]
+pub(super) struct Annotations {
     #[serde(rename = "k0smotron.io/leave")]
     leave: Option<Text>,
+    #[serde(rename = "k0sproject.io/autopilot-signal-data", deserialize_with = "autopilot::signal")]
+    signal: Option<Signal>,
+    #[serde(rename = "k0smotron.io/update-digest")]
+    pub(super) update_digest: Text,
+    #[serde(rename = "k0smotron.io/update-attempt")]
+    pub(super) update_attempt: Text,
 }
 
 #[derive(Clone, Deserialize)]
@@ -164,6 +173,7 @@ impl From<ControlNode> for ControlNodeFact {
                 .collect(),
             version: status.k0s_version.0,
             leave: metadata.annotations.leave.is_some_and(|value| value.0 == "true"),
+            signal: metadata.annotations.signal,
         }
     }
 }

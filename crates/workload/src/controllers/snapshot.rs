@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::time::Instant;
 
-use k0s::{ControlNodeFact, Controllers, MemberFact};
+use k0s::{ControlNodeFact, Controllers, MemberFact, PLAN_NAME, PlanFact};
 use kube::Client;
 use reconcile::clock;
 
+use super::autopilot::Plan;
 use super::leases::Leases;
 use super::objects::{ControlNode, EtcdMember, Kind, Lease};
 use super::requests::{Change, Failure, list};
@@ -22,12 +23,14 @@ pub(super) struct Snapshot {
     pub(super) members: BTreeMap<String, MemberFact>,
     pub(super) control_nodes: BTreeMap<String, ControlNodeFact>,
     pub(super) leases: Leases,
+    plan: Option<PlanFact>,
 }
 
 /// Where watches continue the lists: their resource versions, or `None` for a kind that is not served.
 pub(super) struct Listed {
     pub(super) members: Option<String>,
     pub(super) control_nodes: Option<String>,
+    pub(super) plans: Option<String>,
     pub(super) leases: String,
     /// A field selector that excludes the leases of kubelets, unless there are too many. The leases of controllers have
     /// no label by which they could be selected.
@@ -39,6 +42,12 @@ impl Snapshot {
     /// before its other objects.
     pub(super) async fn list(client: &Client, history: &Leases) -> Result<(Self, Listed), Failure> {
         let mut new = Self::default();
+        // A Plan that has ended sends no more signals, so those that are read after it are complete.
+        let plans = list(client, |one| {
+            new.plan(Change::Applied(one));
+            Ok(())
+        });
+        let plans = plans.await?;
         let members = list(client, |one| new.member(Change::Applied(one))).await?;
         let control_nodes = list(client, |one| new.control_node(Change::Applied(one))).await?;
         let (mut found, mut selector) = (Vec::new(), String::new());
@@ -56,7 +65,7 @@ impl Snapshot {
         new.serves_members = members.is_some();
         new.leases = history.listed(found, now, wall);
         let without_kubelets = (selector.len() <= LONGEST_SELECTOR).then_some(selector);
-        Ok((new, Listed { members, control_nodes, leases, without_kubelets }))
+        Ok((new, Listed { members, control_nodes, plans, leases, without_kubelets }))
     }
 
     pub(super) fn member(&mut self, change: Change<EtcdMember>) -> Result<(), Failure> {
@@ -65,6 +74,14 @@ impl Snapshot {
 
     pub(super) fn control_node(&mut self, change: Change<ControlNode>) -> Result<(), Failure> {
         room(apply(&mut self.control_nodes, change), "ControlNodes")
+    }
+
+    pub(super) fn plan(&mut self, change: Change<Plan>) {
+        match change {
+            Change::Applied(plan) if plan.metadata.name.0 == PLAN_NAME => self.plan = Some(plan.into()),
+            Change::Deleted(name) if name == PLAN_NAME => self.plan = None,
+            Change::Applied(_) | Change::Deleted(_) => {}
+        }
     }
 
     pub(super) fn lease(&mut self, change: Change<Lease>, now: Instant) -> Result<(), Failure> {
@@ -80,6 +97,7 @@ impl Snapshot {
             members: self.serves_members.then(|| self.members.values().cloned().collect()),
             control_nodes: self.control_nodes.values().cloned().collect(),
             leases: self.leases.facts(now),
+            plan: self.plan.clone(),
         }
     }
 }

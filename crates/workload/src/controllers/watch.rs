@@ -10,6 +10,7 @@ use k0s::Controllers;
 use kube::Client;
 use reconcile::clock;
 
+use super::autopilot::Plan;
 use super::leases::Leases;
 use super::objects::{ControlNode, EtcdMember, Kind, Lease};
 use super::requests::{Change, Failure, served, watch};
@@ -81,6 +82,7 @@ enum Event {
     Member(Change<EtcdMember>),
     ControlNode(Change<ControlNode>),
     Lease(Change<Lease>),
+    Plan(Change<Plan>),
     /// A kind that was missing is served now.
     Served,
 }
@@ -138,6 +140,7 @@ impl Follower {
                     self.list_at = self.list_at.or(is_small.then_some(now + SOON));
                 }
                 Some(Event::Lease(change)) => self.snapshot.lease(change, now)?,
+                Some(Event::Plan(change)) => self.snapshot.plan(change),
                 Some(Event::Served) | None => return Ok(()),
             }
             // Watches by name miss the lease of a new controller. The second list is for a lease that comes late.
@@ -170,6 +173,7 @@ impl Follower {
         let others = [
             custom(client, members, "etcdmembers.etcd.k0sproject.io", Event::Member),
             custom(client, nodes, "controlnodes.autopilot.k0sproject.io", Event::ControlNode),
+            custom(client, listed.plans.as_deref(), "plans.autopilot.k0sproject.io", Event::Plan),
         ];
         leases.chain(others).collect()
     }

@@ -48,7 +48,7 @@ fn stops_first(version: &str) -> bool {
 }
 
 impl OnMachines<'_> {
-    async fn until_ready(&self, ready: usize, of: usize) -> Result<()> {
+    pub(super) async fn until_ready(&self, ready: usize, of: usize) -> Result<()> {
         let holds =
             |seen: &Value| seen["status"]["readyReplicas"] == ready && seen["status"]["replicas"] == of;
         self.run
@@ -58,7 +58,7 @@ impl OnMachines<'_> {
     }
 
     /// Moves a time that the manager records on a Machine into the past, so that the test need not wait.
-    async fn backdate(&self, machine: &str, key: &str) -> Result<()> {
+    pub(super) async fn backdate(&self, machine: &str, key: &str) -> Result<()> {
         let recorded =
             |seen: &Value| seen["metadata"]["annotations"][key].as_str()?.parse::<Timestamp>().ok();
         let seen = self.run.until(MACHINE, machine, key, |seen| recorded(seen).is_some()).await?;

@@ -4,14 +4,16 @@ mod configuration;
 mod deletion;
 mod failures;
 mod killed_manager;
+mod repairs;
 mod scaling;
 mod shown;
 mod stale_cache;
 mod state;
+mod updates;
 
 use std::cell::Cell;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use e2e::demo::Demo;
 use e2e::pool::Pool;
 use serde_json::{Value, json};
@@ -19,7 +21,9 @@ use serde_json::{Value, json};
 use crate::support::{CONTROL_PLANE, TestRun, WITHOUT_NODES};
 
 pub use killed_manager::a_manager_that_is_killed_again_and_again_loses_no_member;
+pub use repairs::lost_hosts_are_replaced_and_a_lost_quorum_is_recovered;
 pub use stale_cache::a_cache_that_is_behind_causes_no_duplicate_and_keeps_the_finalizer;
+pub use updates::a_control_plane_is_updated_in_place_and_replaced_while_a_client_writes;
 
 /// The name of the Cluster and its control plane, with which the names of all other objects begin.
 const NAME: &str = "metal";
@@ -43,7 +47,7 @@ impl<'a> OnMachines<'a> {
         // One for each controller, and one for the worker.
         let hosts = if testbed::is_long_run() { 6 } else { 4 };
         let pool = Self::pool(run, hosts, configuration::JOIN_PORT).await?;
-        pool.import_images(&run.bed).await?;
+        pool.import_images(&run.bed.k0s).await?;
         let this = Self::apply(run, pool, configuration::customize)?;
         this.explain_failure(Box::pin(this.first_steps())).await?;
         Ok(this)
@@ -51,13 +55,23 @@ impl<'a> OnMachines<'a> {
 
     /// Applies the template with one controller that has no kubelet, and no worker.
     async fn without_kubelets(run: &'a TestRun, hosts: usize) -> Result<Self> {
-        Self::apply(run, Self::pool(run, hosts, e2e::pool::JOIN_PORT).await?, |mut objects| {
+        let pool = Self::pool(run, hosts, e2e::pool::JOIN_PORT).await?;
+        Self::without_workers(run, pool, |spec| {
+            spec["replicas"] = json!(1);
+            spec["k0sConfigSpec"]["args"] = json!([WITHOUT_NODES]);
+            // A failed join is left to the user, who gets a message.
+            spec["remediation"] = json!({});
+        })
+    }
+
+    /// Applies the template without its MachineDeployment, after `edit` has changed the spec of the control plane.
+    fn without_workers(run: &'a TestRun, pool: Pool, edit: impl Fn(&mut Value)) -> Result<Self> {
+        Self::apply(run, pool, |mut objects| {
+            objects.retain(|one| !state::name(one).ends_with("-workers"));
             objects
-                .retain(|one| one["kind"] != "MachineDeployment" && one["kind"] != "K0sWorkerConfigTemplate");
-            for object in objects.iter_mut().filter(|one| one["kind"] == "K0sControlPlane") {
-                object["spec"]["replicas"] = json!(1);
-                object["spec"]["k0sConfigSpec"]["args"] = json!([WITHOUT_NODES]);
-            }
+                .iter_mut()
+                .filter(|one| one["kind"] == "K0sControlPlane")
+                .for_each(|one| edit(&mut one["spec"]));
             objects
         })
     }
@@ -68,7 +82,7 @@ impl<'a> OnMachines<'a> {
     }
 
     /// Applies the template, after `edit` has changed its objects.
-    fn apply(run: &'a TestRun, pool: Pool, edit: fn(Vec<Value>) -> Vec<Value>) -> Result<Self> {
+    fn apply(run: &'a TestRun, pool: Pool, edit: impl Fn(Vec<Value>) -> Vec<Value>) -> Result<Self> {
         let demo = Demo { name: NAME.into(), namespace: run.namespace.into() };
         let mut objects = edit(pool.cluster(&run.bed, &demo)?);
         let spare = objects.split_off(objects.len() - pool.hosts.len().saturating_sub(4));
@@ -120,12 +134,7 @@ impl<'a> OnMachines<'a> {
             self.observed("shrank to three controllers", self.scale(3)).await?;
         }
         self.observed("shrank to one controller", self.scale(1)).await?;
-        let samples = self.samples.get();
-        ensure!(samples > 0, "no Machine was seen joining or leaving");
-        self.log(&format!(
-            "kubectl and clusterctl said which Machine is handled and why in all {samples} samples"
-        ));
-        Ok(())
+        self.samples_were_taken()
     }
 
     fn log(&self, text: &str) {

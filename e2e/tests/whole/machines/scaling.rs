@@ -19,11 +19,20 @@ const LONGEST_REACTION: f64 = 15.0;
 impl OnMachines<'_> {
     /// Makes a change while a client writes and a user watches.
     pub(super) async fn observed(&self, what: &str, change: impl Future<Output = Result<()>>) -> Result<()> {
+        self.observed_with_gaps_of(LONGEST_GAP, what, change).await
+    }
+
+    pub(super) async fn observed_with_gaps_of(
+        &self,
+        seconds: f64,
+        what: &str,
+        change: impl Future<Output = Result<()>>,
+    ) -> Result<()> {
         let writer = Writer::start(self.run, NAME).await?;
         self.users_see_which_machine_is_handled(Box::pin(change)).await?;
         let (written, gap) = writer.stop(self.run, NAME).await?;
         self.log(&format!("{what}; {written} acknowledged writes, none lost; longest gap {gap:.1} s"));
-        ensure!(gap <= LONGEST_GAP, "{what}: {gap:.1} s without an acknowledged write");
+        ensure!(gap <= seconds, "{what}: {gap:.1} s without an acknowledged write");
         Ok(())
     }
 
@@ -70,20 +79,22 @@ impl OnMachines<'_> {
         .await
     }
 
+    /// Returns only if fewer members vote and are not asked to leave.
+    pub(super) async fn always_vote(&self, count: usize) -> Result<()> {
+        loop {
+            let members = self.items(MEMBERS).await?;
+            let staying =
+                members.iter().filter(|one| condition(one, "Joined") && one["spec"]["leave"] != true);
+            ensure!(staying.count() >= count, "fewer than {count} members stay: {members:#?}");
+            tokio::time::sleep(std::time::Duration::from_millis(500)).await;
+        }
+    }
+
     /// The second one stays a voter until the replacement of the first has joined, and says so.
     pub(super) async fn the_leader_and_another_deleted_machine_leave_in_turn(&self) -> Result<()> {
         let (leader, machines) = (self.leader().await?, self.controllers().await?);
         let other = machines.iter().map(name).find(|one| *one != leader).context("no other controller")?;
         self.log(&format!("the Machines of the leader {leader} and of {other} are deleted"));
-        let two_always_vote = async {
-            loop {
-                let members = self.items(MEMBERS).await?;
-                let staying =
-                    members.iter().filter(|one| condition(one, "Joined") && one["spec"]["leave"] != true);
-                ensure!(staying.count() >= 2, "fewer than two members stay: {members:#?}");
-                tokio::time::sleep(std::time::Duration::from_millis(500)).await;
-            }
-        };
         let held =
             self.run.until_condition(CONTROL_PLANE, NAME, "Reconciled", "WaitingForJoin", &["is held"]);
         let deleted = async {
@@ -91,7 +102,7 @@ impl OnMachines<'_> {
         };
         let (why, (), ()) = tokio::select! {
             deleted = deleted => deleted?,
-            failure = two_always_vote => return failure,
+            failure = self.always_vote(2) => return failure,
         };
         self.log(&format!("one of them stayed until a replacement had joined: {why}"));
         self.until_controllers(3).await

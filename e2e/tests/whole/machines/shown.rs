@@ -52,6 +52,15 @@ impl OnMachines<'_> {
         }
     }
 
+    pub(super) fn samples_were_taken(&self) -> Result<()> {
+        let samples = self.samples.get();
+        ensure!(samples > 0, "no Machine was seen joining or leaving");
+        self.log(&format!(
+            "kubectl and clusterctl said which Machine is handled and why in all {samples} samples"
+        ));
+        Ok(())
+    }
+
     /// Returns only if it fails.
     async fn sample(&self) -> Result<()> {
         loop {
@@ -67,7 +76,8 @@ impl OnMachines<'_> {
             }
             ensure!(explains(&table, &handled), "kubectl explains none of {handled:?}:\n{table}");
             // The tree lists all Machines anyway, so only the conditions of the control plane count.
-            let below = tree.lines().skip_while(|line| !line.contains("K0sControlPlane default/")).skip(1);
+            let heading = format!("K0sControlPlane {}/", self.run.namespace);
+            let below = tree.lines().skip_while(|line| !line.contains(&heading)).skip(1);
             let conditions: Vec<_> = below.take_while(|line| !line.contains("─Machine ")).collect();
             ensure!(
                 explains(&conditions.join(" "), &handled),
@@ -86,8 +96,16 @@ impl OnMachines<'_> {
 
     async fn describe(&self) -> Result<String> {
         let state = self.run.bed.cluster.state().to_owned();
-        let args =
-            ["describe", "cluster", NAME, "-n", "default", "--show-conditions", "all", "--grouping=false"];
+        let args = [
+            "describe",
+            "cluster",
+            NAME,
+            "-n",
+            self.run.namespace,
+            "--show-conditions",
+            "all",
+            "--grouping=false",
+        ];
         tokio::task::spawn_blocking(move || clusterctl(&Cluster::attach(&state)?, &args)).await?
     }
 }

@@ -2,8 +2,8 @@
 
 use k0s::LeaveLevel::{self, L1, L3};
 
-use super::history::Incident::{self, *};
 use super::history::{End, History};
+use super::incidents::Incident::{self, *};
 use super::world::Host::*;
 
 fn settles(level: LeaveLevel, replicas: usize, settled: usize, incidents: &[Incident]) {

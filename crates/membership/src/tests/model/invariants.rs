@@ -2,6 +2,7 @@
 
 use k0s::{LeaveLevel, quorum};
 
+use super::shown::LOST_AFTER;
 use super::world::{Etcd, Host, Node, World};
 use crate::Step;
 
@@ -19,6 +20,9 @@ pub enum Broken {
     /// The host of a member was released.
     Hook,
     Finalizer,
+    /// A Machine was deleted or updated although nothing called for that.
+    Needless,
+    ForeignPlan,
     /// The desired state was not reached.
     Progress,
 }
@@ -32,7 +36,7 @@ impl World {
         let node = |name: &str| self.nodes.iter().find(|node| node.name == name);
         match step {
             Step::Create(name) => {
-                require(self.count(Node::is_active) < self.replicas, Broken::Duplicate)?;
+                require(self.has_room(), Broken::Duplicate)?;
                 require(self.parts.iter().all(|part| Some(part) == name.as_ref()), Broken::Duplicate)?;
                 require(self.initialized || self.nodes.is_empty(), Broken::SecondCluster)?;
                 require(self.count(|node| node.is_joining() || node.is_asked()) == 0, Broken::OneAtATime)?;
@@ -43,11 +47,40 @@ impl World {
                 require(!self.initialized && self.count(Node::serves) == 0, Broken::SecondCluster)
             }
             Step::Delete(_) => require(self.count(Node::is_active) > self.replicas, Broken::Size),
+            Step::Replace(name) => node(name).map_or(Ok(()), |node| {
+                require(self.is_outdated(node) && !self.spec.paused, Broken::Needless)?;
+                let staying = self.count(|node| node.runs() && node.is_active());
+                require(
+                    !node.runs() || !self.initialized || (self.deletes_first() && staying >= self.replicas),
+                    Broken::Size,
+                )
+            }),
+            Step::Remediate(name, _) => node(name).map_or(Ok(()), |node| self.allows_remediation(node)),
+            Step::RemoveMember(name) => require(
+                node(name).is_none_or(|node| !node.runs() && !node.machine.is_some_and(|it| it.hook)),
+                Broken::Needless,
+            ),
+            Step::Forget(name) => {
+                require(node(name).is_none_or(|node| node.etcd == Etcd::Removed), Broken::Hook)
+            }
+            Step::StartUpdate(_) => {
+                require(self.plan.as_ref().is_none_or(|plan| plan.ours), Broken::ForeignPlan)?;
+                require(!self.spec.paused, Broken::Needless)?;
+                require(self.count(|node| node.etcd == Etcd::Voter && !node.runs()) == 0, Broken::Quorum)?;
+                let busy = self.count(|node| node.is_joining() || node.is_asked() || self.will_restart(node));
+                require(busy == 0, Broken::OneAtATime)
+            }
+            Step::CancelUpdate => {
+                require(self.plan.as_ref().is_some_and(|plan| plan.ours), Broken::ForeignPlan)
+            }
             Step::AskToLeave(name) => node(name).map_or(Ok(()), |leaver| self.allows_leave(leaver)),
             Step::Release(name) | Step::CleanUp(name) => node(name).map_or(Ok(()), |node| {
                 let member = node.etcd == Etcd::Voter
                     || (node.etcd == Etcd::Requested && !self.dangling.contains(name));
-                require(!member || !self.initialized, Broken::Hook)
+                require(
+                    !member || !self.initialized || node.machine.is_some_and(|it| it.skip_leave),
+                    Broken::Hook,
+                )
             }),
             Step::RemoveFinalizer => {
                 require(self.count(|node| node.machine.is_some()) == 0, Broken::Finalizer)
@@ -56,21 +89,60 @@ impl World {
         }
     }
 
+    /// A rollout has one Machine more than desired, or none if it deletes first.
+    fn has_room(&self) -> bool {
+        let active = self.count(Node::is_active);
+        if self.deletes_first() {
+            let is_retiring = |node: &Node| {
+                let is_recent = |deleted| self.now - deleted < 30 * 60;
+                self.is_outdated(node)
+                    && node.machine.is_some_and(|it| {
+                        !it.hook && it.unhealthy_since.is_none() && it.deleted.is_some_and(is_recent)
+                    })
+            };
+            return active + self.count(is_retiring) < self.replicas;
+        }
+        let rolls = !self.spec.paused && self.count(|node| node.is_active() && self.is_outdated(node)) > 0;
+        active < self.replicas || (rolls && self.count(|node| node.machine.is_some()) == self.replicas)
+    }
+
+    fn allows_remediation(&self, node: &Node) -> Result<(), Broken> {
+        let is_lost = self.spec.replaces_lost_hosts
+            && !node.runs()
+            && (node.etcd != Etcd::Voter || node.renewed.is_none_or(|at| self.now - at >= 60))
+            && node
+                .machine
+                .is_some_and(|it| it.unhealthy_since.is_none_or(|at| self.now - at >= LOST_AFTER.as_secs()));
+        require(
+            is_lost || node.machine.is_some_and(|it| it.mark.is_some() || it.host_gone),
+            Broken::Needless,
+        )?;
+        let staying = self.count(|node| node.runs() && node.is_active());
+        require(!node.runs() || !self.initialized || staying >= self.replicas.max(2), Broken::Size)
+    }
+
+    /// A signal that has not been answered for ten minutes is no promise any more.
+    fn will_restart(&self, node: &Node) -> bool {
+        node.etcd == Etcd::Voter && node.is_updating() && node.update.is_some_and(|it| self.now - it.at < 600)
+    }
+
     fn allows_leave(&self, leaver: &Node) -> Result<(), Broken> {
         if leaver.etcd == Etcd::Removed {
             return Ok(());
         }
-        require(self.survives_without(leaver), Broken::Quorum)?;
+        let restarting =
+            self.count(|node| node.serves() && self.will_restart(node) && node.name != leaver.name);
+        require(self.survives_without(leaver, restarting), Broken::Quorum)?;
         require(self.count(|node| node.is_asked() && node.name != leaver.name) == 0, Broken::OneAtATime)?;
         if leaver.host == Host::Running {
-            require(self.count(Node::is_joining) == 0, Broken::OneAtATime)?;
+            require(self.count(Node::is_joining) == 0 && !self.plan_runs(), Broken::OneAtATime)?;
             require(self.count(Node::serves) >= self.replicas, Broken::Size)?;
         }
         Ok(())
     }
 
-    fn survives_without(&self, leaver: &Node) -> bool {
-        let remaining = self.count(|node| node.serves() && node.name != leaver.name);
+    fn survives_without(&self, leaver: &Node, restarting: usize) -> bool {
+        let remaining = self.count(|node| node.serves() && node.name != leaver.name) - restarting;
         let stops_first = self.level == LeaveLevel::L2 && leaver.host == Host::Running;
         remaining >= quorum(self.voters().saturating_sub(usize::from(!stops_first)))
     }
@@ -82,6 +154,6 @@ impl World {
                 && node.object.is_some_and(|it| !it.stopping)
                 && node.machine.is_some_and(|it| it.hook)
         };
-        require(self.count(|node| revocable(node) && !self.survives_without(node)) == 0, Broken::Quorum)
+        require(self.count(|node| revocable(node) && !self.survives_without(node, 0)) == 0, Broken::Quorum)
     }
 }

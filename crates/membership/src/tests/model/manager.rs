@@ -5,8 +5,8 @@ use k0s::Liveness;
 use super::invariants::Broken;
 use super::planted_bugs::Bug;
 use super::shown::time;
-use super::world::{Host, Machine, Object, World};
-use crate::{Facts, Record, Step, decide};
+use super::world::{Machine, Object, World};
+use crate::{Facts, Record, Remediation, Step, decide};
 
 #[derive(Default)]
 pub struct Manager {
@@ -19,8 +19,6 @@ pub struct Manager {
     pub started: bool,
     /// The members that it has ever asked to leave. Only a planted bug looks at them.
     pub asked: Vec<String>,
-    /// The first of those whose host was destroyed.
-    pub first_lost: Option<String>,
 }
 
 impl Manager {
@@ -71,9 +69,6 @@ impl Manager {
         let now = world.now;
         if let Step::AskToLeave(name) = step {
             self.asked.push(name.clone());
-            if world.node(name).is_some_and(|node| node.host == Host::Destroyed) {
-                self.first_lost.get_or_insert_with(|| name.clone());
-            }
         }
         match step {
             _ if writes == 0 => {}
@@ -93,7 +88,11 @@ impl Manager {
                 world.parts.retain(|part| part != name);
                 world.creating.take_if(|_| writes > 1);
             }
-            Step::EndCreation => world.creating = None,
+            Step::EndCreation | Step::EndRemediation if self.bug == Some(Bug::RemediationRecordStays) => {
+                world.creating = None;
+            }
+            Step::EndCreation => (world.creating, world.remediation) = (None, None),
+            Step::EndRemediation => world.remediation = None,
             Step::ReleaseInitLock => world.init_lock = None,
             Step::RecordJoining(name) => machine(world, name, |it| it.record = Record::Joining(time(now))),
             Step::RecordJoined(name) => {
@@ -103,15 +102,31 @@ impl Manager {
             Step::RecordLeft(name) => machine(world, name, |it| it.record = Record::Left),
             Step::RecordDangling(name) => world.dangling.push(name.clone()),
             Step::ClearDangling => (world.dangling, world.retry_join) = (Vec::new(), false),
-            Step::Delete(name) => machine(world, name, |it| it.deleted = Some(now)),
-            Step::AskToLeave(name) => object(world, name, |it| it.leave = true),
+            Step::RecordUnhealthy(name) => machine(world, name, |it| it.unhealthy_since = Some(now)),
+            Step::RecordHealthy(name) => machine(world, name, |it| it.unhealthy_since = None),
+            Step::RecordVersion(name) => {
+                let version = world.node(name).and_then(|node| node.control_node).unwrap();
+                machine(world, name, |it| it.version = version);
+            }
+            Step::Delete(name) | Step::Replace(name) => machine(world, name, |it| it.deleted = Some(now)),
+            Step::Remediate(name, retries) => {
+                world.remediation = Some(Remediation { at: time(now), retries: *retries });
+                machine(world, name, |it| it.deleted = (writes > 1).then_some(now));
+            }
+            Step::StartUpdate(attempt) => {
+                world.now += 1;
+                world.plan = (writes > 1).then(|| world.new_plan(true, *attempt));
+            }
+            Step::CancelUpdate => world.plan = None,
+            Step::AskToLeave(name) | Step::RemoveMember(name) => object(world, name, |it| it.leave = true),
             Step::WithdrawLeave(name, _) => object(world, name, |it| it.leave = false),
-            Step::CleanUp(name) => {
+            Step::CleanUp(name) | Step::Forget(name) => {
                 if let Some(node) = world.node(name) {
                     node.object = None;
                     node.renewed.take_if(|_| writes > 1);
+                    node.control_node.take_if(|_| writes > 2);
                 }
-                machine(world, name, |it| it.hook = writes <= 2);
+                machine(world, name, |it| it.hook = writes <= 3);
             }
             Step::Release(name) => machine(world, name, |it| it.hook = false),
             Step::DeleteAll => {

@@ -1,8 +1,11 @@
 //! A model of a control plane, in which random things happen while the steps of [`crate::decide`] are carried out. It
 //! knows the truth, and shows only what k0s shows.
 
+mod advice;
+mod autopilot;
 mod found;
 mod history;
+mod incidents;
 mod invariants;
 mod manager;
 mod planted_bugs;

@@ -27,14 +27,23 @@ pub enum Bug {
     HeldMachineBlocksDeadOne,
     EndlessCleanUpBlocksReplacement,
     FailedStatusMeansUnhealthy,
-    FirstRepairNeverEnds,
+    RemediationRecordStays,
     CacheReleasesFinalizer,
     UncachedHostMeansNoHost,
     SilentWatchMeansStale,
+    UncachedHostIsGone,
+    OutdatedGoesBeforeReplacementJoins,
+    DeleteFirstDoesNotWait,
+    PauseIsIgnored,
+    ForeignPlanCountsAsOurs,
+    PlanIsNotSeen,
+    SignalEndsWithItsPlan,
+    FailedPlanStays,
+    OrphansStay,
 }
 
 /// Each bug, and a promise that it must be seen to break.
-pub const BUGS: [(Bug, Broken); 23] = [
+pub const BUGS: [(Bug, Broken); 32] = [
     (Bug::QuorumOfTheLiving, Broken::Quorum),
     (Bug::JoinerIsNotSeen, Broken::OneAtATime),
     (Bug::StaleLeaseMeansNoMember, Broken::Hook),
@@ -54,10 +63,19 @@ pub const BUGS: [(Bug, Broken); 23] = [
     (Bug::HeldMachineBlocksDeadOne, Broken::Progress),
     (Bug::EndlessCleanUpBlocksReplacement, Broken::Progress),
     (Bug::FailedStatusMeansUnhealthy, Broken::Progress),
-    (Bug::FirstRepairNeverEnds, Broken::Progress),
+    (Bug::RemediationRecordStays, Broken::Progress),
     (Bug::CacheReleasesFinalizer, Broken::Finalizer),
     (Bug::UncachedHostMeansNoHost, Broken::Hook),
     (Bug::SilentWatchMeansStale, Broken::Size),
+    (Bug::UncachedHostIsGone, Broken::Needless),
+    (Bug::OutdatedGoesBeforeReplacementJoins, Broken::Size),
+    (Bug::DeleteFirstDoesNotWait, Broken::Duplicate),
+    (Bug::PauseIsIgnored, Broken::Needless),
+    (Bug::ForeignPlanCountsAsOurs, Broken::ForeignPlan),
+    (Bug::PlanIsNotSeen, Broken::OneAtATime),
+    (Bug::SignalEndsWithItsPlan, Broken::OneAtATime),
+    (Bug::FailedPlanStays, Broken::Progress),
+    (Bug::OrphansStay, Broken::Progress),
 ];
 
 impl Bug {
@@ -65,9 +83,9 @@ impl Bug {
         self == Self::NoLiveReads || (self == Self::CacheReleasesFinalizer && *step == Step::RemoveFinalizer)
     }
 
-    /// Each kind has its own watch, and with this bug only that of infrastructure machines is behind.
+    /// Each kind has its own watch, and with these bugs only that of infrastructure machines is behind.
     pub fn sees_current_machines(self) -> bool {
-        self == Self::UncachedHostMeansNoHost
+        matches!(self, Self::UncachedHostMeansNoHost | Self::UncachedHostIsGone)
     }
 
     pub fn decide(self, mut facts: Facts, manager: &Manager) -> Step {
@@ -108,11 +126,24 @@ impl Bug {
             {
                 Step::Wait(Cause::Replacement)
             }
-            (Self::FirstRepairNeverEnds, Step::AskToLeave(name))
-                if names(&facts, |one| one.is_dead() && one.is_deleting()).contains(&name)
-                    && manager.first_lost.as_ref().is_some_and(|first| *first != name) =>
-            {
+            (Self::RemediationRecordStays, Step::Remediate(..)) if facts.remediation.is_some() => {
                 Step::Wait(Cause::Replacement)
+            }
+            (Self::RemediationRecordStays, Step::EndRemediation) => Step::Settled,
+            (Self::OutdatedGoesBeforeReplacementJoins, Step::Create(name)) => {
+                names(&facts, |one| one.machine.outdated && !one.is_deleting())
+                    .pop()
+                    .map_or(Step::Create(name), Step::Replace)
+            }
+            (Self::DeleteFirstDoesNotWait, Step::Wait(Cause::Deleting(_)))
+                if short && facts.initialized && !facts.deleting =>
+            {
+                Step::Create(facts.creating.map(|creating| creating.name))
+            }
+            (Self::FailedPlanStays, Step::StartUpdate(_))
+                if facts.own_plan().is_some_and(|it| it.state == "ApplyFailed") =>
+            {
+                Step::Wait(Cause::PlanRuns)
             }
             (_, step) => step,
         }
@@ -162,6 +193,25 @@ impl Bug {
                     lease.liveness = Liveness::Stale;
                 }
             }
+            Self::UncachedHostIsGone => {
+                if let Some(stale) = &manager.stale {
+                    let is_cached = |name: &str| stale.machines.iter().any(|it| it.name == name);
+                    facts.machines.iter_mut().for_each(|it| it.host_gone |= !is_cached(&it.name));
+                }
+            }
+            Self::PauseIsIgnored => facts.hold = None,
+            Self::ForeignPlanCountsAsOurs => facts.plan_prefix.clear(),
+            Self::PlanIsNotSeen if facts.own_plan().is_some() => {
+                facts.update = None;
+                facts.machines.iter_mut().for_each(|it| it.behind = false);
+                facts.workload.iter_mut().for_each(|shown| shown.plan = None);
+            }
+            Self::SignalEndsWithItsPlan => {
+                for shown in facts.workload.iter_mut().filter(|shown| shown.plan.is_none()) {
+                    shown.control_nodes.iter_mut().for_each(|node| node.signal = None);
+                }
+            }
+            Self::OrphansStay => facts.former_names.clear(),
             _ => {}
         }
     }

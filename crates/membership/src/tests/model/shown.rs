@@ -1,10 +1,36 @@
 //! What the APIs show of the truth.
 
-use jiff::Timestamp;
-use k0s::{CONTROLLER_LEASE_PREFIX, Controllers, LEADER_LEASE, LeaseFact, Liveness, MemberFact};
+use jiff::{SignedDuration, Timestamp};
+use k0s::{
+    CONTROLLER_LEASE_PREFIX, ControlNodeFact, Controllers, LEADER_LEASE, LeaseFact, Liveness, MemberFact,
+    PlanFact, Signal,
+};
 
-use super::world::{Host, Node, World};
-use crate::{Creating, Deletion, Facts, MachineFact, Storage};
+use super::autopilot::Plan;
+use super::world::{Host, Node, Strategy, World};
+use crate::{Cause, Creating, Deletion, Facts, Limits, MachineFact, Storage};
+
+pub const LOST_AFTER: SignedDuration = SignedDuration::from_mins(2);
+
+fn digest(version: u8, url: u8) -> String {
+    [char::from(version), char::from(url)].iter().collect()
+}
+
+fn plan(plan: &Plan) -> PlanFact {
+    PlanFact {
+        id: if plan.ours { "ours" } else { "theirs" }.into(),
+        started: time(plan.started),
+        digest: digest(plan.version, plan.url),
+        attempt: plan.attempt,
+        state: plan
+            .succeeded
+            .map_or("", |succeeded| if succeeded { "Completed" } else { "ApplyFailed" })
+            .into(),
+        targets_controllers: true,
+        controllers: vec![Default::default(); plan.targets.len()],
+        ..PlanFact::default()
+    }
+}
 
 pub fn time(seconds: i64) -> Timestamp {
     Timestamp::from_second(seconds).unwrap()
@@ -12,7 +38,9 @@ pub fn time(seconds: i64) -> Timestamp {
 
 impl World {
     pub fn facts(&self) -> Facts {
-        let creating = self.creating.clone();
+        let (creating, spec) = (self.creating.clone(), self.spec);
+        let is_orphan =
+            |node: &&Node| node.machine.is_none() && (node.object.is_some() || node.control_node.is_some());
         Facts {
             now: time(self.now),
             replicas: Some(self.replicas),
@@ -25,6 +53,22 @@ impl World {
                 .map(|(name, generation)| Creating { name, obsolete: generation != self.generation }),
             dangling: self.dangling.clone(),
             retry_join: self.retry_join,
+            strategy: match spec.strategy {
+                Strategy::InPlace | Strategy::Recreate => crate::Strategy::CreateFirst,
+                Strategy::DeleteFirst => crate::Strategy::DeleteFirst,
+            },
+            hold: spec.paused.then_some(Cause::RolloutPaused),
+            new_level: Some(self.level),
+            update: (spec.strategy == Strategy::InPlace).then(|| digest(spec.version, spec.url)),
+            plan_prefix: "ours".into(),
+            limits: Limits {
+                lost_after: spec.replaces_lost_hosts.then_some(LOST_AFTER),
+                max_retry: Some(2),
+                retry_period: SignedDuration::from_mins(1),
+                min_healthy: SignedDuration::from_hours(1),
+            },
+            remediation: self.remediation,
+            former_names: self.nodes.iter().filter(is_orphan).map(|node| node.name.clone()).collect(),
             machines: self.nodes.iter().filter_map(|node| self.machine(node)).collect(),
             workload: (self.works() && !self.partitioned).then(|| self.controllers()),
         }
@@ -42,7 +86,15 @@ impl World {
             addresses: Vec::new(),
             level: self.level,
             node_unready: false,
-            outdated: false,
+            outdated: self.is_outdated(node),
+            behind: self.spec.strategy == Strategy::InPlace && machine.version != self.spec.version,
+            updated: node.control_node.is_some_and(|version| version != machine.version),
+            host_gone: machine.host_gone,
+            host_stops: false,
+            unhealthy_since: machine.unhealthy_since.map(time),
+            mark: machine.mark,
+            skip_remediation: false,
+            replaces: machine.replaces,
             delete_first: false,
             skip_leave: machine.skip_leave,
             paused: false,
@@ -74,10 +126,22 @@ impl World {
             };
             Some(lease([CONTROLLER_LEASE_PREFIX, &node.name].concat(), liveness))
         };
+        let control_node = |node: &Node| {
+            let signal = node
+                .update
+                .filter(|_| node.is_updating())
+                .map(|it| Signal { at: time(it.at), ..Signal::default() });
+            node.control_node.map(|_| ControlNodeFact {
+                name: node.name.clone(),
+                signal,
+                ..ControlNodeFact::default()
+            })
+        };
         let leader = lease(LEADER_LEASE.into(), Liveness::Fresh);
         Controllers {
             members: Some(self.nodes.iter().filter_map(member).collect()),
-            control_nodes: Vec::new(),
+            control_nodes: self.nodes.iter().filter_map(control_node).collect(),
+            plan: self.plan.as_ref().map(plan),
             leases: self.nodes.iter().filter_map(of_node).chain([leader]).collect(),
         }
     }

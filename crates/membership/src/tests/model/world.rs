@@ -2,7 +2,8 @@
 
 use k0s::{LeaveLevel, quorum};
 
-use crate::Record;
+use super::autopilot::{Plan, Update};
+use crate::{Mark, Record, Remediation};
 
 /// Seconds between two reconciles.
 pub const TICK: i64 = 30;
@@ -31,6 +32,26 @@ pub enum Host {
     Destroyed,
 }
 
+/// `updateStrategy`.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Strategy {
+    InPlace,
+    Recreate,
+    DeleteFirst,
+}
+
+/// What users want besides the number of replicas. Arguments, versions and URLs are only counted.
+#[derive(Clone, Copy, Debug)]
+pub struct Spec {
+    pub arguments: u8,
+    pub version: u8,
+    /// k0s can be downloaded from those with an even number.
+    pub url: u8,
+    pub strategy: Strategy,
+    pub paused: bool,
+    pub replaces_lost_hosts: bool,
+}
+
 #[derive(Clone, Copy, Debug)]
 pub struct Machine {
     pub deleted: Option<i64>,
@@ -38,6 +59,13 @@ pub struct Machine {
     pub hook: bool,
     pub skip_leave: bool,
     pub record: Record,
+    pub arguments: u8,
+    pub version: u8,
+    pub mark: Option<Mark>,
+    /// Its infrastructure machine is being deleted.
+    pub host_gone: bool,
+    pub unhealthy_since: Option<i64>,
+    pub replaces: Option<Remediation>,
 }
 
 /// An EtcdMember.
@@ -51,6 +79,7 @@ pub struct Object {
 }
 
 #[derive(Clone, Debug)]
+#[allow(clippy::struct_field_names, reason = "ControlNode is the name of a kind")]
 pub struct Node {
     pub name: String,
     pub machine: Option<Machine>,
@@ -60,11 +89,20 @@ pub struct Node {
     /// When its lease was renewed last.
     pub renewed: Option<i64>,
     pub founder: bool,
+    /// The version of k0s on its host.
+    pub version: u8,
+    /// The version in its ControlNode.
+    pub control_node: Option<u8>,
+    pub update: Option<Update>,
 }
 
 impl Node {
     pub fn serves(&self) -> bool {
         self.etcd == Etcd::Voter && matches!(self.host, Host::Running | Host::OnlyEtcd)
+    }
+
+    pub fn runs(&self) -> bool {
+        self.etcd == Etcd::Voter && self.host == Host::Running
     }
 
     pub fn is_active(&self) -> bool {
@@ -97,7 +135,7 @@ impl Node {
         if matches!(self.host, Host::Running | Host::OnlyEtcd | Host::Off) && self.etcd != Etcd::Requested {
             self.host = Host::Running;
             if self.etcd == Etcd::Voter {
-                self.object = Some(Object::default());
+                (self.object, self.control_node) = (Some(Object::default()), Some(self.version));
             }
         }
     }
@@ -108,7 +146,10 @@ pub struct World {
     pub now: i64,
     pub level: LeaveLevel,
     pub replicas: usize,
+    pub spec: Spec,
     pub generation: u32,
+    pub plan: Option<Plan>,
+    pub remediation: Option<Remediation>,
     pub nodes: Vec<Node>,
     pub initialized: bool,
     pub init_lock: Option<String>,
@@ -130,7 +171,17 @@ impl World {
             now: 1000,
             level,
             replicas,
+            spec: Spec {
+                arguments: 0,
+                version: 0,
+                url: 0,
+                strategy: Strategy::InPlace,
+                paused: false,
+                replaces_lost_hosts: false,
+            },
             generation: 0,
+            plan: None,
+            remediation: None,
             nodes: Vec::new(),
             initialized: settled > 0,
             init_lock: None,
@@ -160,9 +211,44 @@ impl World {
     }
 
     pub fn add(&mut self, name: String, record: Record) {
-        let machine = Some(Machine { deleted: None, drained: false, hook: true, skip_leave: false, record });
-        let (host, etcd) = (Host::Waiting, Etcd::Stranger);
-        self.nodes.push(Node { name, machine, host, etcd, object: None, renewed: None, founder: false });
+        let Spec { arguments, version, .. } = self.spec;
+        let machine = Machine {
+            deleted: None,
+            drained: false,
+            hook: true,
+            skip_leave: false,
+            record,
+            arguments,
+            version,
+            mark: None,
+            host_gone: false,
+            unhealthy_since: None,
+            replaces: self.remediation,
+        };
+        self.nodes.push(Node {
+            name,
+            machine: Some(machine),
+            host: Host::Waiting,
+            etcd: Etcd::Stranger,
+            object: None,
+            renewed: None,
+            founder: false,
+            version,
+            control_node: None,
+            update: None,
+        });
+    }
+
+    /// Whether only a new Machine would be as the spec says.
+    pub fn is_outdated(&self, node: &Node) -> bool {
+        node.machine.is_some_and(|it| {
+            it.arguments != self.spec.arguments
+                || (it.version != self.spec.version && self.spec.strategy != Strategy::InPlace)
+        })
+    }
+
+    pub fn deletes_first(&self) -> bool {
+        self.spec.strategy == Strategy::DeleteFirst && self.replicas >= 3
     }
 
     pub fn node(&mut self, name: &str) -> Option<&mut Node> {
@@ -188,16 +274,20 @@ impl World {
     /// Everybody takes one step, except the nodes whose bit is set in `slow`.
     pub fn tick(&mut self, slow: u8) {
         self.now += TICK;
+        self.carry_out_plan();
         for at in (0..self.nodes.len()).filter(|at| slow >> (at % 8) & 1 == 0) {
             self.join(at);
+            self.update(at);
             self.leave(at);
             self.tear_down(at);
         }
         for node in self.nodes.iter_mut().filter(|node| node.serves() && node.host == Host::Running) {
             node.renewed = Some(self.now);
         }
-        self.nodes
-            .retain(|node| node.machine.is_some() || matches!(node.etcd, Etcd::Requested | Etcd::Voter));
+        self.nodes.retain(|node| {
+            let has_objects = node.object.is_some() || node.control_node.is_some();
+            node.machine.is_some() || has_objects || matches!(node.etcd, Etcd::Requested | Etcd::Voter)
+        });
     }
 
     fn join(&mut self, at: usize) {
@@ -230,6 +320,11 @@ impl World {
         if !self.nodes[at].object.is_some_and(|object| object.leave && !object.left) || !self.works() {
             return;
         }
+        // etcd refuses to remove a member that its quorum needs. Only the removal of orphans relies on that.
+        let is_orphan = !self.nodes[at].machine.is_some_and(|it| it.hook);
+        if is_orphan && self.nodes[at].serves() && self.count(Node::serves) <= quorum(self.voters() - 1) {
+            return;
+        }
         let node = &mut self.nodes[at];
         let silent = self.now - node.renewed.unwrap_or_default();
         let Some(object) = &mut node.object else { return };
@@ -258,7 +353,7 @@ impl World {
         }
         (node.machine, node.host) = (None, Host::Stopped);
         if !self.initialized {
-            node.etcd = Etcd::Removed;
+            (node.etcd, node.object, node.control_node) = (Etcd::Removed, None, None);
         }
     }
 }

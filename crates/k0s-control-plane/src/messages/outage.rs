@@ -1,0 +1,40 @@
+//! Why the members are not known, and the way back from a lost quorum.
+
+use crate::annotations::SKIP_LEAVE;
+use crate::observe::{LostQuorum, Observed, OwnMachine};
+
+/// Why the members are not known.
+pub fn why_unknown(observed: &Observed) -> &str {
+    observed.workload.why_not().unwrap_or("the workload cluster has not listed its EtcdMembers yet")
+}
+
+/// The steps discard what only the other members have, so they begin with a check that the manager cannot make.
+pub fn lost_quorum(observed: &Observed, LostQuorum { survivors }: &LostQuorum) -> String {
+    let lost: Vec<_> = observed
+        .voters()
+        .map(OwnMachine::name)
+        .filter(|name| survivors.iter().all(|it| it != name))
+        .collect();
+    let state = if survivors.is_empty() {
+        format!(
+            "may have lost its quorum (an API server says that it fails, and the hosts of {} cannot be asked directly)",
+            lost.join(", ")
+        )
+    } else {
+        format!(
+            "has lost its quorum (no answer from {}; surviving: {})",
+            lost.join(", "),
+            survivors.join(", ")
+        )
+    };
+    let spec = &observed.object.spec.k0s_config_spec;
+    let (file, data) = (k0s::names::rendered_config_path(spec.host().working_dir), k0s::data_dir(&spec.args));
+    format!(
+        "etcd {state}, so no Machine is created or deleted. Start the lost hosts again if you can. If \
+         `k0s kubectl get --raw /readyz/etcd` succeeds on any controller, there is a quorum, and only the network needs \
+         repair. Otherwise make sure that the lost hosts stay off, and then: 1. stop k0s on all survivors and copy \
+         {data}/etcd; 2. on the survivor that has served clients last, set spec.storage.etcd.extraArgs.force-new-cluster \
+         to \"true\" in {file} and start k0s; 3. as soon as its API answers, remove that setting and restart k0s; \
+         4. annotate the other Machines of this control plane with {SKIP_LEAVE}=true and delete them. They are then replaced"
+    )
+}

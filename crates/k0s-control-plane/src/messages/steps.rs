@@ -1,0 +1,102 @@
+//! Steps in words.
+
+use api::reasons::k0s_control_plane::reconciled as reasons;
+use cluster_api::Reason;
+use cluster_api::conditions::{HEALTH_CHECK_SUCCEEDED, find};
+use cluster_api::names::ANNOTATION_REMEDIATE_MACHINE;
+use kube::ResourceExt;
+use membership::{Facts, JOIN_TIMEOUT, Trouble};
+
+use super::{differences, of_cause};
+use crate::decide::Step;
+use crate::objects;
+use crate::observe::Observed;
+
+pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, String) {
+    use membership::Step as Members;
+    let message = match step {
+        Step::Wait(reason, message) => return (*reason, message.clone()),
+        Step::AddFinalizer => "adding the finalizer".to_owned(),
+        Step::Adopt(machine) => format!("adopting Machine {}", machine.name_any()),
+        Step::GenerateCas => "generating the CAs".to_owned(),
+        Step::Members(step) => match step {
+            Members::Wait(cause) => return of_cause(observed, cause),
+            Members::Settled => return (reasons::RECONCILED, "all controllers have joined".to_owned()),
+            Members::Create(name) => {
+                format!("creating Machine {}", name.clone().unwrap_or_else(|| objects::new_name(observed)))
+            }
+            Members::EndCreation => "a Machine was created".to_owned(),
+            Members::AbandonCreation(name) => format!("giving up the creation of Machine {name}"),
+            Members::ReleaseInitLock => "letting another Machine found the cluster".to_owned(),
+            Members::RecordJoining(name) => format!("Machine {name} begins to join"),
+            Members::RecordJoined(name) => format!("Machine {name} has joined"),
+            Members::RecordLeft(name) | Members::CleanUp(name) | Members::DeleteControlNode(name) => {
+                format!("Machine {name} has left")
+            }
+            Members::RecordDangling(name) => format!("Machine {name} has never joined"),
+            Members::ClearDangling => "forgetting the joins that have failed".to_owned(),
+            Members::RecordUnhealthy(name) => format!("Machine {name} has failed"),
+            Members::RecordHealthy(name) => format!("Machine {name} has recovered"),
+            Members::RecordVersion(name) => format!("Machine {name} was updated"),
+            Members::Delete(name) | Members::Replace(name)
+                if facts.machines.iter().any(|it| it.name == *name && it.outdated) =>
+            {
+                format!("deleting Machine {name}, because it is outdated: {}", differences(observed, name))
+            }
+            Members::Delete(name) | Members::Replace(name) => {
+                format!("deleting Machine {name}, because fewer replicas are desired")
+            }
+            Members::Remediate(name, _) => {
+                let members = membership::Members::of(facts);
+                let machine = facts.machines.iter().find(|it| it.name == *name);
+                let why = machine.and_then(|it| {
+                    membership::trouble(facts, it, members.as_ref().and_then(|all| all.named(name)))
+                });
+                format!(
+                    "deleting Machine {name}, because {}",
+                    why.map(|why| of_trouble(observed, name, why)).unwrap_or_default()
+                )
+            }
+            Members::EndRemediation => "no replacement is needed any more".to_owned(),
+            Members::RemoveMember(name) => format!("asking the dead member {name} to leave etcd"),
+            Members::Forget(name) => format!("deleting the objects of the former controller {name}"),
+            Members::StartUpdate(_) => {
+                format!(
+                    "updating the controllers to {} in place",
+                    observed.object.spec.wanted_version().unwrap_or_default()
+                )
+            }
+            Members::CancelUpdate => "deleting the Plan of the update in place".to_owned(),
+            Members::AskToLeave(name) | Members::SignalLeave(name) => {
+                format!("asking Machine {name} to leave etcd")
+            }
+            Members::WithdrawLeave(name, cause) => {
+                format!("Machine {name} stays in etcd for now: {}", of_cause(observed, cause).1)
+            }
+            Members::Release(name) => format!("releasing Machine {name}"),
+            Members::DeleteLease(name) => format!("deleting the lease {name} of a former controller"),
+            Members::DeleteAll => "deleting all Machines".to_owned(),
+            Members::RemoveFinalizer => "removing the finalizer".to_owned(),
+        },
+    };
+    (reasons::PROGRESSING, message)
+}
+
+/// Why a Machine is to be replaced.
+pub fn of_trouble(observed: &Observed, name: &str, trouble: Trouble) -> String {
+    match trouble {
+        Trouble::Forced => format!("it has the annotation {ANNOTATION_REMEDIATE_MACHINE}"),
+        Trouble::NeverJoined => format!("it has not joined within {} minutes", JOIN_TIMEOUT.as_mins()),
+        Trouble::HostGone => "its infrastructure machine was deleted".to_owned(),
+        Trouble::Lost => "it has not worked for spec.remediation.lostNodeTimeoutSeconds".to_owned(),
+        Trouble::HealthCheck => {
+            let check =
+                observed.machine(name).and_then(|it| find(it.object.conditions(), HEALTH_CHECK_SUCCEEDED));
+            let says = check.map(|it| if it.message.is_empty() { &it.reason } else { &it.message });
+            format!(
+                "it has failed its health check ({})",
+                says.map(|it| it.replace('\n', " ")).unwrap_or_default()
+            )
+        }
+    }
+}

@@ -1,0 +1,110 @@
+//! Changes of the spec that a running cluster cannot follow.
+
+use api::records::ALLOW_DOWNGRADE;
+use k0s::{ClusterConfig, Storage, UpgradeFacts};
+use kube::ResourceExt;
+use serde_json::{Value, json};
+
+use crate::annotations::{FIXED, SAME_DATABASE};
+use crate::in_place;
+use crate::observe::{Observed, OwnMachine};
+
+/// A change with which a new controller would not fit the running cluster, and the remedy.
+pub fn impossible_change(observed: &Observed) -> Option<String> {
+    refused_version(observed).or_else(|| refused_config(observed))
+}
+
+fn refused_version(observed: &Observed) -> Option<String> {
+    let (spec, target) = (&observed.object.spec, &observed.desired.as_ref()?.version);
+    observed.joined().find_map(|machine| in_place::other_version(observed, machine))?;
+    // Somebody else may have updated the hosts, and the Machines do not say that.
+    let running: Vec<_> = observed.joined().filter_map(|machine| observed.running_version(machine)).collect();
+    let allowed = observed.object.annotations().get(ALLOW_DOWNGRADE).and_then(|text| text.parse().ok());
+    let facts = UpgradeFacts {
+        running: &running,
+        served: &running,
+        target,
+        allow_downgrade: allowed.as_ref(),
+        kubelets: &[],
+    };
+    if let Err(why) = k0s::judge_upgrade(&facts) {
+        return Some(format!("spec.version: {why}"));
+    }
+    let url = spec.k0s_config_spec.host().own_download_url().filter(|url| url.starts_with("oci://"))?;
+    spec.updates_in_place().then(|| {
+        format!(
+            "spec.k0sConfigSpec.downloadURL: {url:?}: an update in place cannot download from a registry; use an \
+             http(s) URL, or set spec.updateStrategy to Recreate"
+        )
+    })
+}
+
+/// The same for the k0s configuration alone.
+pub fn refused_config(observed: &Observed) -> Option<String> {
+    let wanted = &observed.desired.as_ref()?.config;
+    let wanted = fixed(observed.object.spec.storage(), wanted);
+    let recorded: Vec<_> = observed.joined().filter_map(fixed_of).collect();
+    let differs = |key: &str| recorded.first().filter(|_| recorded.iter().all(|is| is[key] != wanted[key]));
+    if differs("storage").is_some() {
+        return Some(
+            "spec.k0sConfigSpec: the kind of storage (k0s.spec.storage, --single) cannot change in a cluster that \
+             exists; set it back"
+                .to_owned(),
+        );
+    }
+    if let Some(port) = differs("joinPort").and_then(|is| is["joinPort"].as_u64()) {
+        return Some(format!(
+            "spec.k0sConfigSpec.k0s.spec.api.k0sApiPort: {}: a new controller could not join the others at this port; \
+             set it back to {port}",
+            wanted["joinPort"]
+        ));
+    }
+    let confirmed =
+        observed.object.annotations().get(SAME_DATABASE).is_some_and(|it| wanted["database"] == **it);
+    if differs("database").is_some() && !confirmed {
+        return Some(format!(
+            "spec.k0sConfigSpec.k0s.spec.storage names another database, in which a new controller would found a \
+             second cluster; set it back, or annotate the control plane with {SAME_DATABASE}={} if only its address \
+             has changed",
+            wanted["database"]
+        ));
+    }
+    let network =
+        |of: &Value| ClusterConfig::from_user(Some(&json!({"spec": {"network": of["network"]}}))).ok();
+    let refused = k0s::changes_refused(&network(differs("network")?)?, &network(&wanted)?);
+    refused.first().map(|error| format!("spec.k0sConfigSpec.k0s.{error}"))
+}
+
+/// What must be the same for all controllers of a cluster.
+pub fn fixed(storage: Storage, config: &ClusterConfig) -> Value {
+    json!({
+        "storage": storage, "database": k0s::digest(&database(config)), "network": config.network(),
+        "joinPort": config.join_port(),
+    })
+}
+
+/// The storage with which a Machine was created.
+pub fn storage_of(machine: &OwnMachine) -> Option<Storage> {
+    serde_json::from_value(fixed_of(machine)?.get("storage")?.clone()).ok()
+}
+
+/// A Machine has its own record, because its config can be deleted while our hook holds it. An adopted one has none.
+fn fixed_of(machine: &OwnMachine) -> Option<Value> {
+    let config = machine.config.as_ref().and_then(|it| Some(fixed(it.fact.storage, it.fact.k0s.as_ref()?)));
+    config.or_else(|| serde_json::from_str(machine.object.annotations().get(FIXED)?).ok())
+}
+
+/// What tells one shared database from another. Credentials may change.
+fn database(config: &ClusterConfig) -> Value {
+    if config.text("storage.type") == Some("kine") {
+        let (_, source) = k0s::kine_source(config);
+        let (address, query) = source.split_once('?').unwrap_or((&source, ""));
+        let locates = |pair: &&str| {
+            matches!(pair.split('=').next(), Some("host" | "port" | "dbname" | "search_path" | "bucket"))
+        };
+        return json!([address.rsplit('@').next(), query.split('&').filter(locates).collect::<Vec<_>>()]);
+    }
+    json!(
+        ["endpoints", "etcdPrefix"].map(|field| config.get(&format!("storage.etcd.externalCluster.{field}")))
+    )
+}

@@ -1,0 +1,221 @@
+//! Which changes make a Machine outdated, and what is said about a lost quorum.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use api::K0sConfigSpec;
+use k0s::ControlNodeFact;
+use kube::ResourceExt;
+use reconcile::{Effect, Next};
+use serde_json::{Value, from_value, json};
+use workload::Reach;
+
+use super::{edit, machine, shown, with_controllers};
+use crate::Action;
+use crate::annotations::{CONFIG_HASH, TEMPLATE};
+use crate::observe::{LostQuorum, Observed};
+use crate::plan::plan;
+use crate::up_to_date::config_hash;
+
+fn message(observed: &Observed, type_: &str) -> String {
+    plan(observed).conditions.into_iter().find(|it| it.type_ == type_).unwrap().message
+}
+
+fn after(change: Value) -> Observed {
+    let mut observed = with_controllers(3);
+    let node = |at| ControlNodeFact {
+        name: format!("m{at}"),
+        version: "v1.36.3+k0s.0".into(),
+        ..ControlNodeFact::default()
+    };
+    shown(&mut observed).control_nodes = (0..3).map(node).collect();
+    edit(&mut observed, change);
+    observed
+}
+
+#[test]
+fn i9_spelling_out_a_default_outdates_no_machine() {
+    let spelled = json!({
+        "args": [], "k0sInstallDir": "/usr/local/bin", "downloadURL": "https://get.k0s.sh", "useSystemHostname": false,
+        "provisioner": {"type": "cloud-config", "platform": "linux"}, "tunneling": {"mode": "tunnel"},
+    });
+    let plan = plan(&after(json!({"k0sConfigSpec": spelled, "version": "v1.36.3+k0s.0"})));
+    assert_eq!((plan.step, plan.effects.len()), ("Settled", 0));
+}
+
+/// Machines carry these records for years. If this test fails, an upgrade of the operator would replace or patch them all.
+#[test]
+fn i9_the_records_on_machines_are_the_same_as_in_earlier_releases() {
+    let spec = json!({"args": ["--enable-worker"], "files": [{"path": "/a", "content": "b"}], "preInstalledK0s": true});
+    let canonical = r#"{"args":["--enable-worker"],"files":[{"content":"b","path":"/a"}],"k0sInstallDir":"/usr/local/bin","preInstalledK0s":true,"provisioner":{"platform":"linux","type":"cloud-config"}}"#;
+    let expected = format!("v1:{}", workload::digest(canonical.as_bytes()));
+    assert_eq!(config_hash(&from_value::<K0sConfigSpec>(spec).unwrap()), expected);
+    assert_eq!(with_controllers(1).machines[0].annotation(TEMPLATE), Some(r#"{"metadata":{},"spec":{}}"#));
+}
+
+#[test]
+fn each_cause_of_a_rollout_is_named() {
+    let local = json!({"k0s": {"spec": {"api": {"extraArgs": {"event-ttl": "1m"}}}}});
+    assert_eq!(plan(&after(json!({"k0sConfigSpec": local}))).step, "Settled");
+    for (change, cause) in [
+        (
+            json!({"version": "v1.36.4", "updateStrategy": "Recreate"}),
+            "Version v1.36.3+k0s.0, v1.36.4+k0s.0 required",
+        ),
+        (
+            json!({"version": "v1.36.4", "k0sConfigSpec": {"args": ["--debug"]}}),
+            "spec.k0sConfigSpec has changed",
+        ),
+        (json!({"k0sConfigSpec": {"downloadURL": "https://files/k0s"}}), "downloadURL"),
+        (json!({"machineTemplate": {"spec": {"infrastructureRef": {"name": "other"}}}}), "infrastructureRef"),
+        (json!({"rollout": {"after": "2026-02-01T00:00:00Z"}}), "spec.rollout.after"),
+        (json!({"rollout": {"before": {"certificatesExpiryDays": 310}}}), "certificates expire"),
+        (json!({"rollout": {"includeNodeLocalConfig": true}, "k0sConfigSpec": local}), "only from its file"),
+    ] {
+        let observed = after(change);
+        assert!(
+            plan(&observed).message.starts_with("creating Machine"),
+            "{cause}: {}",
+            plan(&observed).message
+        );
+        assert!(message(&observed, "MachinesUpToDate").contains(cause), "{cause}");
+    }
+}
+
+#[test]
+fn a_rollout_in_the_future_sets_a_timer_and_one_before_the_creation_does_nothing() {
+    let at = |time| plan(&after(json!({"rollout": {"after": time}})));
+    assert_eq!(at("2026-03-01T13:00:00Z").next, Next::In(Duration::from_hours(1)));
+    assert_eq!([at("2026-03-01T13:00:00Z").step, at("2025-01-01T00:00:00Z").step], ["Settled"; 2]);
+}
+
+#[test]
+fn a_rollout_that_would_repeat_itself_does_not_begin() {
+    let mut observed = with_controllers(3);
+    machine(&mut observed, 2).spec.version = Some("v1.36.2".into());
+    Arc::make_mut(&mut observed.object).spec.update_strategy =
+        Some(api::control_plane::UpdateStrategy::Recreate);
+    let too_early = after(json!({"rollout": {"before": {"certificatesExpiryDays": 400}}}));
+    for plan in [plan(&observed), plan(&too_early)] {
+        assert_eq!((plan.step, plan.effects.len()), ("RolloutLoop", 0));
+    }
+}
+
+#[test]
+fn i9_a_record_that_cannot_be_read_is_reported_and_replaces_nothing() {
+    let mut observed = after(json!({"k0sConfigSpec": {"args": ["--debug"]}}));
+    machine(&mut observed, 0).annotations_mut().remove(CONFIG_HASH);
+    for at in [1, 2] {
+        machine(&mut observed, at).annotations_mut().insert(CONFIG_HASH.into(), "v2:abc".into());
+    }
+    assert_eq!(plan(&observed).step, "Settled");
+    assert_eq!(message(&observed, "MachinesUpToDate").matches("no readable record").count(), 3);
+}
+
+#[test]
+fn a_url_that_is_corrected_halfway_through_an_update_replaces_no_machine() {
+    let mut observed =
+        after(json!({"version": "v1.36.4", "k0sConfigSpec": {"downloadURL": "https://files/k0s"}}));
+    assert_eq!(plan(&observed).effects, [Effect::Act(Action::StartUpdate(0))]);
+    machine(&mut observed, 0).spec.version = Some("v1.36.4+k0s.0".into());
+    shown(&mut observed).control_nodes[0].version = "v1.36.4+k0s.0".into();
+    let [Effect::Patch { patch, .. }] = &plan(&observed).effects[..] else {
+        panic!("the URL is not recorded")
+    };
+    assert_eq!(
+        patch["metadata"]["annotations"][CONFIG_HASH],
+        config_hash(&observed.object.spec.k0s_config_spec)
+    );
+}
+
+#[test]
+fn nothing_is_replaced_or_updated_before_the_topology_has_set_its_version() {
+    for change in [
+        json!({"version": "v1.36.4"}),
+        json!({"updateStrategy": "RecreateDeleteFirst", "k0sConfigSpec": {"args": ["-d"]}}),
+    ] {
+        let mut observed = after(change);
+        assert!(!plan(&observed).effects.is_empty());
+        observed.cluster.as_mut().unwrap().spec.topology = from_value(json!({"version": "v1.36.5"})).unwrap();
+        let plan = plan(&observed);
+        assert_eq!((plan.step, plan.effects.len()), ("WaitingForCluster", 0));
+    }
+}
+
+#[test]
+fn a_lost_quorum_is_reported_with_its_survivor_and_the_way_back() {
+    let mut observed = after(json!({"k0sConfigSpec": {"args": ["--debug"], "workingDir": "/opt"}}));
+    observed.workload = Reach::No("timeout".into());
+    observed.lost_quorum = Some(LostQuorum { survivors: vec!["m1".into()] });
+    let plan = plan(&observed);
+    assert_eq!((plan.step, plan.effects.len()), ("QuorumLost", 0));
+    for part in
+        ["no answer from m0, m2; surviving: m1", "force-new-cluster", "/opt/k0s.yaml", "skip-etcd-leave"]
+    {
+        assert!(message(&observed, "EtcdClusterHealthy").contains(part), "{part}");
+    }
+}
+
+#[test]
+fn i11_a_version_that_somebody_else_has_installed_is_not_downgraded() {
+    for (version, step) in [("v1.36.3", "Settled"), ("v1.36.4", "ChangeRefused")] {
+        let mut observed = after(json!({ "version": version }));
+        shown(&mut observed).control_nodes[0].version = "v1.37.1+k0s.0".into();
+        assert_eq!(plan(&observed).step, step);
+    }
+}
+
+#[test]
+fn a_workload_cluster_cannot_choose_the_version_of_a_machine() {
+    let claims = |change, version: &str| {
+        let mut observed = after(change);
+        let node = &mut shown(&mut observed).control_nodes[0];
+        node.version = version.into();
+        let (plan_id, status) = ("id-cp-1".into(), "Completed".into());
+        node.signal =
+            Some(k0s::Signal { plan: plan_id, version: version.into(), status, ..k0s::Signal::default() });
+        plan(&observed).message
+    };
+    assert!(
+        claims(json!({"version": "v1.36.4", "updateStrategy": "Recreate"}), "v1.36.4+k0s.0")
+            .starts_with("creating")
+    );
+    assert!(
+        claims(json!({"replicas": 3}), "v1.36.9+k0s.0").starts_with("updating the controllers to v1.36.3")
+    );
+}
+
+#[test]
+fn a_health_check_that_waits_for_the_node_of_a_controller_without_a_kubelet_replaces_nothing() {
+    for (reason, step) in [("NodeStartupTimeout", "Settled"), ("UnhealthyMachine", "Progressing")] {
+        let mut observed = with_controllers(3);
+        let failed = ["HealthCheckSucceeded", "OwnerRemediated"].map(|type_| {
+            json!({"type": type_, "status": "False", "reason": reason, "message": "", "lastTransitionTime": observed.now})
+        });
+        machine(&mut observed, 0).status = from_value(json!({ "conditions": failed })).unwrap();
+        assert_eq!(plan(&observed).step, step);
+    }
+}
+
+#[test]
+fn a_first_controller_is_not_replaced_before_the_manager_has_looked_at_it() {
+    let mut observed = with_controllers(1);
+    let annotations = machine(&mut observed, 0).annotations_mut();
+    let since = annotations.remove(api::records::JOINED_AT).unwrap();
+    annotations.insert(crate::annotations::JOINING_SINCE.into(), since);
+    edit(&mut observed, json!({"k0sConfigSpec": {"args": ["--debug"]}}));
+    observed.workload = Reach::Yes(None);
+    assert_eq!(plan(&observed).effects, []);
+    observed.workload = Reach::No("refused".into());
+    assert!(matches!(plan(&observed).effects[..], [Effect::Delete { .. }]));
+}
+
+#[test]
+fn a_lost_machine_that_cannot_be_cleaned_does_not_keep_the_old_version_in_the_status() {
+    let mut observed = with_controllers(3);
+    super::delete_first(&mut observed);
+    machine(&mut observed, 0).annotations_mut().remove(cluster_api::names::ANNOTATION_CONTROL_PLANE_HOOK);
+    machine(&mut observed, 0).spec.version = Some("v1.34.1".into());
+    assert_eq!(plan(&observed).status.unwrap().version.as_deref(), Some("v1.36.3"));
+    assert_eq!(crate::refused::impossible_change(&observed), None);
+}

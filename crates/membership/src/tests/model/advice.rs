@@ -1,0 +1,59 @@
+//! A user who does what the conditions say, if it is true, and nothing else.
+
+use super::world::{Etcd, Host, Node, World};
+use crate::{Cause, Members, Role, Step};
+
+pub fn follow_advice(world: &mut World, step: &Step) {
+    let Step::Wait(cause) = step else { return };
+    let mut causes = vec![cause.clone()];
+    if matches!(cause, Cause::Unhealthy(_) | Cause::Quorum { .. } | Cause::WithoutMachine(_)) {
+        // Each Machine says what is wrong with it, and why it is held.
+        let facts = world.facts();
+        if let Some(members) = Members::of(&facts) {
+            for one in members.with_role(Role::Voter) {
+                causes.extend(one.is_dead().then(|| Cause::Unhealthy(one.name())));
+                causes.extend(members.may_leave(one).err().filter(|_| one.is_deleting()));
+            }
+        }
+    }
+    for cause in causes {
+        follow(world, &cause);
+    }
+}
+
+fn follow(world: &mut World, cause: &Cause) {
+    let now = world.now;
+    let repairs_itself = world.spec.replaces_lost_hosts && world.initialized;
+    let rolls_out = world.count(|node| node.is_active() && world.is_outdated(node)) > 0;
+    match cause {
+        Cause::Unhealthy(name) | Cause::NeverJoined(name) if !repairs_itself => {
+            if let Some(node) = world.node(name).filter(|node| !node.serves()) {
+                node.delete(now);
+            }
+        }
+        Cause::RetriesExhausted(name) | Cause::OnlyController(name) => {
+            world.node(name).into_iter().for_each(|node| node.delete(now));
+        }
+        Cause::CannotBeAsked(name) | Cause::NoControlNode(name) => match world.node(name) {
+            Some(node) if node.serves() => node.restart(),
+            Some(node) => {
+                node.remove_from_etcd();
+                node.machine.iter_mut().for_each(|machine| machine.skip_leave = true);
+                node.delete(now);
+            }
+            None => {}
+        },
+        Cause::Dangling => {
+            let unstarted = |node: &&mut Node| node.etcd == Etcd::Requested && node.host != Host::Running;
+            world.nodes.iter_mut().filter(unstarted).for_each(Node::remove_from_etcd);
+            world.retry_join = true;
+        }
+        // In a running cluster only a rollout may depend on this.
+        Cause::Deleting(name) if world.deleting || !world.initialized || rolls_out => {
+            world.node(name).into_iter().for_each(|node| node.host = Host::Stopped);
+        }
+        Cause::ForeignPlan => world.plan = None,
+        Cause::UpdateFailed(_) => world.spec.url += world.spec.url % 2,
+        _ => {}
+    }
+}

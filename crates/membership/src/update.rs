@@ -1,0 +1,126 @@
+//! How the version is changed in place, by a Plan of autopilot (I-17). A Plan of somebody else is never touched.
+
+use jiff::{SignedDuration, Timestamp};
+use k0s::{PlanFact, UPDATE_TIMEOUT};
+
+use crate::controller::{Controller, Role};
+use crate::facts::Facts;
+use crate::quorum::Members;
+use crate::step::{Cause, Step};
+
+/// The time from one attempt to the next. The first one is doubled after each failure, up to the second.
+const RETRY: (SignedDuration, SignedDuration) = (SignedDuration::from_mins(5), SignedDuration::from_hours(1));
+
+impl Facts {
+    /// The Plan, if we have made it.
+    pub fn own_plan(&self) -> Option<&PlanFact> {
+        self.workload.as_ref()?.plan.as_ref().filter(|plan| plan.id.starts_with(&self.plan_prefix))
+    }
+}
+
+pub fn record(facts: &Facts) -> Option<Step> {
+    let machine = facts.machines.iter().find(|machine| machine.updated && machine.hook && !machine.paused)?;
+    Some(Step::RecordVersion(machine.name.clone()))
+}
+
+/// The next step; `None` if no controller is behind:
+///
+/// 1. Rollouts are paused or refused, or a controller does not work: wait.
+/// 2. There is a Plan of somebody else: wait.
+/// 3. Our Plan for the same update has not done its work: wait before the next attempt.
+/// 4. Create a Plan. It names all controllers, because autopilot checks the health of only those that it names.
+pub fn next(members: &Members) -> Option<Step> {
+    let is_behind = members.with_role(Role::Voter).any(|one| one.machine.behind);
+    is_behind.then(|| start(members).unwrap_or_else(Step::Wait))
+}
+
+fn start(members: &Members) -> Result<Step, Cause> {
+    let facts = members.facts;
+    if let Some(hold) = &facts.hold {
+        return Err(hold.clone());
+    }
+    members.is_complete()?;
+    if let Some(one) = members.with_role(Role::Voter).find(|one| one.machine.paused) {
+        return Err(Cause::Paused(one.name()));
+    }
+    if let Some(one) = members.with_role(Role::Voter).find(|one| one.control_node.is_none()) {
+        return Err(Cause::NoControlNode(one.name()));
+    }
+    match facts.own_plan() {
+        None if members.shown.plan.is_some() => Err(Cause::ForeignPlan),
+        Some(plan) if facts.update.as_ref() == Some(&plan.digest) => repeat(members, plan),
+        _ => Ok(Step::StartUpdate(0)),
+    }
+}
+
+/// A controller that has not ended its update has installed a wrong binary and stays cordoned. Another attempt would
+/// choose any controller, and do the same to that.
+fn repeat(members: &Members, plan: &PlanFact) -> Result<Step, Cause> {
+    if let Some(stuck) = stuck(members, plan) {
+        return Err(Cause::UpdateStuck(stuck.name()));
+    }
+    match next_attempt(plan) {
+        Some(at) if members.facts.now < at => Err(Cause::UpdateFailed(at)),
+        _ => Ok(Step::StartUpdate(plan.attempt.saturating_add(1))),
+    }
+}
+
+/// A controller that has had its time to end the update of this Plan.
+fn stuck<'a>(members: &'a Members, plan: &PlanFact) -> Option<&'a Controller<'a>> {
+    members.with_role(Role::Voter).find(|one| {
+        let signal = one.control_node.and_then(|node| node.signal.as_ref());
+        !one.updating && signal.is_some_and(|it| it.plan == plan.id && it.restarts_until().is_some())
+    })
+}
+
+/// What becomes of a step while a Plan runs, which may restart any controller at any moment:
+///
+/// 1. Our Plan is no longer wanted: delete it.
+/// 2. A Machine that does not work is removed. Autopilot would wait for it for ever, so our Plan is deleted first.
+/// 3. Other changes of the members wait. A Plan of somebody else does not keep a missing controller from being created.
+pub fn beside_plan(members: &Members, step: Step) -> Step {
+    let facts = members.facts;
+    let Some(plan) = members.shown.plan.as_ref().filter(|plan| plan.is_running() && plan.targets_controllers)
+    else {
+        return step;
+    };
+    let repairs = match &step {
+        Step::Delete(name)
+        | Step::Replace(name)
+        | Step::Remediate(name, _)
+        | Step::AskToLeave(name)
+        | Step::SignalLeave(name) => Some(!members.named(name).is_some_and(Controller::is_alive)),
+        Step::RemoveMember(_) => Some(true),
+        Step::Create(_) => Some(facts.own_plan().is_none() && Some(facts.active().count()) < facts.replicas),
+        _ => None,
+    };
+    if facts.own_plan().is_none() {
+        return if repairs == Some(false) { Step::Wait(Cause::ForeignPlan) } else { step };
+    }
+    let is_obsolete =
+        facts.hold.is_some() || (facts.replicas.is_some() && facts.update.as_ref() != Some(&plan.digest));
+    let is_stalled = stalls_at(plan).is_some_and(|at| facts.now >= at);
+    match (repairs, step) {
+        _ if is_obsolete => Step::CancelUpdate,
+        (Some(repairs), _) if repairs || is_stalled => Step::CancelUpdate,
+        (None, Step::Settled) if is_stalled => Step::CancelUpdate,
+        (Some(_), _) | (None, Step::Settled | Step::StartUpdate(_) | Step::Wait(Cause::UpdateFailed(_)))
+            if !is_stalled =>
+        {
+            Step::Wait(Cause::PlanRuns)
+        }
+        (_, step) => step,
+    }
+}
+
+/// When a Plan of ours that is still running counts as failed.
+pub fn stalls_at(plan: &PlanFact) -> Option<Timestamp> {
+    let controllers = i32::try_from(plan.controllers.len().max(1)).ok()?;
+    plan.started.checked_add(UPDATE_TIMEOUT.checked_mul(controllers)?).ok().filter(|_| plan.is_running())
+}
+
+/// When a Plan of ours is followed by another one for the same update.
+pub fn next_attempt(plan: &PlanFact) -> Option<Timestamp> {
+    let pause = RETRY.0.checked_mul(1 << plan.attempt.min(4))?.min(RETRY.1);
+    stalls_at(plan).unwrap_or(plan.started).checked_add(pause).ok()
+}

@@ -1,0 +1,146 @@
+//! The Plan of autopilot and its signals: what is read of them, and the writes that begin and end an update.
+
+use jiff::Timestamp;
+use k0s::{PLAN_NAME, PlanFact, Signal};
+use kube::api::PostParams;
+use kube::core::Request;
+use serde::de::IgnoredAny;
+use serde::{Deserialize, Deserializer};
+use serde_json::Value;
+
+use super::leave::delete;
+use super::objects::{Kind, Metadata, Text};
+use crate::cluster::WorkloadCluster;
+use crate::reach::Reach;
+
+/// More controllers than any cluster has (H-62).
+const MOST_TARGETS: usize = 32;
+
+#[derive(Clone, Deserialize)]
+pub(super) struct Plan {
+    pub(super) metadata: Metadata,
+    #[serde(default)]
+    spec: Spec,
+    #[serde(default)]
+    status: Status,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+struct Spec {
+    id: Text,
+    timestamp: Text,
+    commands: Vec<Command<Targets>>,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+struct Status {
+    state: Text,
+    commands: Vec<Command<Progress>>,
+}
+
+#[derive(Clone, Deserialize)]
+struct Command<T> {
+    #[serde(default)]
+    description: Text,
+    k0supdate: Option<T>,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+struct Targets {
+    targets: Roles,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+struct Roles {
+    controllers: Role,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+struct Role {
+    discovery: Discovery,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+struct Discovery {
+    r#static: Option<IgnoredAny>,
+    selector: Option<IgnoredAny>,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+struct Progress {
+    controllers: Vec<Target>,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+struct Target {
+    name: Text,
+    state: Text,
+}
+
+impl From<Plan> for PlanFact {
+    fn from(Plan { metadata, spec, status }: Plan) -> Self {
+        let mut discoveries =
+            spec.commands.iter().filter_map(|it| Some(&it.k0supdate.as_ref()?.targets.controllers.discovery));
+        let targets =
+            status.commands.iter().filter_map(|it| it.k0supdate.as_ref()).flat_map(|it| &it.controllers);
+        let description = status.commands.iter().map(|it| &it.description.0).find(|text| !text.is_empty());
+        Self {
+            uid: metadata.uid.0,
+            id: spec.id.0,
+            started: spec
+                .timestamp
+                .0
+                .parse()
+                .ok()
+                .and_then(|it| Timestamp::from_second(it).ok())
+                .unwrap_or_default(),
+            digest: metadata.annotations.update_digest.0,
+            attempt: metadata.annotations.update_attempt.0.parse().unwrap_or_default(),
+            state: status.state.0,
+            description: description.cloned().unwrap_or_default(),
+            targets_controllers: discoveries.any(|it| it.r#static.is_some() || it.selector.is_some()),
+            controllers: targets
+                .take(MOST_TARGETS)
+                .map(|it| (it.name.0.clone(), it.state.0.clone()))
+                .collect(),
+        }
+    }
+}
+
+/// Reads the annotation of a ControlNode. Autopilot ignores one that it cannot read.
+pub(super) fn signal<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Signal>, D::Error> {
+    let data: Value = serde_json::from_str(&String::deserialize(from)?).unwrap_or_default();
+    let text = |path| Text::deserialize(data.pointer(path)?).ok().map(|text| text.0);
+    let at = text("/status/timestamp").or_else(|| text("/created")).and_then(|time| time.parse().ok());
+    Ok(text("/command/k0supdate/version").map(|version| Signal {
+        plan: text("/planId").unwrap_or_default(),
+        version,
+        status: text("/status/status").unwrap_or_default(),
+        at: at.unwrap_or_default(),
+    }))
+}
+
+impl WorkloadCluster {
+    /// Creates the Plan. That fails if there is one.
+    pub async fn create_plan(&self, plan: &Value) -> Reach<()> {
+        self.ask("create the Plan of autopilot", |client| async move {
+            let request =
+                Request::new(Plan::PATH).create(&PostParams::default(), plan.to_string().into_bytes());
+            client.request_text(request.map_err(kube::Error::BuildRequest)?).await.map(drop)
+        })
+        .await
+    }
+
+    /// Deletes the Plan that was observed, unless it is gone.
+    pub async fn delete_plan(&self, plan: &PlanFact) -> Reach<()> {
+        self.ask("delete the Plan of autopilot", |client| delete::<Plan>(client, PLAN_NAME, &plan.uid)).await
+    }
+}
