@@ -4390,6 +4390,7 @@ rules:
   - controlplane.cluster.x-k8s.io
   resources:
   - k0scontrolplanes
+  - k0scontrolplanetemplates
   - k0smotroncontrolplanes
   - k0smotroncontrolplanetemplates
   verbs:
@@ -4456,6 +4457,7 @@ rules:
   - controlplane.cluster.x-k8s.io
   resources:
   - k0scontrolplanes
+  - k0scontrolplanetemplates
   - k0smotroncontrolplanes
   - k0smotroncontrolplanetemplates
   verbs:
@@ -4532,6 +4534,7 @@ rules:
   - controlplane.cluster.x-k8s.io
   resources:
   - k0scontrolplanes
+  - k0scontrolplanetemplates
   - k0smotroncontrolplanes
   - k0smotroncontrolplanetemplates
   verbs:

@@ -414,6 +414,36 @@ spec:
                         description: Labels to set.
                         type: object
                     type: object
+                  nodeDeletionTimeout:
+                    description: >-
+                      How long the deletion of the Node object is tried, unless
+                      `spec.deletion.nodeDeletionTimeoutSeconds` is set.
+                    type: string
+                    x-kubernetes-validations:
+                    - message: nodeDeletionTimeout must be a duration such as 90s or 10m; 0s means no limit
+                      rule: >-
+                        self == '' || self == '0' ||
+                        self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                  nodeDrainTimeout:
+                    description: >-
+                      How long the Node is drained, e.g. `10m`, unless
+                      `spec.deletion.nodeDrainTimeoutSeconds` is set.
+                    type: string
+                    x-kubernetes-validations:
+                    - message: nodeDrainTimeout must be a duration such as 90s or 10m; 0s means no limit
+                      rule: >-
+                        self == '' || self == '0' ||
+                        self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                  nodeVolumeDetachTimeout:
+                    description: >-
+                      How long its volumes may take to detach, unless
+                      `spec.deletion.nodeVolumeDetachTimeoutSeconds` is set.
+                    type: string
+                    x-kubernetes-validations:
+                    - message: nodeVolumeDetachTimeout must be a duration such as 90s or 10m; 0s means no limit
+                      rule: >-
+                        self == '' || self == '0' ||
+                        self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
                   spec:
                     description: The spec of the Machines.
                     properties:
@@ -750,6 +780,23 @@ spec:
                   controlPlaneInitialized:
                     description: The API has answered and its endpoint is known. Stays true from then on.
                     type: boolean
+                type: object
+              lastRemediation:
+                description: The latest replacement of an unhealthy Machine, as long as its successor exists.
+                properties:
+                  machine:
+                    default: ""
+                    description: The name of the unhealthy Machine.
+                    type: string
+                  retryCount:
+                    default: 0
+                    description: How many replacements had failed in a row by then.
+                    format: int32
+                    type: integer
+                  time:
+                    description: When it was deleted.
+                    format: date-time
+                    type: string
                 type: object
               observedGeneration:
                 description: The `metadata.generation` of the spec that this status is based on.

@@ -6,7 +6,7 @@
 use serde_json::{Value, json};
 
 use crate::{
-    control_plane::{K0sControlPlaneSpec, K0sControlPlaneStatus},
+    control_plane::{K0sControlPlaneSpec, K0sControlPlaneStatus, K0sControlPlaneTemplateSpec},
     controller_config::K0sControllerConfigSpec,
     hosted::{
         HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlaneStatus,
@@ -216,6 +216,14 @@ pub const KINDS: &[Kind] = &[
                 ],
             )
         }],
+        ..CONTROL_PLANE
+    },
+    Kind {
+        kind: "K0sControlPlaneTemplate",
+        plural: "k0scontrolplanetemplates",
+        description: "Template for the K0sControlPlanes of a ClusterClass.",
+        template: true,
+        versions: &[hub(schema::structural::<K0sControlPlaneTemplateSpec>, None, &[AGE])],
         ..CONTROL_PLANE
     },
     Kind {

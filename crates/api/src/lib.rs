@@ -12,6 +12,7 @@ pub mod controller_config;
 pub mod crd;
 mod decode;
 pub mod defaults;
+mod duration;
 mod free_form;
 pub mod hosted;
 pub mod join_token_request;
@@ -27,7 +28,9 @@ pub mod shared;
 mod validation;
 pub mod worker_config;
 
-pub use control_plane::{K0sControlPlane, K0sControlPlaneSpec, K0sControlPlaneStatus};
+pub use control_plane::{
+    K0sControlPlane, K0sControlPlaneSpec, K0sControlPlaneStatus, K0sControlPlaneTemplate,
+};
 pub use controller_config::{K0sConfigSpec, K0sControllerConfig, K0sControllerConfigSpec};
 pub use free_form::FreeForm;
 pub use hosted::{

@@ -57,6 +57,10 @@ fn each_error_names_field_value_and_remedy() {
             json!({"machineTemplate": machine}),
             r#"spec.machineTemplate.infrastructureRef.kind: "RemoteMachine": must be"#,
         ),
+        (
+            json!({"machineTemplate": {"nodeDrainTimeout": "10", "infrastructureRef": {"apiGroup": "g.io", "kind": "ATemplate", "name": "t"}}}),
+            r#"spec.machineTemplate.nodeDrainTimeout: "10": must be a duration"#,
+        ),
         (json!({"machineNaming": {"template": "a"}}), r#"spec.machineNaming.template: "a": must contain"#),
         (
             json!({"machineNaming": {"template": "{{.random}}{{.x}}"}}),
@@ -120,4 +124,30 @@ fn names_of_machines_follow_the_template_and_keep_their_random_part_when_they_ar
     assert_eq!(own.machine_name("cp", "c", "bcdfg"), "c-bcdfg-x");
     let names = ["c-bcdfg-x", "c-extra-x", "c-bcdfg", "ä"];
     assert_eq!(names.map(|name| own.is_machine_name("cp", "c", name)), [true, false, false, false]);
+}
+
+#[test]
+fn time_limits_are_found_in_either_format_and_the_newer_one_wins() {
+    let settings = |template: Value| json!(spec(&json!({ "machineTemplate": template })).machine_settings());
+    assert_eq!(settings(json!({"nodeDrainTimeout": ""})), json!({}));
+    let both = json!({
+        "nodeDrainTimeout": "1m30s", "nodeVolumeDetachTimeout": "500ms", "nodeDeletionTimeout": "1h",
+        "spec": {"deletion": {"nodeDeletionTimeoutSeconds": 0}},
+    });
+    let limits = json!({"nodeDrainTimeoutSeconds": 90, "nodeVolumeDetachTimeoutSeconds": 1, "nodeDeletionTimeoutSeconds": 0});
+    assert_eq!(settings(both), json!({ "deletion": limits }));
+}
+
+/// Cluster API applies the spec of the template, and the API server refuses a field that it does not know.
+#[test]
+fn each_field_of_the_template_is_a_field_of_the_control_plane() {
+    fn check(template: &Value, control_plane: &Value, path: &str) {
+        assert_eq!(template["type"], control_plane["type"], "{path}");
+        for (name, field) in template["properties"].as_object().into_iter().flatten() {
+            check(field, &control_plane["properties"][name], &format!("{path}.{name}"));
+        }
+    }
+    let schema = |name| (api::kinds::KINDS.iter().find(|kind| kind.kind == name).unwrap().versions[0].spec)();
+    let template = &schema("K0sControlPlaneTemplate")["properties"]["template"]["properties"]["spec"];
+    check(template, &schema("K0sControlPlane"), "spec");
 }

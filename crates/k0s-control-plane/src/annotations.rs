@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 
 use api::records::{JOINED_AT, LEFT};
-use cluster_api::names::ANNOTATION_REMEDIATION_IN_PROGRESS;
 use jiff::Timestamp;
 use membership::{Record, Remediation};
 use serde_json::{Value, json};
@@ -84,9 +83,9 @@ pub fn remediation(annotations: &Annotations, key: &str) -> Option<Remediation> 
     })
 }
 
-/// The Machine that the open remediation of a control plane names.
-pub fn remediated(annotations: &Annotations) -> Option<String> {
-    let record: Value = serde_json::from_str(annotations.get(ANNOTATION_REMEDIATION_IN_PROGRESS)?).ok()?;
+/// The Machine that the record of a remediation names.
+pub fn remediated(annotations: &Annotations, key: &str) -> Option<String> {
+    let record: Value = serde_json::from_str(annotations.get(key)?).ok()?;
     record["machine"].as_str().map(str::to_owned)
 }
 

@@ -61,11 +61,8 @@ pub fn metadata(observed: &Observed) -> LabelsAndAnnotations {
 
 /// What is recorded on a Machine.
 pub fn record(spec: &K0sControlPlaneSpec) -> Value {
-    let template = &spec.machine_template;
-    let mut settings = template.spec.clone().unwrap_or_default();
-    settings.infrastructure_ref = None;
-    let metadata = template.metadata.clone().unwrap_or_default();
-    k0s::sorted(&json!({ "metadata": metadata, "spec": k0s::canonical(&json!(settings)) }))
+    let metadata = spec.machine_template.metadata.clone().unwrap_or_default();
+    k0s::sorted(&json!({ "metadata": metadata, "spec": k0s::canonical(&json!(spec.machine_settings())) }))
 }
 
 /// The patches for one Machine at a time, its record last. Machines that are being deleted get them too, because a

@@ -82,7 +82,7 @@ pub fn of_machine(observed: &Observed, facts: &Facts, name: &str) -> Option<[Dyn
         K0sControllerConfigSpec { version: version.clone(), config: desired.spec_of(spec, name) };
     let config = object(observed, &config_kind, name, LabelsAndAnnotations::default(), &json!(config_spec));
 
-    let settings = spec.machine_template.spec.clone().unwrap_or_default();
+    let settings = spec.machine_settings();
     let machine_spec = MachineSpec {
         cluster_name: observed.cluster_name().to_owned(),
         bootstrap: Bootstrap { config_ref: Some(reference(&config_kind)), data_secret_name: None },

@@ -116,7 +116,7 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
         Step::Delete(name) | Step::Replace(name) => vec![delete(machine(name)?)],
         Step::Remediate(name, retries) => {
             let text = annotations::remediation_text(name, &now, *retries);
-            let is_new = annotations::remediated(recorded).as_ref() != Some(name);
+            let is_new = annotations::remediated(recorded, REMEDIATION).as_ref() != Some(name);
             let record = is_new.then(|| record(observed, &json!({ REMEDIATION: text })));
             record.into_iter().chain([delete(machine(name)?)]).collect()
         }

@@ -7,6 +7,7 @@ mod machines;
 use std::collections::BTreeMap;
 
 use api::K0sControlPlaneStatus;
+use api::control_plane::LastRemediation;
 use api::hosted::{ControlPlaneInitialization, DynamicConfigStatus};
 use api::reasons::k0s_control_plane::{
     certificates_available, events, k0s_config_synced, reconciled, remediating,
@@ -14,12 +15,17 @@ use api::reasons::k0s_control_plane::{
 use api::shared::VersionCount;
 use cluster_api::Reason;
 use cluster_api::conditions::{AVAILABLE, READY, is_true};
-use cluster_api::names::{LABEL_CLUSTER_NAME, LABEL_CONTROL_PLANE};
+use cluster_api::names::{
+    ANNOTATION_REMEDIATION_FOR, ANNOTATION_REMEDIATION_IN_PROGRESS, LABEL_CLUSTER_NAME, LABEL_CONTROL_PLANE,
+};
 use jiff::SignedDuration;
 use k0s::Liveness;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
+use kube::ResourceExt;
 use membership::{Cause, Controller, Facts, Members, Record, Role, Strategy};
 use reconcile::{Condition, Event, PublishWhen};
 
+use crate::annotations;
 use crate::observe::{Observed, OwnMachine};
 use crate::up_to_date::Comparison;
 
@@ -115,8 +121,22 @@ impl Report<'_> {
                 .applied
                 .clone()
                 .map(|digest| DynamicConfigStatus { digest, workload_uid: None }),
+            last_remediation: self.last_remediation(),
             conditions: Vec::new(),
         }
+    }
+
+    /// The record is on the control plane until the replacement exists, and then on that.
+    fn last_remediation(&self) -> Option<LastRemediation> {
+        let open = (self.observed.object.annotations(), ANNOTATION_REMEDIATION_IN_PROGRESS);
+        let closed =
+            self.observed.machines.iter().map(|it| (it.object.annotations(), ANNOTATION_REMEDIATION_FOR));
+        let records = closed.chain([open]).filter_map(|(all, key)| {
+            Some((annotations::remediation(all, key)?, annotations::remediated(all, key)?))
+        });
+        let (record, machine) = records.max_by_key(|(record, _)| record.at)?;
+        let retry_count = record.retries.try_into().unwrap_or(i32::MAX);
+        Some(LastRemediation { machine, time: Some(Time(record.at)), retry_count })
     }
 
     /// Events that repeat conditions.

@@ -2,7 +2,7 @@
 
 use schemars::Schema;
 
-use super::{VERSION, field_rule, rule, rule_unless};
+use super::{IS_DURATION, VERSION, field_rule, rule, rule_unless};
 
 const SINGLE: &str = "has(self.k0sConfigSpec.args) && '--single' in self.k0sConfigSpec.args";
 
@@ -65,6 +65,13 @@ pub(crate) fn machine_template(schema: &mut Schema) {
         "machineTemplate.spec.infrastructureRef is required; name a template of infrastructure machines, such as a \
          RemoteMachineTemplate",
     );
+}
+
+pub(crate) fn deletion_timeouts(schema: &mut Schema) {
+    for field in ["nodeDrainTimeout", "nodeVolumeDetachTimeout", "nodeDeletionTimeout"] {
+        let message = format!("{field} must be a duration such as 90s or 10m; 0s means no limit");
+        field_rule(schema, field, IS_DURATION, &message);
+    }
 }
 
 pub(crate) fn machine_naming(schema: &mut Schema) {

@@ -13,7 +13,7 @@ mod hosted;
 mod remote_machine;
 mod token;
 
-pub(crate) use control_plane::{control_plane_spec, machine_naming, machine_template};
+pub(crate) use control_plane::{control_plane_spec, deletion_timeouts, machine_naming, machine_template};
 pub(crate) use host::{config_version, file, host_spec, provisioner, tunneling};
 pub(crate) use hosted::{etcd, hosted_spec, persistence, service};
 pub(crate) use remote_machine::{
@@ -26,6 +26,10 @@ use serde_json::{Value, json};
 
 /// A version of k0s, in the forms that the crate `k0s` parses.
 pub(crate) const VERSION: &str = r"^v?[0-9]+\\.[0-9]+\\.[0-9]+(-[0-9A-Za-z.]+)?([-+]k0s(\\.[0-9]+)?)?$";
+
+/// A pattern and not `duration()`, whose error the API server would show instead of our message.
+const IS_DURATION: &str =
+    "self == '' || self == '0' || self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')";
 
 /// Appends a rule to a schema.
 fn append(schema: &mut Value, rule: Value) {

@@ -20,6 +20,25 @@ pub struct MachineTemplate {
     /// The spec of the Machines.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub spec: Option<MachineTemplateSpec>,
+    /// Time limits in their older format.
+    #[serde(flatten)]
+    pub timeouts: DeletionTimeouts,
+}
+
+/// Time limits for the deletion of a Machine, in the format of older releases of Cluster API.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+#[schemars(transform = cel::deletion_timeouts)]
+pub struct DeletionTimeouts {
+    /// How long the Node is drained, e.g. `10m`, unless `spec.deletion.nodeDrainTimeoutSeconds` is set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node_drain_timeout: Option<String>,
+    /// How long its volumes may take to detach, unless `spec.deletion.nodeVolumeDetachTimeoutSeconds` is set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node_volume_detach_timeout: Option<String>,
+    /// How long the deletion of the Node object is tried, unless `spec.deletion.nodeDeletionTimeoutSeconds` is set.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node_deletion_timeout: Option<String>,
 }
 
 /// The spec of the Machines of a control plane.
@@ -29,6 +48,15 @@ pub struct MachineTemplateSpec {
     /// The template of the infrastructure machines.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub infrastructure_ref: Option<TemplateReference>,
+    /// What existing Machines get too.
+    #[serde(flatten)]
+    pub settings: MachineSettings,
+}
+
+/// The part of the spec of a Machine that changes without a rollout.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct MachineSettings {
     /// Time limits for the deletion of a Machine, in seconds.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deletion: Option<MachineDeletionSpec>,

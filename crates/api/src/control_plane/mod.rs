@@ -1,8 +1,10 @@
 //! K0sControlPlane: a control plane whose controllers are Machines.
 
 mod machines;
+mod template;
 
 pub use machines::*;
+pub use template::*;
 
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{Condition, Time};
 use schemars::JsonSchema;
@@ -172,7 +174,23 @@ pub struct K0sControlPlaneStatus {
     /// The part of the k0s configuration that was applied in the running cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub dynamic_config: Option<DynamicConfigStatus>,
+    /// The latest replacement of an unhealthy Machine, as long as its successor exists.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_remediation: Option<LastRemediation>,
     /// Conditions of the control plane.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub conditions: Vec<Condition>,
+}
+
+/// A replacement of an unhealthy Machine.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase", default)]
+pub struct LastRemediation {
+    /// The name of the unhealthy Machine.
+    pub machine: String,
+    /// When it was deleted.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub time: Option<Time>,
+    /// How many replacements had failed in a row by then.
+    pub retry_count: i32,
 }

@@ -1,9 +1,11 @@
 //! Effective values of the spec of a K0sControlPlane.
 
 use cluster_api::ContractVersionedObjectReference;
+use cluster_api::machine::MachineDeletionSpec;
 use k0s::{Storage, Version};
 
-use crate::control_plane::{K0sControlPlaneSpec, UpdateStrategy};
+use crate::control_plane::{K0sControlPlaneSpec, MachineSettings, UpdateStrategy};
+use crate::duration;
 
 /// The characters of the random part of a name, as Kubernetes generates them.
 pub const RANDOM_LETTERS: &[u8] = b"bcdfghjklmnpqrstvwxz2456789";
@@ -56,6 +58,26 @@ impl K0sControlPlaneSpec {
         Some((reference, "spec.machineTemplate.infrastructureRef"))
     }
 
+    /// The settings of the Machines. A time limit in seconds wins over the same one in the older format.
+    pub fn machine_settings(&self) -> MachineSettings {
+        let mut settings = self.machine_template.spec.clone().unwrap_or_default().settings;
+        let (new, old) = (settings.deletion.take().unwrap_or_default(), &self.machine_template.timeouts);
+        let limit = |new: Option<i32>, old: &Option<String>| new.or_else(|| seconds(old.as_deref()?));
+        let deletion = MachineDeletionSpec {
+            node_drain_timeout_seconds: limit(new.node_drain_timeout_seconds, &old.node_drain_timeout),
+            node_volume_detach_timeout_seconds: limit(
+                new.node_volume_detach_timeout_seconds,
+                &old.node_volume_detach_timeout,
+            ),
+            node_deletion_timeout_seconds: limit(
+                new.node_deletion_timeout_seconds,
+                &old.node_deletion_timeout,
+            ),
+        };
+        settings.deletion = (deletion != MachineDeletionSpec::default()).then_some(deletion);
+        settings
+    }
+
     /// Whether a new version is installed on the hosts that exist.
     pub fn updates_in_place(&self) -> bool {
         self.update_strategy.unwrap_or_default() == UpdateStrategy::InPlace
@@ -106,4 +128,10 @@ impl K0sControlPlaneSpec {
         }
         name.chars().take(LONGEST_NAME.saturating_sub(random.len())).chain(random.chars()).collect()
     }
+}
+
+/// Rounds up, because a limit of 0 is no limit.
+fn seconds(text: &str) -> Option<i32> {
+    let limit = duration::parse(text).filter(|_| !text.is_empty())?;
+    Some(i32::try_from(limit.as_nanos().div_ceil(1_000_000_000)).unwrap_or(i32::MAX))
 }

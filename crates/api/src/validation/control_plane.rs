@@ -21,6 +21,7 @@ impl Validate for K0sControlPlaneSpec {
         own.into_iter()
             .flatten()
             .chain(limits(self))
+            .chain(timeouts(self))
             .chain(config)
             .chain(not_yet::control_plane(self))
             .collect()
@@ -97,6 +98,20 @@ fn limits(spec: &K0sControlPlaneSpec) -> impl Iterator<Item = ValidationError> {
             value,
             format!("must be at least {least}, or not set"),
         ))
+    })
+}
+
+fn timeouts(spec: &K0sControlPlaneSpec) -> impl Iterator<Item = ValidationError> {
+    let timeouts = &spec.machine_template.timeouts;
+    let all = [
+        ("nodeDrainTimeout", &timeouts.node_drain_timeout),
+        ("nodeVolumeDetachTimeout", &timeouts.node_volume_detach_timeout),
+        ("nodeDeletionTimeout", &timeouts.node_deletion_timeout),
+    ];
+    all.into_iter().filter_map(|(field, text)| {
+        let text = text.as_deref().filter(|text| crate::duration::parse(text).is_none())?;
+        let remedy = "must be a duration such as 90s or 10m; 0s means no limit";
+        Some(ValidationError::new(format!("spec.machineTemplate.{field}"), text, remedy))
     })
 }
 

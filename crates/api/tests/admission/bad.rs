@@ -80,6 +80,11 @@ pub fn objects() -> Vec<(&'static str, Value, &'static str)> {
             _ => all.push(("K0smotronControlPlaneTemplate", json!({"template": {"spec": spec}}), message)),
         }
     }
+    all.push((
+        "K0sControlPlaneTemplate",
+        json!({"template": {"spec": {"k0sConfigSpec": {}, "machineTemplate": {"nodeDrainTimeout": "10"}}}}),
+        "nodeDrainTimeout must be a duration such as 90s or 10m",
+    ));
     let worker = [
         (json!({"version": "1.34"}), "version must look like v1.34.1+k0s.0"),
         (json!({"workingDir": "tmp"}), "workingDir must be an absolute path"),

@@ -30,6 +30,7 @@ pub fn decode_and_encode(object: &Value) -> Result<Value, String> {
         "K0smotronControlPlane" => by_type::<api::K0smotronControlPlane>(object),
         "K0smotronControlPlaneTemplate" => by_type::<api::K0smotronControlPlaneTemplate>(object),
         "K0sControlPlane" => by_type::<api::K0sControlPlane>(object),
+        "K0sControlPlaneTemplate" => by_type::<api::K0sControlPlaneTemplate>(object),
         "JoinTokenRequest" => by_type::<api::JoinTokenRequest>(object),
         "K0sControllerConfig" => by_type::<api::K0sControllerConfig>(object),
         "K0sWorkerConfig" => by_type::<api::K0sWorkerConfig>(object),

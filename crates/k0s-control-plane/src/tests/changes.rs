@@ -219,3 +219,15 @@ fn a_lost_machine_that_cannot_be_cleaned_does_not_keep_the_old_version_in_the_st
     assert_eq!(plan(&observed).status.unwrap().version.as_deref(), Some("v1.36.3"));
     assert_eq!(crate::refused::impossible_change(&observed), None);
 }
+
+#[test]
+fn a_controller_that_has_completed_an_update_which_was_taken_back_is_not_up_to_date() {
+    let mut observed = after(json!({"replicas": 3}));
+    let node = &mut shown(&mut observed).control_nodes[0];
+    node.version = "v1.37.1+k0s.0".into();
+    let (plan_id, version, status) = ("id-cp-1".into(), node.version.clone(), "Completed".into());
+    node.signal = Some(k0s::Signal { plan: plan_id, version, status, ..k0s::Signal::default() });
+    let plan = plan(&observed);
+    assert_eq!((plan.step, plan.effects.len()), ("ChangeRefused", 0));
+    assert_eq!(plan.status.unwrap().up_to_date_replicas, Some(2));
+}

@@ -93,7 +93,8 @@ async fn settled(world: &mut World<'_>, states: &[State]) -> Result<Vec<Value>> 
 
 /// Without what is random or depends on the time.
 fn comparable(world: &World, value: &Value) -> Value {
-    const VARYING: [&str; 6] = [
+    const VARYING: [&str; 7] = [
+        "time",
         "uid",
         "namespace",
         "lastTransitionTime",
