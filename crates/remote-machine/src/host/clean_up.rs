@@ -162,10 +162,8 @@ fn left_alone(found: &Inspection, job: &CleanUp, why: String) -> Result<CleanedU
     Ok(CleanedUp::NotOurs { why, in_use: found.owner.is_some() || has_k0s(found) })
 }
 
-/// A database without a service counts too, because its k0s may still run.
 fn refuse_remains(found: &Inspection, job: &CleanUp) -> Result<(), Failure> {
-    let remains = found.services.first().or(found.database.as_ref()).filter(|_| job.must_remove_k0s);
-    let Some(remains) = remains else { return Ok(()) };
+    let Some(remains) = found.installed_k0s().filter(|_| job.must_remove_k0s) else { return Ok(()) };
     let message = format!(
         "spec.cleanUpCommands have left {remains} on a first controller that may run a cluster; they must remove k0s \
          and its data, and must succeed when they are repeated"

@@ -64,6 +64,11 @@ pub struct Inspection {
 }
 
 impl Inspection {
+    /// The file of a k0s service, or else the directory of a database, whose k0s may run without a service.
+    pub(super) fn installed_k0s(&self) -> Option<&String> {
+        self.services.first().or(self.database.as_ref())
+    }
+
     /// Whether any RemoteMachine has left a mark.
     pub(super) fn is_marked(&self) -> bool {
         self.owner.is_some() || !self.others.is_empty()

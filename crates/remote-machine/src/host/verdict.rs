@@ -69,8 +69,7 @@ pub fn judge(
 /// Fails if a former run of this machine may have started a database, which need not be in its usual place. A reset would
 /// take a vote from etcd, or destroy the only copy of the data (R-34).
 pub fn spare_member(found: &Inspection, owner: &Owner) -> Result<(), Failure> {
-    let has_k0s = found.database.is_some() || !found.services.is_empty();
-    if !has_k0s || !found.others.iter().any(|(_, mark, _)| owner.is(mark)) {
+    if found.installed_k0s().is_none() || !found.others.iter().any(|(_, mark, _)| owner.is(mark)) {
         return Ok(());
     }
     let message = "the bootstrap data has changed, but k0s is already installed on this controller and is not reset; \

@@ -31,6 +31,9 @@ limited() {
 }
 # Whether a directory holds anything; the directory itself may be a disk of its own.
 holds() { ls -A "$1" 2>/dev/null | grep -qvx 'lost+found'; }
+report_database() {
+  if [ -e "$DATA_DIR/etcd/member" ] || [ -e "$DATA_DIR/db/state.db" ]; then echo "database $DATA_DIR"; fi
+}
 running() { [ -s "$1/pid" ] && read -r r_pid r_born < "$1/pid" && lives "$r_pid" "$r_born"; }
 pause() { sleep 0.2 2>/dev/null || sleep 1; }
 # Short sections in which the lock is looked at and taken. Gives up with the reason in e_why: whoever started this may

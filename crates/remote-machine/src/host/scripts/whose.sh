@@ -13,7 +13,7 @@ else
 fi
 [ -z "$w" ] || echo "owner $w"
 for f in "$DATA_DIR" "$KUBELET_DIR"; do [ -n "$f" ] && holds "$f" && echo data; done
-for f in "$DATA_DIR/etcd/member" "$DATA_DIR/db/state.db"; do [ -e "$f" ] && echo "database $DATA_DIR"; done
+report_database
 # What root has marked others cannot read.
 [ -n "$w" ] || [ "$(id -u)" = 0 ] || [ ! -d /var/lib/k0smotron ] || echo hidden
 echo end
