@@ -21,61 +21,95 @@ use std::time::Duration;
 
 use anyhow::{Result, bail};
 use e2e::demo::Demo;
+use futures::future::join_all;
 use machines::OnMachines;
 use storage::Storages;
 use support::{Fleet, TestRun, with_other_namespaces_left_alone};
 use tokio::try_join;
 
+/// Scenarios of the long run. Each has a control plane on machines in a namespace of its name.
+const LONG: [&str; 2] = ["updates", "repairs"];
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
-    let scenario = std::env::var("K0SMOTRON_SCENARIO").unwrap_or_default();
     let run = &TestRun::start().await?;
-    match scenario.as_str() {
+    match std::env::var("K0SMOTRON_SCENARIO").unwrap_or_default().as_str() {
         "" => Box::pin(all_scenarios(run)).await?,
-        "hosted" => Box::pin(hosted(run)).await?,
-        "machines" => Box::pin(on_machines(run)).await?,
-        "faults" => with_other_namespaces_left_alone(run, Box::pin(faults(run))).await?,
-        "updates" => Box::pin(updates(run)).await?,
-        "repairs" => Box::pin(repairs(run)).await?,
-        other => {
-            bail!("K0SMOTRON_SCENARIO={other}: use hosted, machines, faults, updates or repairs, or unset it")
+        names => {
+            // One that fails does not end the others.
+            let each = names.split(',').map(async |name| {
+                let result = Box::pin(scenario(run, name)).await;
+                result.inspect_err(|error| run.log(&format!("scenario {name} has failed: {error:#}")))
+            });
+            join_all(each).await.into_iter().collect::<Result<()>>()?;
         }
     }
     rights::no_manager_lacks_a_right(run)
 }
 
-/// Scenarios that measure gaps between writes run beside no other one. With the API servers of many clusters on two cores,
-/// gaps would say nothing about the managers.
-async fn all_scenarios(run: &TestRun) -> Result<()> {
-    let first = Box::pin(async { try_join!(Hosted::comes_up(run), faults(run)) });
-    let (hosted, ()) = with_other_namespaces_left_alone(run, first).await?;
-    let on_machines = OnMachines::comes_up(run).await?;
-    if testbed::is_long_run() {
-        on_machines.explain_failure(silence(run)).await?;
+async fn scenario(run: &TestRun, name: &str) -> Result<()> {
+    let own = || run.within(name, run.bed.k0s.clone());
+    match name {
+        "hosted" => Box::pin(hosted(run)).await,
+        "machines" => Box::pin(on_machines(run)).await,
+        "faults" => with_other_namespaces_left_alone(run, Box::pin(faults(run))).await,
+        "updates" => {
+            Box::pin(
+                machines::a_control_plane_is_updated_in_place_and_replaced_while_a_client_writes(&own()?),
+            )
+            .await
+        }
+        "repairs" => {
+            Box::pin(machines::lost_hosts_are_replaced_and_a_lost_quorum_is_recovered(&own()?)).await
+        }
+        _ => bail!(
+            "K0SMOTRON_SCENARIO={name}: use hosted, machines, faults or {}, or unset it",
+            LONG.join(", ")
+        ),
     }
-    on_machines.changes().await?;
-    hosted.all_storages_work_and_all_clusters_settle(run).await?;
-    try_join!(on_machines.delete(), hosted.delete(run))?;
-    hosted_etcd(run).await?;
+}
+
+/// Most scenarios wait for half of their time, so two or three of them run at once. The minute of silence divides those
+/// that leave clusters behind from those in which managers are killed.
+async fn all_scenarios(run: &TestRun) -> Result<()> {
+    let hosted = Box::pin(async {
+        let hosted = Hosted::comes_up(run).await?;
+        let storages = hosted.all_storages_work(run).await?;
+        anyhow::Ok((hosted, storages))
+    });
+    let on_machines = Box::pin(async {
+        let on_machines = OnMachines::comes_up(run).await?;
+        on_machines.changes().await?;
+        anyhow::Ok(on_machines)
+    });
+    let ((hosted, storages), on_machines) = try_join!(hosted, on_machines)?;
+    on_machines.explain_failure(silence(run)).await?;
+    let ends = Box::pin(async {
+        try_join!(on_machines.shrinks_and_is_deleted(), storages.delete(run), hosted.delete(run))?;
+        hosted_etcd(run).await
+    });
+    with_other_namespaces_left_alone(run, Box::pin(async { try_join!(ends, faults(run)) })).await?;
     if testbed::is_long_run() {
-        Box::pin(updates(run)).await?;
-        Box::pin(repairs(run)).await?;
+        for name in LONG {
+            Box::pin(scenario(run, name)).await?;
+        }
     }
     rights::no_manager_has_a_right_that_it_never_uses(run).await
 }
 
 async fn hosted(run: &TestRun) -> Result<()> {
     let hosted = Hosted::comes_up(run).await?;
-    hosted.all_storages_work_and_all_clusters_settle(run).await?;
-    hosted.delete(run).await?;
+    let storages = hosted.all_storages_work(run).await?;
+    silence(run).await?;
+    try_join!(storages.delete(run), hosted.delete(run))?;
     hosted_etcd(run).await
 }
 
 async fn on_machines(run: &TestRun) -> Result<()> {
     let on_machines = OnMachines::comes_up(run).await?;
-    on_machines.explain_failure(silence(run)).await?;
     on_machines.changes().await?;
-    on_machines.delete().await
+    on_machines.explain_failure(silence(run)).await?;
+    on_machines.shrinks_and_is_deleted().await
 }
 
 /// Control planes on machines whose managers fail.
@@ -87,16 +121,6 @@ async fn faults(run: &TestRun) -> Result<()> {
         Box::pin(machines::a_cache_that_is_behind_causes_no_duplicate_and_keeps_the_finalizer(&behind)),
     )
     .map(drop)
-}
-
-async fn updates(run: &TestRun) -> Result<()> {
-    let run = run.within("updates", run.bed.k0s.clone())?;
-    machines::a_control_plane_is_updated_in_place_and_replaced_while_a_client_writes(&run).await
-}
-
-async fn repairs(run: &TestRun) -> Result<()> {
-    let run = run.within("repairs", run.bed.k0s.clone())?;
-    machines::lost_hosts_are_replaced_and_a_lost_quorum_is_recovered(&run).await
 }
 
 /// The first hosted cluster, and the hosts for workers.
@@ -120,12 +144,11 @@ impl Hosted {
         Ok(Self { demo, fleet })
     }
 
-    async fn all_storages_work_and_all_clusters_settle(&self, run: &TestRun) -> Result<()> {
+    async fn all_storages_work(&self, run: &TestRun) -> Result<Storages> {
         let storages = Storages::come_up(run).await?;
         storages.keep_their_data(run).await?;
         joining::a_worker_joins_by_hand_with_a_token(run, &self.fleet).await?;
-        silence(run).await?;
-        storages.delete(run).await
+        Ok(storages)
     }
 
     async fn delete(self, run: &TestRun) -> Result<()> {

@@ -1,6 +1,9 @@
 //! Plays Cluster API, the providers of bootstrap data and hosts, and k0s. It knows the true members of etcd, and fails
 //! the test when the manager does something that would endanger them. It shares no rule with the manager.
 
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
 use anyhow::{Result, ensure};
 use api::records::JOINED_AT;
 use cluster_api::names::{ANNOTATION_CONTROL_PLANE_HOOK, LABEL_CONTROL_PLANE};
@@ -12,6 +15,8 @@ use testbed::faults::Relay;
 use crate::objects::{Objects, as_owner, is_deleting, name};
 
 const LONG_AGO: Timestamp = Timestamp::constant(1_700_000_000, 0);
+/// Each new manager waits for a renewal of the leases, and each renewal is work for the API server.
+const RENEWAL: Duration = Duration::from_millis(600);
 /// These versions stop a member while it still has its vote.
 const STOP_FIRST: [&str; 1] = ["v1.35.2+k0s.0"];
 /// These have no labels on their EtcdMembers.
@@ -77,6 +82,8 @@ pub struct Actor {
     pub hurries: bool,
     /// The fewest voters and the most Machines that there have been since a test has set this.
     pub extremes: (usize, usize),
+    /// The holder of each lease, and when it has renewed it.
+    pub leases: BTreeMap<String, (String, Instant)>,
 }
 
 impl Actor {
@@ -101,11 +108,19 @@ impl Actor {
         }
         self.extremes = (self.extremes.0.min(self.count(Host::votes)), self.extremes.1.max(machines.len()));
         self.carry_out_plan().await?;
-        for host in self.hosts.iter().filter(|host| host.votes()) {
-            self.renew(&host.lease(), if host.k0s_runs { &host.name } else { "" }).await?;
-        }
-        if let Some(leader) = self.hosts.iter().find(|host| host.works()) {
-            self.renew("k0s-endpoint-reconciler", &leader.name).await?;
+        self.renew_leases().await
+    }
+
+    async fn renew_leases(&mut self) -> Result<()> {
+        let voters = self.hosts.iter().filter(|host| host.votes());
+        let own = voters.map(|host| (host.lease(), if host.k0s_runs { host.name.as_str() } else { "" }));
+        let leader = self.hosts.iter().find(|host| host.works());
+        let lead = leader.map(|host| ("k0s-endpoint-reconciler".to_owned(), host.name.as_str()));
+        for (lease, holder) in own.chain(lead) {
+            if self.leases.get(&lease).is_none_or(|(former, at)| former != holder || at.elapsed() > RENEWAL) {
+                self.renew(&lease, holder).await?;
+                self.leases.insert(lease, (holder.to_owned(), Instant::now()));
+            }
         }
         Ok(())
     }

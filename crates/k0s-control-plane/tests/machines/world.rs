@@ -1,5 +1,6 @@
 //! One control plane with its manager and its actor. The actor works only while a test waits.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 use std::time::{Duration, Instant};
 
@@ -95,6 +96,7 @@ impl<'a> World<'a> {
             teardown: false,
             hurries: false,
             extremes: (0, 0),
+            leases: BTreeMap::new(),
         };
         let (prepare, faults) = (Box::new(|_: &FaultHandle| ()), FaultHandle::new());
         Ok(Self { server, objects, actor, prepare, faults, starts: 0, watch_filter: None, manager: None })

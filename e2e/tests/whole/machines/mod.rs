@@ -78,12 +78,12 @@ impl<'a> OnMachines<'a> {
 
     async fn pool(run: &TestRun, hosts: usize, join_port: u16) -> Result<Pool> {
         deletion::remove_objects(run).await?;
-        Pool::start(&run.bed, run.namespace, hosts, join_port).await
+        Pool::start(&run.bed, &run.namespace, hosts, join_port).await
     }
 
     /// Applies the template, after `edit` has changed its objects.
     fn apply(run: &'a TestRun, pool: Pool, edit: impl Fn(Vec<Value>) -> Vec<Value>) -> Result<Self> {
-        let demo = Demo { name: NAME.into(), namespace: run.namespace.into() };
+        let demo = Demo { name: NAME.into(), namespace: run.namespace.clone() };
         let mut objects = edit(pool.cluster(&run.bed, &demo)?);
         let spare = objects.split_off(objects.len() - pool.hosts.len().saturating_sub(4));
         let began = reconcile::clock::now();
@@ -110,13 +110,18 @@ impl<'a> OnMachines<'a> {
         Ok(())
     }
 
-    /// Ends with one controller.
+    /// Ends with three controllers again.
     pub async fn changes(&self) -> Result<()> {
         self.explain_failure(Box::pin(self.later_steps())).await
     }
 
-    pub async fn delete(self) -> Result<()> {
-        self.explain_failure(Box::pin(self.a_cluster_that_is_cut_off_during_a_join_is_deleted())).await
+    pub async fn shrinks_and_is_deleted(self) -> Result<()> {
+        let steps = async {
+            self.observed("shrank to one controller", self.scale(1)).await?;
+            self.samples_were_taken()?;
+            self.a_cluster_that_is_cut_off_during_a_join_is_deleted().await
+        };
+        self.explain_failure(Box::pin(steps)).await
     }
 
     async fn later_steps(&self) -> Result<()> {
@@ -133,8 +138,7 @@ impl<'a> OnMachines<'a> {
             self.observed("grew to five controllers", self.scale(5)).await?;
             self.observed("shrank to three controllers", self.scale(3)).await?;
         }
-        self.observed("shrank to one controller", self.scale(1)).await?;
-        self.samples_were_taken()
+        Ok(())
     }
 
     fn log(&self, text: &str) {

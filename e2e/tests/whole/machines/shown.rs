@@ -95,17 +95,12 @@ impl OnMachines<'_> {
     }
 
     async fn describe(&self) -> Result<String> {
-        let state = self.run.bed.cluster.state().to_owned();
-        let args = [
-            "describe",
-            "cluster",
-            NAME,
-            "-n",
-            self.run.namespace,
-            "--show-conditions",
-            "all",
-            "--grouping=false",
-        ];
-        tokio::task::spawn_blocking(move || clusterctl(&Cluster::attach(&state)?, &args)).await?
+        let (state, namespace) = (self.run.bed.cluster.state().to_owned(), self.run.namespace.clone());
+        tokio::task::spawn_blocking(move || {
+            let args =
+                ["describe", "cluster", NAME, "-n", &namespace, "--show-conditions=all", "--grouping=false"];
+            clusterctl(&Cluster::attach(&state)?, &args)
+        })
+        .await?
     }
 }

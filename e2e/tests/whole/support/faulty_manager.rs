@@ -22,7 +22,7 @@ pub struct FaultyManager {
 impl FaultyManager {
     /// `prepare` sets up the faults at each start.
     pub async fn start(run: &TestRun, prepare: impl Fn(&FaultHandle) + Send + 'static) -> Result<Self> {
-        let (kubeconfig, namespace) = (credentials(run).await?, run.namespace);
+        let (kubeconfig, namespace) = (credentials(run).await?, run.namespace.clone());
         let stop = CancellationToken::new();
         let stopped = stop.clone();
         let task = tokio::spawn(async move {
@@ -31,7 +31,7 @@ impl FaultyManager {
                 let faults = FaultHandle::new();
                 prepare(&faults);
                 let client = faults::client(&kubeconfig, &faults).await?;
-                let scope = Scope { namespaces: vec![namespace.to_owned()], watch_filter: None };
+                let scope = Scope { namespaces: vec![namespace.clone()], watch_filter: None };
                 let context =
                     Context::new(client, scope, Metrics::default(), stopped.child_token(), Duration::ZERO);
                 context.watch_clusters();

@@ -181,7 +181,7 @@ pub(super) async fn credentials(run: &TestRun) -> Result<std::path::PathBuf> {
             .await?;
     let mut file: Value = serde_json::from_str(&fs::read_to_string(run.kubeconfig())?)?;
     file["users"] = json!([{"name": "testbed", "user": {"token": token.trim()}}]);
-    let path = run.folder(run.namespace)?.join("manager.kubeconfig");
+    let path = run.folder(&run.namespace)?.join("manager.kubeconfig");
     fs::write(&path, file.to_string())?;
     Ok(path)
 }

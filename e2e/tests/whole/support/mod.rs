@@ -46,7 +46,7 @@ pub struct TestRun {
     pub client: Client,
     pub progress: Progress,
     /// The namespace of the objects that are read and written, also with kubectl.
-    pub namespace: &'static str,
+    pub namespace: String,
     kubeconfig: PathBuf,
 }
 
@@ -60,17 +60,23 @@ impl TestRun {
         let options = BedOptions { state, keep: None, version: k0s::VERSION.into() };
         let bed = Bed::up(options, &progress).await?;
         let client = bed.cluster.client().await?;
-        Ok(Self { kubeconfig: bed.cluster.kubeconfig(), bed, client, progress, namespace: "default" })
+        Ok(Self { kubeconfig: bed.cluster.kubeconfig(), bed, client, progress, namespace: "default".into() })
     }
 
     /// The same test bed for a scenario with its own namespace and its own k0s on hosts.
-    pub fn within(&self, namespace: &'static str, k0s: K0s) -> Result<Self> {
+    pub fn within(&self, namespace: &str, k0s: K0s) -> Result<Self> {
         let mut file: Value = serde_json::from_str(&std::fs::read_to_string(&self.kubeconfig)?)?;
         file["contexts"][0]["context"]["namespace"] = json!(namespace);
         let kubeconfig = self.folder(namespace)?.join("kubeconfig");
         testbed::certificates::write_private(&kubeconfig, &file.to_string())?;
         let bed = Bed { cluster: Cluster::attach(self.bed.cluster.state())?, k0s };
-        Ok(Self { bed, client: self.client.clone(), progress: self.progress.clone(), namespace, kubeconfig })
+        Ok(Self {
+            bed,
+            client: self.client.clone(),
+            progress: self.progress.clone(),
+            namespace: namespace.into(),
+            kubeconfig,
+        })
     }
 
     pub fn log(&self, text: &str) {

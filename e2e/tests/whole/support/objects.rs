@@ -32,7 +32,7 @@ impl TestRun {
     fn api(&self, (group, version, kind, plural): Kind) -> Api<DynamicObject> {
         let kind = GroupVersionKind::gvk(group, version, kind);
         let resource = ApiResource::from_gvk_with_plural(&kind, plural);
-        Api::namespaced_with(self.client.clone(), self.namespace, &resource)
+        Api::namespaced_with(self.client.clone(), &self.namespace, &resource)
     }
 
     /// Applies objects with server-side apply.
@@ -133,7 +133,7 @@ impl TestRun {
 
     /// Waits for an event about an object with this reason, whose message contains all these texts.
     pub async fn until_event(&self, kind: Kind, name: &str, reason: &str, parts: &[&str]) -> Result<()> {
-        let events: Api<Event> = Api::namespaced(self.client.clone(), self.namespace);
+        let events: Api<Event> = Api::namespaced(self.client.clone(), &self.namespace);
         let fields = format!("involvedObject.kind={},involvedObject.name={name}", kind.2);
         let began = Instant::now();
         loop {

@@ -10,7 +10,7 @@ use super::TestRun;
 
 /// A client for a workload cluster, with the kubeconfig that its users get.
 pub async fn workload_client(run: &TestRun, name: &str) -> Result<Client> {
-    let secrets: Api<Secret> = Api::namespaced(run.client.clone(), run.namespace);
+    let secrets: Api<Secret> = Api::namespaced(run.client.clone(), &run.namespace);
     let secret = secrets.get(&format!("{name}-kubeconfig")).await?;
     let text = secret
         .data
