@@ -1,6 +1,6 @@
 //! Where controllers keep the data of their cluster.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -38,11 +38,8 @@ impl Storage {
             let external = config.get("storage.etcd.externalCluster").is_some();
             return if external { Self::Shared } else { Self::OwnEtcd };
         }
-        match kine_source(config).1.split_once("://") {
-            None | Some(("sqlite", _)) => Self::Local,
-            Some(("nats", address)) if parameter(address, "noEmbed").is_none() => Self::Local,
-            Some(_) => Self::Shared,
-        }
+        let (_, source) = kine_source(config);
+        if source.contains("://") && place_on_host(&source).is_none() { Self::Shared } else { Self::Local }
     }
 
     /// Whether there can be more than one controller.
@@ -51,16 +48,31 @@ impl Storage {
     }
 }
 
-/// A place outside of the data directory in which a controller keeps its database, and the field that says so. `k0s
-/// reset` leaves it as it is.
-pub fn database_outside(config: &ClusterConfig, data_dir: &str) -> Option<(String, String)> {
-    let places = if config.text("storage.type") == Some("kine") {
-        let (field, source) = kine_source(config);
-        Vec::from_iter(place_on_host(&source).map(|place| (field, place.to_owned())))
-    } else {
-        [arguments(config, "etcd", "data-dir"), arguments(config, "etcd", "wal-dir")].concat()
+/// A part of a database that is not in the place where the clean-up of a host looks for it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Misplaced {
+    /// The field of the k0s configuration that names the place.
+    pub field: String,
+    /// That place.
+    pub place: String,
+    /// Where it should be.
+    pub usual: PathBuf,
+}
+
+/// `None` if a controller with this configuration has no database of its own, or has it in its usual place.
+pub fn misplaced_database(config: &ClusterConfig, data_dir: &str) -> Option<Misplaced> {
+    let check = |(field, place): (String, String), usual: &str| {
+        let usual = Path::new(data_dir).join(usual);
+        (Path::new(&place) != usual).then_some(Misplaced { field, place, usual })
     };
-    places.into_iter().find(|(_, place)| !Path::new(place).starts_with(data_dir) || place.contains("/../"))
+    if config.text("storage.type") == Some("kine") {
+        let (field, source) = kine_source(config);
+        let (place, usual) = place_on_host(&source)?;
+        return check((field, place.to_owned()), usual);
+    }
+    let mut flags = [("data-dir", "etcd"), ("wal-dir", "etcd/member/wal")].into_iter();
+    flags
+        .find_map(|(flag, usual)| arguments(config, "etcd", flag).into_iter().find_map(|it| check(it, usual)))
 }
 
 /// The field that decides where kine keeps its data, and its value.
@@ -77,16 +89,21 @@ fn arguments(config: &ClusterConfig, program: &str, name: &str) -> Vec<(String, 
     let (extra, raw) = (format!("storage.{program}.extraArgs.{name}"), format!("storage.{program}.rawArgs"));
     let words = config.get(&raw).and_then(Value::as_array).into_iter().flatten();
     let words: Vec<_> = words.filter_map(Value::as_str).collect();
-    let of_raw = flags(&words).into_iter().filter(|flag| flag.name.trim_start_matches('-') == name);
-    let of_raw = of_raw.filter_map(|flag| Some((raw.clone(), flag.value?.to_owned())));
+    // Which other flags take a value is not known, so each word is looked at by itself.
+    let of_raw = words.iter().enumerate().filter_map(|(at, word)| {
+        let rest = word.strip_prefix('-')?.trim_start_matches('-').strip_prefix(name)?;
+        let value = if rest.is_empty() { words.get(at + 1)? } else { rest.strip_prefix('=')? };
+        Some((raw.clone(), value.to_owned()))
+    });
     config.text(&extra).map(|value| (extra.clone(), value.to_owned())).into_iter().chain(of_raw).collect()
 }
 
-fn place_on_host(source: &str) -> Option<&str> {
+/// Where kine keeps the data of this source on its own host, and the usual place for that in the data directory.
+fn place_on_host(source: &str) -> Option<(&str, &'static str)> {
     match source.split_once("://")? {
-        ("sqlite", address) => address.trim_start_matches("file:").split('?').next(),
+        ("sqlite", address) => Some((address.trim_start_matches("file:").split('?').next()?, "db/state.db")),
         ("nats", address) if parameter(address, "noEmbed").is_none() => {
-            parameter(address, "dataDir").or(Some("/tmp/nats"))
+            Some((parameter(address, "dataDir").unwrap_or("/tmp/nats"), "db"))
         }
         _ => None,
     }
@@ -107,6 +124,25 @@ mod tests {
     #[test]
     fn the_quorum_is_more_than_half() {
         assert_eq!([1, 2, 3, 4, 5].map(quorum), [1, 2, 2, 3, 3]);
+    }
+
+    #[test]
+    fn a_database_is_found_wherever_the_configuration_puts_it() {
+        let kine = |source: &str| json!({"type": "kine", "kine": {"dataSource": source}});
+        let raw = |words: &[&str]| json!({"etcd": {"rawArgs": words}});
+        for (storage, expected) in [
+            (raw(&["--data-dir=/var/lib/k0s/etcd/", "--data-directory=/a"]), None),
+            (raw(&["--enable-pprof", "--data-dir=/mnt/etcd"]), Some("/mnt/etcd")),
+            (raw(&["--enable-pprof", "-wal-dir", "/var/lib/k0s/wal"]), Some("/var/lib/k0s/wal")),
+            (kine(""), None),
+            (kine("postgres://db"), None),
+            (kine("nats://?dataDir=/var/lib/k0s/db"), None),
+            (kine("sqlite:///var/lib/k0s/kine/state.db?_journal=WAL"), Some("/var/lib/k0s/kine/state.db")),
+        ] {
+            let config = ClusterConfig::from_user(Some(&json!({"spec": {"storage": storage}}))).unwrap();
+            let found = misplaced_database(&config, DATA_DIR);
+            assert_eq!(found.as_ref().map(|it| it.place.as_str()), expected, "{storage}");
+        }
     }
 
     #[test]

@@ -10,7 +10,7 @@ use k8s_openapi::ByteString;
 use remote_machine::data::Payload;
 use remote_machine::facts::Role;
 use remote_machine::failure::{Failure, Reason};
-use remote_machine::host::{Access, CleanUp, Job, Leave, clean_up, provision};
+use remote_machine::host::{Access, CleanUp, CleanedUp, Job, Leave, clean_up, provision};
 use remote_machine::owner::Owner;
 use remote_machine::ssh::{Target, Trust, UserKey, pins};
 use testbed::machine::{Machine, MachineFile, MachineOptions, Network};
@@ -158,6 +158,7 @@ fn undo(job: &Job, leave: Leave) -> CleanUp {
         facts: job.payload.facts.clone(),
         commands: None,
         pooled: false,
+        begun: true,
         must_remove_k0s: false,
         leave,
         limit: Duration::from_mins(1),
@@ -221,4 +222,37 @@ async fn r34_the_leave_service_stops_before_k0s_and_a_controller_that_hangs_is_k
         assert_eq!(bed.machine.exec("cat /var/log/calls; rm /var/log/calls").await.unwrap(), calls);
         assert_eq!(bed.machine.exec(traces).await.unwrap(), before, "{leave:?}");
     }
+}
+
+#[tokio::test]
+async fn r4_no_data_stays_on_a_disk_for_etcd_or_behind_a_link() {
+    // Like k0s, this unmounts what is below its data directory before it removes that.
+    let data = CONTROLLER
+        .replace(r#"echo "$@" >> /var/log/calls"#, "umount /var/lib/k0s/etcd; rm -rf /var/lib/k0s/* /data");
+    let bed = Bed::start().await;
+    let (access, job) = (bed.access("root"), job_of(&data, Role::Controller));
+    let disk = "mkdir -p /mnt/disk /var/lib/k0s/etcd && touch /mnt/disk/other && \
+        echo '/mnt/disk /var/lib/k0s/etcd none bind 0 0' >> /etc/fstab && mount /var/lib/k0s/etcd";
+    bed.machine.exec(disk).await.unwrap();
+    provision(&access, &job, &|_| {}).await.unwrap();
+    bed.machine.exec("mkdir /var/lib/k0s/etcd/member").await.unwrap();
+    clean_up(&access, &undo(&job, Leave::Never)).await.unwrap();
+    assert_eq!(bed.machine.exec("ls /var/lib/k0s/etcd").await.unwrap(), "other\n");
+    let again = clean_up(&access, &undo(&job, Leave::Never)).await;
+    assert!(matches!(again, Ok(CleanedUp::NotOurs { in_use: false, .. })), "{again:?}");
+
+    let job = job_of(
+        &data.replace(
+            "- systemctl enable",
+            "- k0s install controller --data-dir=/data/\n- ln -s /mnt/disk /data\n- systemctl enable",
+        ),
+        Role::Controller,
+    );
+    provision(&access, &job, &|_| {}).await.unwrap();
+    for _ in 0..2 {
+        let failure = clean_up(&access, &undo(&job, Leave::Never)).await.unwrap_err();
+        assert!(failure.message.contains("empty /mnt/disk yourself"), "{failure}");
+    }
+    bed.machine.exec("rm /mnt/disk/other").await.unwrap();
+    clean_up(&access, &undo(&job, Leave::Never)).await.unwrap();
 }

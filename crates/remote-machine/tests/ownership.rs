@@ -507,6 +507,9 @@ async fn i6_commands_that_leave_the_k0s_of_a_first_controller_fail_each_time() {
         let failure = clean_up(&access, &with(command)).await.unwrap_err();
         assert_eq!(failure.reason, Reason::CleanUpFailed, "{command}");
     }
+    // For a RemoteMachine that has run nothing there, this is the database of somebody else.
+    let refused = clean_up(&access, &CleanUp { begun: false, ..with("true") }).await;
+    assert!(matches!(refused, Ok(CleanedUp::NotOurs { in_use: true, .. })), "{refused:?}");
     host.sh("rm -r /var/lib/k0s");
     let cleaned = clean_up(&access, &with("true")).await;
     assert!(matches!(cleaned, Ok(CleanedUp::NotOurs { in_use: false, .. })), "{cleaned:?}");

@@ -76,10 +76,12 @@ impl K0sConfigSpec {
     /// What is an error only on a RemoteMachine, whose host is used again (R-4).
     pub fn error_on_remote_machine(&self, spec: &str) -> Option<ValidationError> {
         let data_dir = k0s::data_dir(&self.args);
-        let (field, place) = k0s::database_outside(&self.cluster_config().ok()?, data_dir)?;
+        let k0s::Misplaced { field, place, usual } =
+            k0s::misplaced_database(&self.cluster_config().ok()?, data_dir)?;
         let remedy = format!(
-            "this database would survive the clean-up of the host, and the next cluster would start with it; name a \
-             place below {data_dir}, where you can mount a disk"
+            "this database could survive the clean-up of the host, and the next cluster would start with it; use {}, \
+             and mount your disk at {data_dir}",
+            usual.display()
         );
         Some(ValidationError::new(format!("{spec}.k0s.spec.{field}"), place, remedy))
     }

@@ -112,11 +112,11 @@ fn r4_a_database_that_would_survive_the_clean_up_is_refused_on_a_remote_machine(
         (kine("sqlite://file:/data/db/state.db?mode=rwc"), None),
         (kine("postgres://db"), None),
         (kine("nats://"), Some("/tmp/nats")),
-        (kine("nats://?dataDir=/data/nats"), None),
+        (kine("nats://?dataDir=/data/db"), None),
         (kine("nats://n?noEmbed"), None),
         (json!({"type": "kine", "kine": {"rawArgs": ["--endpoint=sqlite:///mnt/db"]}}), Some("/mnt/db")),
         (json!({"etcd": {"extraArgs": {"data-dir": "/data2"}}}), Some("/data2")),
-        (json!({"etcd": {"extraArgs": {"wal-dir": "/data/wal"}}}), None),
+        (json!({"etcd": {"extraArgs": {"wal-dir": "/data/wal"}}}), Some("/data/wal")),
         (json!({"etcd": {"rawArgs": ["--wal-dir", "/wal"]}}), Some("/wal")),
     ] {
         let spec = json!({"args": ["--data-dir=/data"], "k0s": {"spec": {"storage": storage}}});

@@ -27,6 +27,8 @@ pub struct CleanUp {
     pub provisioned: bool,
     /// The host got a mark before anything else was written to it. So if it has none, it is clean.
     pub marked: bool,
+    /// A command of the bootstrap is known to have run, so the host was not refused.
+    pub begun: bool,
     /// The directory with the state of runs.
     pub working_dir: String,
     /// What is known of the bootstrap.
@@ -156,7 +158,7 @@ fn has_k0s(found: &Inspection) -> bool {
 
 fn left_alone(found: &Inspection, job: &CleanUp, why: String) -> Result<CleanedUp, Failure> {
     // The user's commands may have removed our mark in an earlier attempt.
-    if found.owner.is_none() && job.marked && job.commands.is_some() {
+    if found.owner.is_none() && job.begun && job.commands.is_some() {
         refuse_remains(found, job)?;
     }
     Ok(CleanedUp::NotOurs { why, in_use: found.owner.is_some() || has_k0s(found) })

@@ -156,6 +156,7 @@ fn clean_up_job(observed: &Observed) -> CleanUp {
         owner: observed.owner(),
         provisioned: observed.provisioned() && observed.same_host.is_none(),
         marked: observed.annotation(HOST_OWNER).is_some(),
+        begun: observed.remote.status.as_ref().and_then(|status| status.run.as_ref()?.step).is_some(),
         working_dir: spec.effective_working_dir().to_owned(),
         facts,
         commands: spec.clean_up_commands.clone(),

@@ -64,6 +64,7 @@ pub fn undo(job: &Job) -> CleanUp {
         facts: job.payload.facts.clone(),
         commands: None,
         pooled: false,
+        begun: true,
         must_remove_k0s: false,
         leave: Leave::IfRequested,
         limit: Duration::from_secs(30),

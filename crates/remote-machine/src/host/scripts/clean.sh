@@ -2,7 +2,7 @@
 # What the bootstrap noted on the host is nearer to the truth than what the machine's object says by now.
 l=$LIMIT
 [ -s "$H/facts" ] && . "$H/facts"
-LIMIT=${l:-$LIMIT}
+LIMIT=${l:-$LIMIT} DATA_DIR=${DATA_DIR%/}
 # Chooses the service that the functions below work on.
 choose() { service=$1 unit="/etc/systemd/system/$1.service" script="/etc/init.d/$1"; }
 o=$(mktemp 2>/dev/null || echo "/tmp/k0smotron.$$")
@@ -73,6 +73,40 @@ remove_service() {
     update-rc.d "$service" remove > /dev/null 2>&1
   fi
 }
+# `k0s reset` unmounts a disk below the data directory, and leaves what is on it.
+remove_from_disks() {
+  [ -z "$(processes)" ] || fail "k0s still runs (process $(processes | cut -d' ' -f1)), so its data is not removed"
+  rm -rf "$DATA_DIR/etcd/member" "$DATA_DIR/db/state.db"* "$DATA_DIR/db/jetstream" "${KUBELET_DIR:-$DATA_DIR/kubelet}/pki" > "$o" 2>&1 ||
+    fail "remove the data of k0s: $(last)"
+}
+# Of a data directory that is a link, `k0s reset` removes only the link. It is put back, so that the rest is noticed.
+reset_k0s() {
+  eval "set -- $RESET_ARGS"
+  target=$(readlink "$DATA_DIR")
+  limited "$k0s" reset "$@" > "$o" 2>&1 < /dev/null
+  code=$?
+  [ -z "$target" ] || [ -L "$DATA_DIR" ] || ln -s "$target" "$DATA_DIR"
+  [ "$code" = 0 ] || fail "k0s reset ended with exit code $code: $(last)"
+  [ -z "$target" ] || ! holds "$DATA_DIR" || fail "$DATA_DIR is a link, which k0s reset does not follow; empty $target yourself"
+}
+# The options with which /etc/fstab mounts a directory at each boot; nothing if it does not.
+options_in_fstab() {
+  grep -vs '^[[:space:]]*#' /etc/fstab | while read -r _ point _ options _; do
+    case ,$options, in *,noauto,*) ;; *) [ "${point%/}" != "$1" ] || echo ",$options," ;; esac
+  done
+}
+# Otherwise such a disk would hide the database of the next cluster after a reboot.
+mount_database_disks() {
+  for d in "$DATA_DIR/etcd" "$DATA_DIR/db"; do
+    mounted "$d" && continue
+    options=$(options_in_fstab "$d") name=$(systemd-escape -p --suffix=mount "$d" 2>/dev/null)
+    if [ -n "$options" ]; then mkdir -p "$d" && within 60 mount "$d"
+    elif [ "$(systemctl is-enabled "$name" 2>/dev/null)" = enabled ]; then within 60 systemctl restart "$name"
+    fi && continue
+    rmdir "$d" 2>/dev/null
+    case $options in *,nofail,*) echo "remark $d is not mounted: $(last)" ;; *) fail "mount $d again: $(last)" ;; esac
+  done
+}
 prove() {
   left=
   for p in $(processes); do left="$left, process $p (k0s)"; done
@@ -99,10 +133,11 @@ if [ "$ROLE" = controller ] || [ "$ROLE" = worker ]; then
   choose "k0s$ROLE"
   stop_k0s
   if [ -n "$k0s" ] && { [ -e "$unit" ] || [ -e "$script" ] || holds "$DATA_DIR" || holds "$KUBELET_DIR"; }; then
-    eval "set -- $RESET_ARGS"
-    limited "$k0s" reset "$@" > "$o" 2>&1 < /dev/null || fail "k0s reset ended with exit code $?: $(last)"
+    remove_from_disks
+    reset_k0s
   fi
   remove_service
   prove
   rmdir "$DATA_DIR" 2>/dev/null
+  mount_database_disks
 fi

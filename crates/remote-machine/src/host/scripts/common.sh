@@ -29,11 +29,19 @@ locked() {
 limited() {
   if timeout -k 1 1 true 2>/dev/null; then timeout -k 10 "$LIMIT" "$@"; else "$@"; fi
 }
-# Whether a directory holds anything; the directory itself may be a disk of its own.
-holds() { ls -A "$1" 2>/dev/null | grep -qvx 'lost+found'; }
-report_database() {
-  if [ -e "$DATA_DIR/etcd/member" ] || [ -e "$DATA_DIR/db/state.db" ]; then echo "database $DATA_DIR"; fi
+mounted() { grep -qF " $(readlink -f "$1") " /proc/mounts; }
+# Whether a directory holds anything. It may be a disk of its own, or have an empty one for the database.
+holds() {
+  ls -A "$1" 2>/dev/null | while read -r h_name; do
+    case $h_name in
+      lost+found) ;;
+      etcd | db) mounted "$1/$h_name" && ! has_database || echo some ;;
+      *) echo some ;;
+    esac
+  done | grep -q some
 }
+# The database of a controller is that of etcd, sqlite or embedded NATS. Other places for them are refused.
+has_database() { [ -e "$DATA_DIR/etcd/member" ] || [ -e "$DATA_DIR/db/state.db" ] || [ -e "$DATA_DIR/db/jetstream" ]; }
 running() { [ -s "$1/pid" ] && read -r r_pid r_born < "$1/pid" && lives "$r_pid" "$r_born"; }
 pause() { sleep 0.2 2>/dev/null || sleep 1; }
 # Short sections in which the lock is looked at and taken. Gives up with the reason in e_why: whoever started this may

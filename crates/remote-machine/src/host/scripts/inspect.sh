@@ -10,7 +10,7 @@ fi
 [ -s "$H/owner" ] && echo "owner $(cat "$H/owner")" && echo "since $(stat -c %Y "$H/owner")"
 [ -s "$H/clean-up.sh" ] && echo "clean-up $H/clean-up.sh"
 [ -d "$W/run" ] && echo "runs $W/run"
-report_database
+has_database && echo "database $DATA_DIR"
 equal=yes
 while read -r sum path; do
   [ "$(sha256sum < "$path" 2>/dev/null | cut -d' ' -f1)" = "$sum" ] || { equal=no; break; }
