@@ -130,7 +130,8 @@ fn creation_obstacle(observed: &Observed) -> Option<(Reason, String)> {
     if let Some(error) = error.filter(|_| is_remote) {
         return Some((reason::INVALID_SPEC, error.to_string()));
     }
-    topology_obstacle(observed)
+    // The topology keeps the version of a control plane that has no Machine, because that reports none.
+    topology_obstacle(observed).filter(|_| !observed.machines.is_empty())
 }
 
 /// What is built or installed now would be outdated as soon as the topology sets its version.

@@ -38,7 +38,15 @@ pub fn other_version(observed: &Observed, machine: &OwnMachine) -> Option<Versio
         let is_ours = signal.plan.starts_with(&plan_prefix(observed)) && !changed_by_hand;
         Some(node.version.parse::<Version>().ok().filter(|_| is_ours)?.completed())
     });
-    machine.version().into_iter().chain(installed).find(|version| *version != wanted)
+    oldest_version(observed, machine).into_iter().chain(installed).find(|version| *version != wanted)
+}
+
+/// The version of a Machine, unless its controller runs an older Kubernetes: a pre-installed k0s is started whatever
+/// its version is.
+pub fn oldest_version(observed: &Observed, machine: &OwnMachine) -> Option<Version> {
+    let recorded = machine.version()?;
+    let older = observed.running_version(machine).filter(|running| running.numbers() < recorded.numbers());
+    Some(older.map_or(recorded, |running| running.completed()))
 }
 
 /// The state of a Plan and of each of its controllers, in the words of the controller if it has answered.

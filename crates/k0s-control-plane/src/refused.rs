@@ -98,7 +98,10 @@ fn fixed_of(machine: &OwnMachine) -> Option<Value> {
 fn database(config: &ClusterConfig) -> Value {
     if config.text("storage.type") == Some("kine") {
         let (_, source) = k0s::kine_source(config);
-        let (address, query) = source.split_once('?').unwrap_or((&source, ""));
+        // A password for MySQL is not escaped. Its driver takes the last `@` before the last `/` for its end.
+        let password = source.rsplit_once('/').and_then(|(before, _)| before.rfind('@'));
+        let source = &source[password.filter(|_| source.starts_with("mysql://")).unwrap_or(0)..];
+        let (address, query) = source.split_once('?').unwrap_or((source, ""));
         let locates = |pair: &&str| {
             matches!(pair.split('=').next(), Some("host" | "port" | "dbname" | "search_path" | "bucket"))
         };

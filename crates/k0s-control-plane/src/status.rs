@@ -25,9 +25,9 @@ use kube::ResourceExt;
 use membership::{Cause, Controller, Facts, Members, Record, Role, Strategy};
 use reconcile::{Condition, Event, PublishWhen};
 
-use crate::annotations;
 use crate::observe::{Observed, OwnMachine};
 use crate::up_to_date::Comparison;
+use crate::{annotations, in_place};
 
 /// A controller without a Node counts as available when it has been a member for this long.
 pub const AVAILABLE_AFTER: SignedDuration = SignedDuration::from_mins(1);
@@ -85,8 +85,10 @@ impl Report<'_> {
         let mut versions = BTreeMap::new();
         // Cluster API would never see the end of an upgrade beside a lost host that cannot be cleaned.
         let has_successor = self.observed.joined().next().is_some();
-        for version in
-            machines.iter().filter(|it| !(it.is_released() && has_successor)).filter_map(OwnMachine::version)
+        for version in machines
+            .iter()
+            .filter(|it| !(it.is_released() && has_successor))
+            .filter_map(|it| in_place::oldest_version(self.observed, it))
         {
             *versions.entry(version).or_default() += 1;
         }

@@ -141,9 +141,14 @@ fn the_version_that_runs_decides_how_a_member_leaves() {
     let mut observed = with_controllers(2);
     edit(&mut observed, json!({"replicas": 1}));
     assert!(matches!(plan(&observed).effects[..], [Effect::Delete { .. }]));
-    let node =
-        ControlNodeFact { name: "m1".into(), version: "v1.35.2+k0s.0".into(), ..ControlNodeFact::default() };
-    shown(&mut observed).control_nodes.push(node);
+    let node = |name: &str| ControlNodeFact {
+        name: name.into(),
+        version: "v1.35.2+k0s.0".into(),
+        ..ControlNodeFact::default()
+    };
+    shown(&mut observed).control_nodes.extend(["m0", "m1"].map(node));
+    assert_eq!(plan(&observed).effects, [Effect::Act(crate::Action::StartUpdate(0))]);
+    edit(&mut observed, json!({"updateStrategy": "Recreate"}));
     let plan = plan(&observed);
     assert!(plan.effects.is_empty() && plan.message.contains("v1.35.2"), "{}", plan.message);
 }

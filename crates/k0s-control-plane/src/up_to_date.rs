@@ -65,10 +65,14 @@ pub fn created_from(observed: &Observed) -> String {
 
 /// One for each Machine, in their order.
 pub fn compare(observed: &Observed) -> Vec<Comparison> {
-    let (hash, source) = (config_hash(&observed.object.spec.k0s_config_spec), created_from(observed));
+    let spec = &observed.object.spec;
+    let (hash, source) = (config_hash(&spec.k0s_config_spec), created_from(observed));
     let one = |machine: &OwnMachine| {
         let mut found = with_spec(observed, machine, &hash);
-        found.repeats = !found.is_up_to_date() && machine.annotation(CREATED_FROM) == Some(&source);
+        // An older k0s that was installed before is updated in place, which needs no replacement.
+        let is_curable = spec.updates_in_place() && machine.version() == spec.k0s_version();
+        let differs = (found.version.is_some() && !is_curable) || found.download || !found.others.is_empty();
+        found.repeats = differs && machine.annotation(CREATED_FROM) == Some(&source);
         for (at, why) in rollout_times(observed, machine).into_iter().filter(|(at, _)| *at <= observed.now) {
             found.repeats |= why == EXPIRING
                 && !machine.has(ANNOTATION_CERTIFICATES_EXPIRY)

@@ -13,7 +13,8 @@ pub fn in_notation(running: &str, wanted: &str) -> String {
         return wanted.to_owned();
     }
     let [major, minor, patch] = is.numbers();
-    let numbers = format!("v{major}.{minor}.{patch}");
+    let prerelease = is.prerelease().map(|text| format!("-{text}")).unwrap_or_default();
+    let numbers = format!("v{major}.{minor}.{patch}{prerelease}");
     let build = is.completed().build().unwrap_or_default();
     if wanted.contains("+k0s.") {
         format!("{numbers}+k0s.{build}")
@@ -38,6 +39,7 @@ mod tests {
             ("v1.36.3+k0s.0", "v1.36.3+k0s.0", "v1.36.3+k0s.0"),
             ("v1.35.1+k0s.2", "v1.36.3+k0s", "v1.35.1+k0s"),
             ("v1.35.1+k0s.2", "v1.36.3-k0s.0", "v1.35.1-k0s.2"),
+            ("v1.36.0-rc.1+k0s.0", "v1.36.0+k0s", "v1.36.0-rc.1+k0s"),
             ("v1.36.3+k0s.1", "v1.36.3+k0s.2", "v1.36.3+k0s.1"),
         ] {
             assert_eq!(in_notation(running, wanted), expected, "{running} for {wanted}");

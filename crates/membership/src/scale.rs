@@ -90,7 +90,8 @@ fn down(members: &Members, replicas: usize) -> Result<String, Cause> {
 pub fn useless<'a>(members: &'a Members, which: impl Fn(&Controller) -> bool) -> Option<&'a Controller<'a>> {
     let is_useless = |one: &&Controller| match one.role {
         Role::Former => members.has_live_voter(),
-        Role::Joiner => is_dispensable(members.facts, one.machine),
+        // With a shared database only the renewal of its lease shows that it has joined.
+        Role::Joiner => one.liveness != Some(Liveness::Unknown) && is_dispensable(members.facts, one.machine),
         Role::Voter => one.is_dead() && !one.machine.skip_leave && members.may_leave(one).is_ok(),
     };
     let candidates = members.active().filter(|one| !one.machine.paused && which(one));

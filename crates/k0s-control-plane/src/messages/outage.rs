@@ -11,7 +11,7 @@ pub fn why_unknown(observed: &Observed) -> &str {
 /// The steps discard what only the other members have, so they begin with a check that the manager cannot make.
 pub fn lost_quorum(observed: &Observed, LostQuorum { survivors }: &LostQuorum) -> String {
     let lost: Vec<_> = observed
-        .voters()
+        .possible_voters()
         .map(OwnMachine::name)
         .filter(|name| survivors.iter().all(|it| it != name))
         .collect();

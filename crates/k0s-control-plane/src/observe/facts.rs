@@ -136,7 +136,10 @@ impl Observed {
     /// While an update in place is under way (`updates`), a new URL belongs to it. That also holds for Machines that
     /// have the new version already, because a URL may be corrected halfway.
     fn fact_of(&self, machine: &OwnMachine, found: &Comparison, updates: bool) -> MachineFact {
-        let (object, in_place) = (&machine.object, self.object.spec.updates_in_place());
+        let object = &machine.object;
+        // Autopilot reaches only controllers that have joined.
+        let in_place = self.object.spec.updates_in_place()
+            && matches!(machine.record(), Record::Joined(_) | Record::Left);
         let behind = in_place && found.version.is_some();
         let at_hook = object.deletion_reason() == Some(WAITING_FOR_PRE_TERMINATE_HOOK)
             && machine.other_hook().is_none();
@@ -164,7 +167,8 @@ impl Observed {
                 || (found.version.is_some() && !in_place)
                 || (found.download && !updates && !behind),
             behind,
-            updated: in_place::new_version(self, machine).is_some() || (found.download && updates && !behind),
+            updated: in_place::new_version(self, machine).is_some()
+                || (found.download && updates && found.version.is_none()),
             host_gone: machine.is_host_gone(),
             host_stops: machine.is_host_gone() && !machine.is_remote(),
             unhealthy_since: annotations::time(object.annotations(), UNHEALTHY_SINCE),

@@ -4,11 +4,12 @@
 use api::reasons::k0s_control_plane::control_plane_components_healthy as components;
 use cluster_api::conditions::find;
 use jiff::SignedDuration;
-use membership::Facts;
+use k0s::LeaveLevel;
+use membership::{Facts, Record};
 use reconcile::Key;
 use workload::Reach;
 
-use super::Observed;
+use super::{Observed, OwnMachine};
 use crate::ControlPlanes;
 
 /// An election or a restart fails reads for less than this.
@@ -41,14 +42,36 @@ pub async fn lost_quorum(
         return Ok(None);
     }
     let (asked, hosts): (Vec<_>, Vec<_>) =
-        observed.voters().filter_map(|machine| Some((machine, machine.peer_address()?))).unzip();
+        observed.possible_voters().filter_map(|machine| Some((machine, machine.peer_address()?))).unzip();
     let answers = workload::etcd_listens(&hosts).await;
     let running: Vec<_> =
         asked.into_iter().zip(answers).filter_map(|(it, runs)| runs.then_some(it)).collect();
-    // The host of a released Machine is about to be reset.
-    let survivors = running.iter().filter(|it| !it.is_released()).map(|it| it.name().to_owned()).collect();
-    // A Machine that was released without a leave votes until its member is removed, which precedes its replacement.
-    let voters = observed.voters().count().min(observed.joined().count().max(facts.replicas.unwrap_or(0)));
-    // If enough members run, they are only slow or cut off from each other, and a recovery would do harm.
-    Ok((running.len() < k0s::quorum(voters)).then_some(LostQuorum { survivors }))
+    Ok(LostQuorum::of(observed, facts, &running))
+}
+
+impl LostQuorum {
+    /// `None` if enough members run. They are then only slow or cut off from each other, and a recovery would do harm.
+    pub fn of(observed: &Observed, facts: &Facts, running: &[&OwnMachine]) -> Option<Self> {
+        // The host of a released Machine is about to be reset.
+        let survivors =
+            running.iter().filter(|it| !it.is_released()).map(|it| it.name().to_owned()).collect();
+        // A Machine that was released without a leave votes until its member is removed, which precedes its replacement.
+        let staying = observed.possible_voters().filter(|it| !it.is_released()).count();
+        let voters = observed.possible_voters().count().min(staying.max(facts.replicas.unwrap_or(0)));
+        (running.len() < k0s::quorum(voters)).then_some(Self { survivors })
+    }
+}
+
+impl Observed {
+    /// Before k0s had learners, a controller voted from its request to join on, even if it never started.
+    pub fn possible_voters(&self) -> impl Iterator<Item = &OwnMachine> {
+        let has_learners = self.voters().all(|it| {
+            self.running_version(it).is_some_and(|version| LeaveLevel::of(&version) == LeaveLevel::L3)
+        });
+        self.machines.iter().filter(move |machine| match machine.record() {
+            Record::Joined(_) => true,
+            Record::Joining(_) => !has_learners,
+            Record::None | Record::Left => false,
+        })
+    }
 }

@@ -200,9 +200,7 @@ fn a_health_check_that_waits_for_the_node_of_a_controller_without_a_kubelet_repl
 #[test]
 fn a_first_controller_is_not_replaced_before_the_manager_has_looked_at_it() {
     let mut observed = with_controllers(1);
-    let annotations = machine(&mut observed, 0).annotations_mut();
-    let since = annotations.remove(api::records::JOINED_AT).unwrap();
-    annotations.insert(crate::annotations::JOINING_SINCE.into(), since);
+    has_not_joined(&mut observed, 0);
     edit(&mut observed, json!({"k0sConfigSpec": {"args": ["--debug"]}}));
     observed.workload = Reach::Yes(None);
     assert_eq!(plan(&observed).effects, []);
@@ -230,4 +228,70 @@ fn a_controller_that_has_completed_an_update_which_was_taken_back_is_not_up_to_d
     let plan = plan(&observed);
     assert_eq!((plan.step, plan.effects.len()), ("ChangeRefused", 0));
     assert_eq!(plan.status.unwrap().up_to_date_replicas, Some(2));
+}
+
+#[test]
+fn a_question_mark_in_a_password_does_not_hide_which_database_is_named() {
+    let fixed = |source: &str| {
+        let config = json!({"spec": {"storage": {"type": "kine", "kine": {"dataSource": source}}}});
+        crate::refused::fixed(k0s::Storage::Shared, &k0s::ClusterConfig::from_user(Some(&config)).unwrap())
+    };
+    assert_eq!(fixed("mysql://u:a?b@tcp(one)/k"), fixed("mysql://u:c/d@tcp(one)/k?tls=true"));
+    assert_ne!(fixed("mysql://u:a?b@tcp(one)/k"), fixed("mysql://u:a?b@tcp(two)/k"));
+}
+
+#[test]
+fn a_controller_that_was_started_with_an_older_k0s_is_reported_and_updated() {
+    let mut observed = with_controllers(3);
+    let node = |(at, version): (usize, &str)| ControlNodeFact {
+        name: format!("m{at}"),
+        version: version.into(),
+        ..ControlNodeFact::default()
+    };
+    let versions = ["v1.36.3+k0s.1", "v1.36.3+k0s.0", "v1.35.7+k0s.0"];
+    shown(&mut observed).control_nodes = versions.into_iter().enumerate().map(node).collect();
+    let plan = plan(&observed);
+    assert_eq!(plan.effects, [Effect::Act(Action::StartUpdate(0))]);
+    let status = plan.status.unwrap();
+    assert_eq!((status.version.as_deref(), status.up_to_date_replicas), (Some("v1.35.7"), Some(2)));
+}
+
+/// Takes back the record that a controller has joined.
+fn has_not_joined(observed: &mut Observed, at: usize) {
+    let annotations = machine(observed, at).annotations_mut();
+    let since = annotations.remove(api::records::JOINED_AT).unwrap();
+    annotations.insert(crate::annotations::JOINING_SINCE.into(), since);
+}
+
+#[test]
+fn a_corrected_version_replaces_a_first_controller_that_never_came_up() {
+    let mut observed = with_controllers(1);
+    has_not_joined(&mut observed, 0);
+    observed.workload = Reach::No("refused".into());
+    assert_eq!(plan(&observed).effects, []);
+    edit(&mut observed, json!({"version": "v1.36.2"}));
+    assert!(matches!(plan(&observed).effects[..], [Effect::Delete { .. }]));
+}
+
+#[test]
+fn the_first_machine_does_not_wait_for_a_topology_that_waits_for_it() {
+    let mut observed = with_controllers(0);
+    observed.workload = Reach::No("refused".into());
+    observed.cluster.as_mut().unwrap().spec.topology = from_value(json!({"version": "v1.36.5"})).unwrap();
+    assert!(plan(&observed).message.starts_with("creating Machine"));
+}
+
+#[test]
+fn the_quorum_counts_as_lost_only_if_at_most_half_of_those_that_may_vote_answer() {
+    let is_lost = |observed: &Observed, running: usize| {
+        let running: Vec<_> = observed.machines.iter().take(running).collect();
+        LostQuorum::of(observed, &observed.facts(), &running).is_some()
+    };
+    assert_eq!([1, 2].map(|running| is_lost(&with_controllers(3), running)), [true, false]);
+    for (version, votes_at_once) in [("v1.35.2", true), ("v1.36.3", false)] {
+        let mut observed = with_controllers(2);
+        has_not_joined(&mut observed, 1);
+        machine(&mut observed, 0).spec.version = Some(version.into());
+        assert_eq!(is_lost(&observed, 1), votes_at_once, "{version}");
+    }
 }

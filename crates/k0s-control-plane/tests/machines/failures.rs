@@ -62,6 +62,7 @@ async fn changes(world: &mut World<'_>) -> Result<Vec<Value>> {
     objects.extend(settled(world, &[Gone, Voting, Voting]).await?);
     world.health_check(2, false).await?;
     world.until("the deletion", |world, _| world.actor.hosts[2].state == Gone).await?;
+    world.until("the report", |_, it| it["status"]["lastRemediation"].is_object()).await?;
     objects.extend(settled(world, &[Gone, Voting, Gone, Voting]).await?);
     Ok(objects)
 }

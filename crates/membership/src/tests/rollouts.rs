@@ -114,3 +114,14 @@ fn an_outdated_first_controller_is_replaced_unless_it_may_be_starting() {
     facts.now += crate::JOIN_TIMEOUT;
     assert_eq!(decide(&facts), Step::Replace("m1".into()));
 }
+
+#[test]
+fn with_a_shared_database_an_outdated_machine_is_not_given_up_before_its_lease_was_watched() {
+    let mut facts = Facts { storage: Storage::Shared, ..outdated(healthy(L3, 1, 1), 1) };
+    facts.machines[0].record = Record::Joining(facts.now);
+    shown(&mut facts).members = None;
+    shown(&mut facts).leases[0].liveness = k0s::Liveness::Unknown;
+    assert!(matches!(decide(&facts), Step::Wait(_)), "{:?}", decide(&facts));
+    shown(&mut facts).leases[0].liveness = k0s::Liveness::Stale;
+    assert_eq!(decide(&facts), Step::Replace("m1".into()));
+}
