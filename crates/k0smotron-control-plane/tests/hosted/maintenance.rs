@@ -14,7 +14,7 @@ use serde_json::json;
 use testbed::faults::FaultHandle;
 
 use crate::stories::available;
-use crate::world::{NAMESPACE, World};
+use crate::world::World;
 
 const KUBECONFIG: &str = "one-kubeconfig";
 
@@ -37,7 +37,7 @@ async fn is_reconciled_again(world: &World) -> Result<()> {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_running_cluster_is_maintained_even_if_its_spec_is_invalid() -> Result<()> {
-    let world = World::new().await?;
+    let world = World::alone().await?;
     let faults = FaultHandle::new();
     let manager = world.manager(&faults)?;
     let pvc = |size: &str| json!({"persistentVolumeClaim": {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": size}}}}});
@@ -109,7 +109,7 @@ async fn kubeconfig_comes_back(world: &World) -> Result<()> {
 
 async fn keeps_its_address_while_a_port_is_taken(world: &World) -> Result<()> {
     let holder = ["create", "service", "nodeport", "holder", "--tcp=80", "--node-port=30443"];
-    world.server.kubectl(&[&["-n", NAMESPACE], &holder[..]].concat())?;
+    world.server.kubectl(&[&["-n", world.namespace()], &holder[..]].concat())?;
     world.patch("one", json!({"spec": {"service": {"type": "NodePort"}}})).await?;
     reports(world, "30443 is held by Service holder").await?;
     kubeconfig_comes_back(world).await?;

@@ -10,7 +10,7 @@ use serde_json::json;
 use testbed::faults::FaultHandle;
 
 use crate::etcds::Etcds;
-use crate::world::{NAMESPACE, World};
+use crate::world::World;
 
 pub fn etcd_is(cluster: &HostedCluster, reason: &str) -> bool {
     let conditions = cluster.status.as_ref().map(|status| &status.conditions);
@@ -85,8 +85,8 @@ async fn an_etcd_grows_to_three_survives_the_loss_of_a_volume_and_shrinks_to_one
     etcds.until("three members", healthy(3)).await?;
     etcds.ctl("kmc-one-etcd-2", &["put", "b", "2"]).await?;
 
-    let pvcs: Api<PersistentVolumeClaim> = Api::namespaced(world.admin.clone(), NAMESPACE);
-    let pods: Api<Pod> = Api::namespaced(world.admin.clone(), NAMESPACE);
+    let pvcs: Api<PersistentVolumeClaim> = world.api();
+    let pods: Api<Pod> = world.api();
     let former = id_of(&world.clusters().get("one").await?, "kmc-one-etcd-1");
     pvcs.delete("etcd-data-kmc-one-etcd-1", &DeleteParams::default()).await?;
     pods.delete("kmc-one-etcd-1", &DeleteParams::default()).await?;

@@ -12,7 +12,7 @@ use testbed::faults::FaultHandle;
 
 use crate::killed_manager::Killed;
 use crate::runs::with_each_failure;
-use crate::world::{NAMESPACE, World};
+use crate::world::World;
 
 fn is(cluster: &HostedCluster, type_: &str, status: &str) -> bool {
     let conditions = cluster.status.as_ref().map(|status| &status.conditions);
@@ -45,9 +45,9 @@ async fn a_kine_cluster_becomes_available_with_few_writes_and_needs_none_afterwa
     assert!(writes.len() <= 22, "{} writes: {writes:#?}", writes.len());
     let status = cluster.status.unwrap();
     assert_eq!((status.ready_replicas, status.version.as_deref()), (Some(1), Some("v1.36.3+k0s.2")));
-    let kubeconfig = Api::<Secret>::namespaced(world.admin.clone(), NAMESPACE).get("one-kubeconfig").await?;
+    let kubeconfig = world.api::<Secret>().get("one-kubeconfig").await?;
     let text = String::from_utf8(kubeconfig.data.unwrap()["value"].0.clone())?;
-    assert!(text.contains("https://kmc-one.story.svc:30443"), "{text}");
+    assert!(text.contains(&format!("https://kmc-one.{}.svc:30443", world.namespace())), "{text}");
 
     drop(manager);
     let again = FaultHandle::new();
@@ -65,7 +65,7 @@ async fn a_version_change_restarts_the_pods_and_a_bad_one_can_be_reverted() -> R
     let _manager = world.manager(&faults)?;
     world.create("one", sqlite()).await?;
     world.until("one", "available", available).await?;
-    let pods: Api<Pod> = Api::namespaced(world.admin.clone(), NAMESPACE);
+    let pods: Api<Pod> = world.api();
     let first = pods.get("kmc-one-0").await?.uid();
     world.pods_get_ready(false);
     world.patch("one", json!({"spec": {"version": "v1.36.4+k0s.0"}})).await?;
@@ -94,9 +94,17 @@ async fn h8_an_edited_or_deleted_object_is_restored() -> Result<()> {
     let _manager = world.manager(&faults)?;
     world.create("one", sqlite()).await?;
     world.until("one", "available", available).await?;
-    world.server.kubectl(&["-n", NAMESPACE, "delete", "configmap", "kmc-one-telemetry-config"])?;
-    world.server.kubectl(&["-n", NAMESPACE, "label", "service", "kmc-one", "cluster-", "--overwrite"])?;
-    world.server.kubectl(&["-n", NAMESPACE, "delete", "secret", "one-kubeconfig"])?;
+    world.server.kubectl(&["-n", world.namespace(), "delete", "configmap", "kmc-one-telemetry-config"])?;
+    world.server.kubectl(&[
+        "-n",
+        world.namespace(),
+        "label",
+        "service",
+        "kmc-one",
+        "cluster-",
+        "--overwrite",
+    ])?;
+    world.server.kubectl(&["-n", world.namespace(), "delete", "secret", "one-kubeconfig"])?;
     world
         .eventually("all objects are restored", || async {
             let objects = world.objects("one").await?;
@@ -119,11 +127,7 @@ async fn h56_a_deleted_cluster_leaves_nothing_behind() -> Result<()> {
     world.delete("one").await?;
     world
         .eventually("nothing is left", || async {
-            let pods = Api::<Pod>::namespaced(world.admin.clone(), NAMESPACE)
-                .list(&ListParams::default())
-                .await?
-                .items
-                .len();
+            let pods = world.api::<Pod>().list(&ListParams::default()).await?.items.len();
             Ok(world.clusters().get_opt("one").await?.is_none()
                 && world.objects("one").await?.is_empty()
                 && pods == 0)
@@ -139,7 +143,7 @@ async fn every_kind_of_cluster_is_recognised_as_settled_by_a_restarted_manager()
     let manager = world.manager(&faults)?;
     world.server.kubectl(&[
         "-n",
-        NAMESPACE,
+        world.namespace(),
         "create",
         "secret",
         "generic",
@@ -205,15 +209,14 @@ async fn every_kind_of_cluster_is_recognised_as_settled_by_a_restarted_manager()
     // The password is in Secrets only, and reaches k0s unchanged (H-34).
     let everything = world.server.kubectl(&[
         "-n",
-        NAMESPACE,
+        world.namespace(),
         "get",
         "configmaps,statefulsets,pods,clusters.k0smotron.io,events",
         "-o",
         "yaml",
     ])?;
     assert!(!everything.contains("b|c&d"), "the password is somewhere else than in a Secret");
-    let secrets =
-        Api::<Secret>::namespaced(world.admin.clone(), NAMESPACE).list(&ListParams::default()).await?;
+    let secrets = world.api::<Secret>().list(&ListParams::default()).await?;
     let config = secrets.iter().find(|secret| secret.name_any().starts_with("kmc-sql-config-")).unwrap();
     let config: serde_json::Value = serde_json::from_slice(&config.data.as_ref().unwrap()["k0s.yaml"].0)?;
     assert_eq!(config["spec"]["storage"]["kine"]["dataSource"], "postgres://a:b|c&d@e/f");
@@ -221,7 +224,7 @@ async fn every_kind_of_cluster_is_recognised_as_settled_by_a_restarted_manager()
     // The cluster becomes available as soon as the load balancer has an address (H-37).
     world.server.kubectl(&[
         "-n",
-        NAMESPACE,
+        world.namespace(),
         "patch",
         "service",
         "kmc-lb-lb",
@@ -236,12 +239,12 @@ async fn every_kind_of_cluster_is_recognised_as_settled_by_a_restarted_manager()
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_port_that_is_in_use_is_reported_with_its_service_until_it_is_free() -> Result<()> {
-    let world = World::new().await?;
+    let world = World::alone().await?;
     let faults = FaultHandle::new();
     let _manager = world.manager(&faults)?;
     world.server.kubectl(&[
         "-n",
-        NAMESPACE,
+        world.namespace(),
         "create",
         "service",
         "nodeport",
@@ -274,7 +277,7 @@ async fn a_node_port_that_is_in_use_is_reported_with_its_service_until_it_is_fre
     let events = events.list(&ListParams::default()).await?;
     let reasons: Vec<_> = events.iter().filter_map(|event| event.reason.as_deref()).collect();
     assert_eq!(reasons, ["NodePortTaken"], "the cause is reported once, and no other failure");
-    world.server.kubectl(&["-n", NAMESPACE, "delete", "service", "holder"])?;
+    world.server.kubectl(&["-n", world.namespace(), "delete", "service", "holder"])?;
     world
         .until("one", "waiting for a node", |one| {
             let conditions = one.status.as_ref().map(|status| &status.conditions);

@@ -1,8 +1,8 @@
 //! What the tests need: an API server with CRDs and controller manager, a namespace, managers, and a kubelet that runs
 //! no pods but reports that they are Ready.
 
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, Result, bail};
@@ -19,14 +19,12 @@ use serde_json::{Value, json};
 use testbed::ControlPlaneOnly;
 use testbed::control_plane::ControlPlaneOptions;
 use testbed::faults::{FaultHandle, client_with};
+use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 use workload::WorkloadClusters;
 
 /// Much longer than any step takes on a busy machine.
 const PATIENCE: Duration = Duration::from_mins(2);
-
-/// The namespace of tests that need only one.
-pub const NAMESPACE: &str = "story";
 
 /// A namespace with its managers and its kubelet.
 pub struct World {
@@ -38,8 +36,22 @@ pub struct World {
 }
 
 impl World {
+    /// A new namespace. Tests share an API server for as long as one of them uses it, because its start costs more than
+    /// most of them do.
     pub async fn new() -> Result<Self> {
-        Self::on(Arc::new(server().await?), NAMESPACE, false).await
+        static SHARED: Mutex<(Weak<ControlPlaneOnly>, usize)> = Mutex::const_new((Weak::new(), 0));
+        let mut shared = SHARED.lock().await;
+        let running = match shared.0.upgrade() {
+            Some(running) => running,
+            None => Arc::new(server().await?),
+        };
+        *shared = (Arc::downgrade(&running), shared.1 + 1);
+        Self::on(running, &format!("story-{}", shared.1), false).await
+    }
+
+    /// With an API server of its own, for tests that take fixed node ports.
+    pub async fn alone() -> Result<Self> {
+        Self::on(Arc::new(server().await?), "story", false).await
     }
 
     /// With the CRDs of Cluster API, and with the controller of K0smotronControlPlanes.
@@ -47,12 +59,13 @@ impl World {
         let server = server().await?;
         server.apply_crds(&testbed::cluster_api::crds()?).await?;
         server.apply_our_crds(&["k0smotroncontrolplanes", "remoteclusters"]).await?;
-        Self::on(Arc::new(server), NAMESPACE, true).await
+        Self::on(Arc::new(server), "story", true).await
     }
 
     /// The same in another namespace of the same API server.
-    pub async fn in_namespace(&self, namespace: &str) -> Result<Self> {
-        Self::on(self.server.clone(), namespace, self.managers.cluster_api).await
+    pub async fn in_namespace(&self, suffix: &str) -> Result<Self> {
+        Self::on(self.server.clone(), &format!("{}-{suffix}", self.namespace()), self.managers.cluster_api)
+            .await
     }
 
     async fn on(server: Arc<ControlPlaneOnly>, namespace: &str, cluster_api: bool) -> Result<Self> {
