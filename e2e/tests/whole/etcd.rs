@@ -17,13 +17,13 @@ use crate::support::{CLUSTER, KillLoop, TestRun, Writer, eventually, hosted, hos
 const LONGEST_GAP: f64 = 5.0;
 
 pub async fn a_hosted_etcd_grows_shrinks_and_recovers_while_a_client_writes(run: &TestRun) -> Result<()> {
-    scenario(run, "undisturbed", 30550).await
+    scenario(run, "undisturbed", 30040).await
 }
 
 /// The same while the manager is killed at random moments.
 pub async fn a_hosted_etcd_survives_while_its_manager_is_killed_repeatedly(run: &TestRun) -> Result<()> {
     let kill_loop = KillLoop::start(run).await?;
-    let result = scenario(run, "etcd", 30560).await;
+    let result = scenario(run, "etcd", 30050).await;
     let kills = kill_loop.stop(run).await?;
     result?;
     run.log(&format!("the manager was killed {kills} times during this scenario"));

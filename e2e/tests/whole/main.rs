@@ -19,16 +19,13 @@ mod troubles;
 
 use std::time::Duration;
 
-use anyhow::{Result, bail};
+use anyhow::Result;
 use e2e::demo::Demo;
 use futures::future::join_all;
 use machines::OnMachines;
 use storage::Storages;
 use support::{Fleet, TestRun, with_other_namespaces_left_alone};
 use tokio::try_join;
-
-/// Scenarios of the long run. Each has a control plane on machines in a namespace of its name.
-const LONG: [&str; 2] = ["updates", "repairs"];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
@@ -48,49 +45,31 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
 }
 
 async fn scenario(run: &TestRun, name: &str) -> Result<()> {
-    let own = || run.within(name, run.bed.k0s.clone());
     match name {
         "hosted" => Box::pin(hosted(run)).await,
         "machines" => Box::pin(on_machines(run)).await,
         "faults" => with_other_namespaces_left_alone(run, Box::pin(faults(run))).await,
-        "updates" => {
-            Box::pin(
-                machines::a_control_plane_is_updated_in_place_and_replaced_while_a_client_writes(&own()?),
-            )
-            .await
-        }
-        "repairs" => {
-            Box::pin(machines::lost_hosts_are_replaced_and_a_lost_quorum_is_recovered(&own()?)).await
-        }
-        _ => bail!(
-            "K0SMOTRON_SCENARIO={name}: use hosted, machines, faults or {}, or unset it",
-            LONG.join(", ")
-        ),
+        _ => Box::pin(machines::long_scenario(run, name)).await,
     }
 }
 
 /// Most scenarios wait for half of their time, so two or three of them run at once. The minute of silence divides those
 /// that leave clusters behind from those in which managers are killed.
 async fn all_scenarios(run: &TestRun) -> Result<()> {
-    let hosted = Box::pin(async {
-        let hosted = Hosted::comes_up(run).await?;
-        let storages = hosted.all_storages_work(run).await?;
-        anyhow::Ok((hosted, storages))
-    });
     let on_machines = Box::pin(async {
         let on_machines = OnMachines::comes_up(run).await?;
         on_machines.changes().await?;
         anyhow::Ok(on_machines)
     });
-    let ((hosted, storages), on_machines) = try_join!(hosted, on_machines)?;
+    let (hosted, on_machines) = try_join!(Box::pin(Hosted::comes_up(run)), on_machines)?;
     on_machines.explain_failure(silence(run)).await?;
     let ends = Box::pin(async {
-        try_join!(on_machines.shrinks_and_is_deleted(), storages.delete(run), hosted.delete(run))?;
-        hosted_etcd(run).await
+        try_join!(on_machines.shrinks(), hosted.delete(run))?;
+        try_join!(on_machines.delete(), hosted_etcd(run))
     });
     with_other_namespaces_left_alone(run, Box::pin(async { try_join!(ends, faults(run)) })).await?;
     if testbed::is_long_run() {
-        for name in LONG {
+        for name in machines::LONG {
             Box::pin(scenario(run, name)).await?;
         }
     }
@@ -99,9 +78,8 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
 
 async fn hosted(run: &TestRun) -> Result<()> {
     let hosted = Hosted::comes_up(run).await?;
-    let storages = hosted.all_storages_work(run).await?;
     silence(run).await?;
-    try_join!(storages.delete(run), hosted.delete(run))?;
+    hosted.delete(run).await?;
     hosted_etcd(run).await
 }
 
@@ -109,7 +87,8 @@ async fn on_machines(run: &TestRun) -> Result<()> {
     let on_machines = OnMachines::comes_up(run).await?;
     on_machines.changes().await?;
     on_machines.explain_failure(silence(run)).await?;
-    on_machines.shrinks_and_is_deleted().await
+    on_machines.shrinks().await?;
+    on_machines.delete().await
 }
 
 /// Control planes on machines whose managers fail.
@@ -123,9 +102,10 @@ async fn faults(run: &TestRun) -> Result<()> {
     .map(drop)
 }
 
-/// The first hosted cluster, and the hosts for workers.
+/// The first hosted cluster, one for each storage, and the hosts for workers.
 struct Hosted {
     demo: Demo,
+    storages: Storages,
     fleet: Fleet,
 }
 
@@ -137,23 +117,24 @@ impl Hosted {
         shown::clusterctl_and_kubectl_show_a_healthy_cluster(run, &demo).await?;
         template::pods_logs_exec_and_services_work_through_the_hosted_control_plane(run, &demo).await?;
         template::the_pods_of_k0s_are_ready_and_names_resolve(run, &demo).await?;
-        try_join!(
-            troubles::hosted_clusters_report_their_errors_and_recover(run),
-            hosts::the_errors_of_a_host_are_reported_and_it_recovers(run, &fleet, &demo),
-        )?;
-        Ok(Self { demo, fleet })
-    }
-
-    async fn all_storages_work(&self, run: &TestRun) -> Result<Storages> {
-        let storages = Storages::come_up(run).await?;
-        storages.keep_their_data(run).await?;
-        joining::a_worker_joins_by_hand_with_a_token(run, &self.fleet).await?;
-        Ok(storages)
+        let others = async {
+            troubles::hosted_clusters_report_their_errors_and_recover(run).await?;
+            let storages = Storages::come_up(run).await?;
+            storages.keep_their_data(run).await?;
+            Ok(storages)
+        };
+        let (storages, ()) =
+            try_join!(others, hosts::the_errors_of_a_host_are_reported_and_it_recovers(run, &fleet, &demo))?;
+        joining::a_worker_joins_by_hand_with_a_token(run, &fleet).await?;
+        Ok(Self { demo, storages, fleet })
     }
 
     async fn delete(self, run: &TestRun) -> Result<()> {
-        let Self { demo, fleet } = self;
-        template::a_deleted_cluster_leaves_nothing_and_its_host_joins_another(run, &fleet, &demo).await?;
+        let Self { demo, storages, fleet } = self;
+        try_join!(
+            storages.delete(run),
+            template::a_deleted_cluster_leaves_nothing_and_its_host_joins_another(run, &fleet, &demo)
+        )?;
         fleet.stop().await
     }
 }

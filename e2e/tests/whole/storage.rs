@@ -45,7 +45,7 @@ fn samples(run: &TestRun) -> Result<Vec<Sample>> {
     let pvc =
         json!({"spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}}});
     let mut on_a_pvc = json!({"version": version, "storage": {"type": "kine"},
-        "service": {"type": "NodePort", "apiPort": 30570, "konnectivityPort": 30571},
+        "service": {"type": "NodePort", "apiPort": 30020, "konnectivityPort": 30021},
         "persistence": {"type": "pvc", "autoDeletePVCs": true, "persistentVolumeClaim": pvc}});
     e2e::demo::for_workers(&mut on_a_pvc, &run.bed.k0s)?;
     Ok(vec![
@@ -70,7 +70,7 @@ fn samples(run: &TestRun) -> Result<Vec<Sample>> {
             true,
             1,
             json!({"version": version, "storage": {"type": "etcd", "etcd": {"autoDeletePVCs": true}},
-                "service": {"type": "NodePort", "apiPort": 30580, "konnectivityPort": 30581}}),
+                "service": {"type": "NodePort", "apiPort": 30030, "konnectivityPort": 30031}}),
         ),
     ])
 }

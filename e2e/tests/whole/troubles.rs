@@ -38,12 +38,12 @@ async fn can_be_deleted(
 /// A node port that another Service uses.
 async fn a_taken_node_port(run: &TestRun) -> Result<()> {
     let occupant = json!({"apiVersion": "v1", "kind": "Service", "metadata": {"name": "occupant", "namespace": "default"}, "spec": {
-        "type": "NodePort", "selector": {"app": "none"}, "ports": [{"port": 80, "nodePort": 30999}]}});
+        "type": "NodePort", "selector": {"app": "none"}, "ports": [{"port": 80, "nodePort": 30060}]}});
     run.apply(&[occupant]).await?;
     let spec = json!({"version": run.version(), "storage": {"type": "kine"},
-        "service": {"type": "NodePort", "apiPort": 30999, "konnectivityPort": 31999}});
+        "service": {"type": "NodePort", "apiPort": 30060, "konnectivityPort": 30061}});
     run.apply(&[hosted("port", &spec)]).await?;
-    let parts = ["30999", "Service occupant"];
+    let parts = ["30060", "Service occupant"];
     let message =
         run.until_condition(CLUSTER, "port", "ControlPlaneExposed", "NodePortTaken", &parts).await?;
     run.until_event(CLUSTER, "port", "NodePortTaken", &parts).await?;

@@ -63,10 +63,15 @@ impl Balancer {
         self.address
     }
 
-    /// Suspends it for good: connections stay open, but nothing answers.
+    /// Suspends it: connections stay open, but nothing answers.
     pub fn cut_off(&self) -> Result<()> {
         self.process.check()?;
         kill(Pid::from_raw(self.process.pid()), Signal::SIGSTOP).context("suspend HAProxy")
+    }
+
+    /// Ends [`cut_off`](Self::cut_off).
+    pub fn resume(&self) -> Result<()> {
+        kill(Pid::from_raw(self.process.pid()), Signal::SIGCONT).context("resume HAProxy")
     }
 }
 

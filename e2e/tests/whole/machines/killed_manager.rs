@@ -1,16 +1,11 @@
 //! A control plane without kubelets is created, scaled and deleted, while its manager is killed after every few writes.
 
 use anyhow::{Context, Result, ensure};
-use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
 
 use super::state::{JOINED_AT, name};
 use super::{NAME, OnMachines};
-use crate::support::{
-    CONTROL_PLANE, FaultyManager, MACHINE, REMOTE_MACHINE, TestRun, answer, eventually, kubectl,
-};
-
-const JOINING_SINCE: &str = "k0smotron.io/joining-since";
+use crate::support::{CONTROL_PLANE, FaultyManager, MACHINE, REMOTE_MACHINE, TestRun, answer, eventually};
 
 pub async fn a_manager_that_is_killed_again_and_again_loses_no_member(run: &TestRun) -> Result<()> {
     // Each new manager has to see the leases being renewed, which takes seconds.
@@ -57,17 +52,8 @@ impl OnMachines<'_> {
             .map(drop)
     }
 
-    /// Moves a time that the manager records on a Machine into the past, so that the test need not wait.
-    pub(super) async fn backdate(&self, machine: &str, key: &str) -> Result<()> {
-        let recorded =
-            |seen: &Value| seen["metadata"]["annotations"][key].as_str()?.parse::<Timestamp>().ok();
-        let seen = self.run.until(MACHINE, machine, key, |seen| recorded(seen).is_some()).await?;
-        let earlier = recorded(&seen).context("no time")? - SignedDuration::from_hours(1);
-        self.run.annotate(MACHINE, machine, key, &earlier.to_string()).await
-    }
-
     /// Skips the minute after a join in which a controller is not available and none is deleted.
-    async fn settles(&self, replicas: usize) -> Result<()> {
+    pub(super) async fn settles(&self, replicas: usize) -> Result<()> {
         self.until_ready(replicas, replicas).await?;
         for machine in self.controllers().await? {
             self.backdate(name(&machine), JOINED_AT).await?;
@@ -137,11 +123,7 @@ impl OnMachines<'_> {
             host.exec("systemctl stop occupant").await?;
         }
 
-        self.backdate(joiner, JOINING_SINCE).await?;
-        let finished = r#"{"status": {"run": {"finishTime": "2020-01-01T00:00:00Z"}}}"#;
-        let patch =
-            ["patch", "remotemachine", joiner, "--subresource=status", "--type=merge", "-p", finished];
-        kubectl(&self.run.kubeconfig(), &patch).await?;
+        self.make_overdue(joiner).await?;
         let message =
             self.run.until_condition(CONTROL_PLANE, NAME, "Reconciled", "NeverJoined", &[joiner]).await?;
         self.log(&format!("a controller that died while it joined is named: {message}"));

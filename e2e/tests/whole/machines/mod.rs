@@ -2,31 +2,83 @@
 
 mod configuration;
 mod deletion;
+mod downloads;
+mod edits;
 mod failures;
+mod health_checks;
 mod killed_manager;
+mod partitions;
 mod repairs;
+mod rollouts;
 mod scaling;
 mod shown;
 mod stale_cache;
 mod state;
+mod storages;
+mod topology;
 mod updates;
 
 use std::cell::Cell;
 
-use anyhow::Result;
+use anyhow::{Result, bail};
 use e2e::demo::Demo;
 use e2e::pool::Pool;
+use futures::future::LocalBoxFuture;
 use serde_json::{Value, json};
 
 use crate::support::{CONTROL_PLANE, TestRun, WITHOUT_NODES};
 
 pub use killed_manager::a_manager_that_is_killed_again_and_again_loses_no_member;
-pub use repairs::lost_hosts_are_replaced_and_a_lost_quorum_is_recovered;
 pub use stale_cache::a_cache_that_is_behind_causes_no_duplicate_and_keeps_the_finalizer;
-pub use updates::a_control_plane_is_updated_in_place_and_replaced_while_a_client_writes;
 
 /// The name of the Cluster and its control plane, with which the names of all other objects begin.
 const NAME: &str = "metal";
+
+/// The scenarios of the long run. Each has its own hosts, and a namespace of its name.
+pub const LONG: [&str; 9] = [
+    "updates",
+    "rollouts",
+    "partitions",
+    "repairs",
+    "health",
+    "postgresql",
+    "external-etcd",
+    "single",
+    "topology",
+];
+
+pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
+    let k0s = if name == "topology" { e2e::machines::old_version()? } else { shared.bed.k0s.clone() };
+    let run = &shared.within(name, k0s)?;
+    let scenario: LocalBoxFuture<_> = match name {
+        "updates" => {
+            Box::pin(updates::a_control_plane_is_updated_in_place_and_replaced_while_a_client_writes(run))
+        }
+        "rollouts" => Box::pin(rollouts::each_strategy_replaces_all_controllers_and_keeps_the_data(run)),
+        "partitions" => Box::pin(partitions::a_rollout_waits_during_partitions_and_ends_afterwards(run)),
+        "repairs" => Box::pin(repairs::lost_hosts_are_replaced_and_a_lost_quorum_is_recovered(run)),
+        "health" => {
+            Box::pin(health_checks::broken_controllers_are_replaced_until_the_retries_are_used_up(run))
+        }
+        "postgresql" => Box::pin(storages::controllers_on_postgresql_are_replaced_and_keep_their_data(run)),
+        "external-etcd" => {
+            Box::pin(storages::controllers_on_an_external_etcd_are_replaced_and_keep_their_data(run))
+        }
+        "single" => Box::pin(storages::a_single_node_is_updated_in_place(run)),
+        "topology" => {
+            Box::pin(topology::a_cluster_class_creates_scales_and_upgrades_a_cluster(run, &shared.bed.k0s))
+        }
+        _ => {
+            bail!("K0SMOTRON_SCENARIO={name}: use hosted, machines, faults, {}, or unset it", LONG.join(", "))
+        }
+    };
+    scenario.await
+}
+
+/// Controllers without kubelets need half as much CPU.
+fn no_kubelets(spec: &mut Value) {
+    spec["k0sConfigSpec"]["args"] = json!([WITHOUT_NODES]);
+}
 
 /// The running cluster.
 pub struct OnMachines<'a> {
@@ -58,7 +110,7 @@ impl<'a> OnMachines<'a> {
         let pool = Self::pool(run, hosts, e2e::pool::JOIN_PORT).await?;
         Self::without_workers(run, pool, |spec| {
             spec["replicas"] = json!(1);
-            spec["k0sConfigSpec"]["args"] = json!([WITHOUT_NODES]);
+            no_kubelets(spec);
             // A failed join is left to the user, who gets a message.
             spec["remediation"] = json!({});
         })
@@ -115,13 +167,13 @@ impl<'a> OnMachines<'a> {
         self.explain_failure(Box::pin(self.later_steps())).await
     }
 
-    pub async fn shrinks_and_is_deleted(self) -> Result<()> {
-        let steps = async {
-            self.observed("shrank to one controller", self.scale(1)).await?;
-            self.samples_were_taken()?;
-            self.a_cluster_that_is_cut_off_during_a_join_is_deleted().await
-        };
-        self.explain_failure(Box::pin(steps)).await
+    pub async fn shrinks(&self) -> Result<()> {
+        self.explain_failure(Box::pin(self.observed("shrank to one controller", self.scale(1)))).await?;
+        self.samples_were_taken()
+    }
+
+    pub async fn delete(self) -> Result<()> {
+        self.explain_failure(Box::pin(self.a_cluster_that_is_cut_off_during_a_join_is_deleted())).await
     }
 
     async fn later_steps(&self) -> Result<()> {

@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 use super::deletion::remove_objects;
 use super::state::{is_deleting, name};
 use super::{NAME, OnMachines};
-use crate::support::{CONTROL_PLANE, MACHINE, POOLED, TestRun, answer, kubectl, workload_client};
+use crate::support::{CONTROL_PLANE, MACHINE, POOLED, TestRun, answer, kubectl};
 
 /// k0s removes a dead member after five minutes, and the replacement may take two more.
 const LONGEST_REPAIR: Duration = Duration::from_mins(7);
@@ -25,13 +25,12 @@ pub async fn lost_hosts_are_replaced_and_a_lost_quorum_is_recovered(run: &TestRu
     let steps = async {
         run.apply(&this.spare).await?;
         this.until_controllers(3).await?;
-        let note = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "survives", "namespace": "default"}});
-        testbed::control_plane::apply(&workload_client(run, NAME).await?, &[note]).await?;
-        this.users_see_which_machine_is_handled(Box::pin(this.a_destroyed_host_is_replaced())).await?;
-        this.samples_were_taken()?;
-        this.the_steps_in_the_condition_bring_back_a_lost_quorum().await?;
-        let notes = this.items("/api/v1/namespaces/default/configmaps").await?;
-        ensure!(notes.iter().any(|one| name(one) == "survives"), "the data is lost");
+        this.keeps_its_data(Box::pin(async {
+            this.users_see_which_machine_is_handled(Box::pin(this.a_destroyed_host_is_replaced())).await?;
+            this.samples_were_taken()?;
+            this.the_steps_in_the_condition_bring_back_a_lost_quorum().await
+        }))
+        .await?;
         remove_objects(run).await
     };
     this.explain_failure(Box::pin(steps)).await

@@ -31,6 +31,13 @@ fn names(objects: &[Value]) -> BTreeSet<&str> {
     objects.iter().map(name).collect()
 }
 
+/// Whether the controllers of a control plane run etcd, and whether they have leases.
+fn etcd_and_leases(control_plane: &Value) -> (bool, bool) {
+    let spec = &control_plane["spec"]["k0sConfigSpec"];
+    let single = spec["args"].as_array().is_some_and(|args| args.iter().any(|arg| arg == "--single"));
+    (!single && spec["k0s"]["spec"]["storage"].is_null(), !single)
+}
+
 impl OnMachines<'_> {
     /// The Machines of the controllers, oldest first.
     pub(super) async fn controllers(&self) -> Result<Vec<Value>> {
@@ -74,7 +81,12 @@ impl OnMachines<'_> {
     /// Waits until there are this many Ready controllers, and nothing is left of others.
     pub(super) async fn until_controllers(&self, count: usize) -> Result<()> {
         answer(&format!("{count} controllers are Ready"), || async {
-            let status = &self.run.get(CONTROL_PLANE, NAME).await?["status"];
+            let control_plane = self.run.get(CONTROL_PLANE, NAME).await?;
+            let status = &control_plane["status"];
+            ensure!(
+                status["observedGeneration"] == control_plane["metadata"]["generation"],
+                "the status is outdated"
+            );
             for counter in ["replicas", "readyReplicas", "availableReplicas", "upToDateReplicas"] {
                 ensure!(status[counter] == count, "{counter} is {}", status[counter]);
             }
@@ -95,26 +107,32 @@ impl OnMachines<'_> {
                 );
             }
             let kubelets = status["externalManagedControlPlane"] == false;
-            for path in [MEMBERS, CONTROL_NODES].into_iter().chain(kubelets.then_some(CONTROLLER_NODES)) {
+            let (has_etcd, has_leases) = etcd_and_leases(&control_plane);
+            let paths =
+                [has_etcd.then_some(MEMBERS), Some(CONTROL_NODES), kubelets.then_some(CONTROLLER_NODES)];
+            for path in paths.into_iter().flatten() {
                 let found = self.items(path).await?;
                 ensure!(names(&found) == wanted, "{path} lists {:?} instead of {wanted:?}", names(&found));
             }
             let leases = self.items(LEASES).await?;
             let leases: BTreeSet<_> =
                 leases.iter().filter_map(|one| name(one).strip_prefix("k0s-ctrl-")).collect();
-            ensure!(leases.len() == count, "there are leases of {leases:?} for {wanted:?}");
+            ensure!(leases.len() == count || !has_leases, "there are leases of {leases:?} for {wanted:?}");
             // The objects only describe etcd, so each member is asked, too.
-            for machine in &machines {
+            for machine in machines.iter().filter(|_| has_etcd) {
                 let listed = self.host_of(machine).await?.exec("timeout 20 k0s etcd member-list").await?;
                 let listed: Value = serde_json::from_str(&listed)?;
                 let members = listed["members"].as_object().context("no members")?;
                 let members: BTreeSet<_> = members.keys().map(String::as_str).collect();
                 ensure!(members == wanted, "etcd has the members {members:?} instead of {wanted:?}");
             }
+            ensure!(
+                !has_etcd || condition(&control_plane, "EtcdClusterHealthy"),
+                "EtcdClusterHealthy is not True"
+            );
             Ok(())
         })
-        .await?;
-        self.run.until_true(CONTROL_PLANE, NAME, "EtcdClusterHealthy").await.map(drop)
+        .await
     }
 
     /// Waits until the only worker is Ready, and returns its Machine.

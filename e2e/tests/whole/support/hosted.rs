@@ -1,14 +1,14 @@
 //! Helpers for `k0smotron.io` Clusters.
 
-use anyhow::{Context, Result};
+use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{Api, ListParams};
 use serde_json::{Value, json};
 
 use super::objects::condition;
-use super::{CLUSTER, TestRun, eventually};
+use super::{CLUSTER, TestRun, answer};
 
-/// A `k0smotron.io` Cluster.
+/// A `k0smotron.io` Cluster. Fixed node ports must be below 30086, because Kubernetes gives higher ones to other Services.
 pub fn hosted(name: &str, spec: &Value) -> Value {
     json!({"apiVersion": "k0smotron.io/v1beta2", "kind": "Cluster", "metadata": {"name": name, "namespace": "default"}, "spec": spec})
 }
@@ -17,7 +17,7 @@ pub fn hosted(name: &str, spec: &Value) -> Value {
 /// progress. The pods are checked, too, because the status is outdated while no manager is running.
 pub async fn hosted_ready(run: &TestRun, name: &str, replicas: i64, members: usize) -> Result<()> {
     let what = format!("{name} has {replicas} replicas and {members} members, all Ready");
-    eventually(&what, || async {
+    answer(&what, || async {
         let seen = run.get(CLUSTER, name).await?;
         let status = &seen["status"];
         let known = status["etcd"]["members"].as_array().cloned().unwrap_or_default();
@@ -25,7 +25,7 @@ pub async fn hosted_ready(run: &TestRun, name: &str, replicas: i64, members: usi
             known.iter().filter(|member| member["ready"] == true && member["learner"] != true).count();
         let pods = pods(run, name).await?;
         let expected = usize::try_from(replicas)? + members;
-        Ok(status["observedGeneration"] == seen["metadata"]["generation"]
+        let is_ready = status["observedGeneration"] == seen["metadata"]["generation"]
             && e2e::demo::condition(&seen, "Available")
             // The condition does not exist before the configuration was applied for the first time.
             && condition(&seen, "ConfigApplied").is_some_and(|(is, _, _)| is == "True")
@@ -34,7 +34,13 @@ pub async fn hosted_ready(run: &TestRun, name: &str, replicas: i64, members: usi
             && known.len() == members
             && voters == members
             && pods.len() == expected
-            && pods.iter().all(ready))
+            && pods.iter().all(ready);
+        ensure!(
+            is_ready,
+            "the status is {status:#}, and the pods have {:#}",
+            pods.iter().map(|pod| json!(pod.status)).collect::<Value>()
+        );
+        Ok(())
     })
     .await
 }

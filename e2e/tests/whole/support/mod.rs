@@ -12,7 +12,7 @@ mod writer;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail};
 use e2e::bed::{Bed, BedOptions};
 use e2e::k0s::{self, K0s};
 use e2e::progress::Progress;
@@ -25,8 +25,8 @@ pub use fleet::Fleet;
 pub use hosted::{hosted, hosted_ready, member, pods};
 pub use managers::{KillLoop, costs, restart_managers, with_other_namespaces_left_alone};
 pub use objects::{
-    CLUSTER, CONTROL_PLANE, CONTROLLER_CONFIG, MACHINE, POOLED, REMOTE_MACHINE, REQUEST, SECRET, SERVICE,
-    condition, differences, written,
+    CAPI_CLUSTER, CLUSTER, CONTROL_PLANE, CONTROLLER_CONFIG, MACHINE, POOLED, REMOTE_MACHINE, REQUEST,
+    SECRET, SERVICE, condition, differences, written,
 };
 pub use traffic::{Traffic, settle};
 pub use workload::{workload_client, workload_config};
@@ -93,6 +93,11 @@ impl TestRun {
     /// The version of k0s.
     pub fn version(&self) -> &str {
         &self.bed.k0s.version
+    }
+
+    /// The k0s to which scenarios update.
+    pub fn next_version(&self) -> Result<K0s> {
+        e2e::machines::next_version(&self.bed.k0s)?.context("this scenario needs K0S_BINARY_NEXT")
     }
 
     pub fn kubeconfig(&self) -> PathBuf {

@@ -24,6 +24,7 @@ pub const CONTROL_PLANE: Kind =
     ("controlplane.cluster.x-k8s.io", "v1beta2", "K0sControlPlane", "k0scontrolplanes");
 pub const CONTROLLER_CONFIG: Kind =
     ("bootstrap.cluster.x-k8s.io", "v1beta2", "K0sControllerConfig", "k0scontrollerconfigs");
+pub const CAPI_CLUSTER: Kind = ("cluster.x-k8s.io", "v1beta2", "Cluster", "clusters");
 pub const MACHINE: Kind = ("cluster.x-k8s.io", "v1beta2", "Machine", "machines");
 pub const SECRET: Kind = ("", "v1", "Secret", "secrets");
 pub const SERVICE: Kind = ("", "v1", "Service", "services");

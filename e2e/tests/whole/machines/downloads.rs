@@ -1,0 +1,52 @@
+//! A file server from which the hosts of a pool download k0s.
+
+use std::os::unix::fs::symlink;
+
+use anyhow::Result;
+use e2e::k0s::K0s;
+use e2e::pool::Pool;
+use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
+use testbed::tools::{architecture, pages};
+
+use crate::support::TestRun;
+
+pub struct Downloads {
+    pub server: String,
+    /// The version and the checksum of each k0s.
+    offered: Vec<(String, String)>,
+}
+
+impl Downloads {
+    /// Also imports the images of these programs into the hosts.
+    pub async fn of(run: &TestRun, pool: &Pool, programs: &[&K0s]) -> Result<Self> {
+        let folder = run.folder(&format!("{}/downloads", run.namespace))?;
+        let mut offered = Vec::new();
+        for k0s in programs {
+            pool.import_images(k0s).await?;
+            let file = folder.join(format!("k0s-{}-{}", k0s.version, architecture()));
+            let _ = std::fs::remove_file(&file);
+            symlink(k0s.binary.canonicalize()?, &file)?;
+            let sum = tokio::task::spawn_blocking(|| std::fs::read(file).map(Sha256::digest)).await??;
+            offered.push((k0s.version.clone(), hex::encode(sum)));
+        }
+        let server = pages::serve_at(pool.balancer.address(), &folder, |_| pages::Behaviour::Answer)?;
+        Ok(Self { server, offered })
+    }
+
+    /// Changes the spec of a worker, or `k0sConfigSpec`, so that hosts download the version of their Machine.
+    pub fn instead_of_installed(&self, spec: &mut Value) {
+        spec["preInstalledK0s"] = json!(false);
+        // The k0s in the default directory is a read-only mount.
+        spec["k0sInstallDir"] = json!("/usr/local/sbin");
+        spec["downloadURL"] = json!(format!("{}/k0s-{{version}}-{{arch}}", self.server));
+    }
+
+    /// Changes the spec of a control plane, or a patch for it, so that it downloads and checks this k0s.
+    pub fn choose(&self, k0s: &K0s, spec: &mut Value) {
+        let sum = self.offered.iter().find_map(|(version, sum)| (*version == k0s.version).then_some(sum));
+        spec["version"] = json!(k0s.version);
+        self.instead_of_installed(&mut spec["k0sConfigSpec"]);
+        spec["k0sConfigSpec"]["downloadSHA256"] = json!({architecture(): sum});
+    }
+}

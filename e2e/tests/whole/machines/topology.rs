@@ -1,0 +1,136 @@
+//! A cluster from a ClusterClass.
+
+use anyhow::{Context, Result, ensure};
+use e2e::demo::condition;
+use e2e::k0s::K0s;
+use serde_json::{Value, json};
+
+use super::downloads::Downloads;
+use super::state::name;
+use super::{NAME, OnMachines};
+use crate::support::{CAPI_CLUSTER, MACHINE, TestRun, answer};
+
+/// `run` has the older k0s.
+pub async fn a_cluster_class_creates_scales_and_upgrades_a_cluster(run: &TestRun, next: &K0s) -> Result<()> {
+    let first = &run.bed.k0s;
+    let pool = OnMachines::pool(run, 5, e2e::pool::JOIN_PORT).await?;
+    let downloads = Downloads::of(run, &pool, &[first, next]).await?;
+    let this = OnMachines::apply(run, pool, |objects| with_class(objects, &downloads, &notation(first)))?;
+    let steps = async {
+        run.apply(&this.spare).await?;
+        this.until_controllers(1).await?;
+        this.until_worker().await?;
+        this.edit_topology(json!({"controlPlane": {"replicas": 3}})).await?;
+        this.until_controllers(3).await?;
+        for machine in this.controllers().await? {
+            let limits = &machine["spec"]["deletion"];
+            ensure!(
+                limits["nodeDrainTimeoutSeconds"] == 90,
+                "{} has the time limits {limits}",
+                name(&machine)
+            );
+        }
+        this.log("a ClusterClass has created a cluster, and its topology has scaled it");
+        if notation(first) == notation(next) {
+            this.log("set K0S_BINARY_OLD to test an upgrade");
+        } else {
+            this.observed_with_gaps_of(30.0, "the cluster was upgraded", Box::pin(this.is_upgraded(next)))
+                .await?;
+        }
+        this.nothing_is_left(this.start_deletion().await?).await
+    };
+    this.explain_failure(Box::pin(steps)).await
+}
+
+/// Cluster API compares the version of a topology with the text that kubelets report.
+fn notation(k0s: &K0s) -> String {
+    format!("{}+k0s", k0s.version.split('+').next().unwrap_or_default())
+}
+
+/// Turns the objects of the shipped template into a class, and a Cluster with one controller and one worker.
+fn with_class(mut objects: Vec<Value>, downloads: &Downloads, version: &str) -> Vec<Value> {
+    let find = |kind: &str| objects.iter().find(|one| one["kind"] == kind).unwrap().clone();
+    let (mut control_plane, mut worker) = (find("K0sControlPlane"), find("K0sWorkerConfigTemplate"));
+    let mut config = control_plane["spec"]["k0sConfigSpec"].take();
+    downloads.instead_of_installed(&mut config);
+    control_plane["spec"] =
+        json!({"k0sConfigSpec": config, "machineTemplate": {"nodeDrainTimeout": "1m30s"}});
+    downloads.instead_of_installed(&mut worker["spec"]["template"]["spec"]);
+    worker["spec"]["template"]["spec"].as_object_mut().unwrap().remove("version");
+    let of = |mut object: Value| {
+        object["kind"] = json!(format!("{}Template", object["kind"].as_str().unwrap()));
+        object["spec"] = json!({"template": {"spec": object["spec"]}});
+        object
+    };
+    let mut templates = [of(find("RemoteCluster")), of(control_plane), find("RemoteMachineTemplate"), worker];
+    let [endpoint, control_plane, hosts, worker] = templates.each_mut().map(|template| {
+        template["metadata"]["name"] = json!("class");
+        json!({"templateRef": {"apiVersion": template["apiVersion"], "kind": template["kind"], "name": "class"}})
+    });
+    let mut cluster = find("Cluster");
+    let class = json!({
+        "apiVersion": cluster["apiVersion"], "kind": "ClusterClass", "metadata": templates[0]["metadata"],
+        "spec": {
+            "infrastructure": endpoint,
+            "controlPlane": {
+                "templateRef": control_plane["templateRef"], "machineInfrastructure": hosts, "naming": {"template": NAME},
+            },
+            "workers": {"machineDeployments": [{
+                "class": "workers", "bootstrap": worker, "infrastructure": hosts,
+                "naming": {"template": format!("{NAME}-workers")},
+            }]},
+        },
+    });
+    cluster["spec"] = json!({
+        "clusterNetwork": cluster["spec"]["clusterNetwork"],
+        "topology": {
+            "classRef": {"name": "class"}, "version": version, "controlPlane": {"replicas": 1},
+            "workers": {"machineDeployments": [{"class": "workers", "name": "workers", "replicas": 1}]},
+        },
+    });
+    objects.retain(|one| one["kind"] == "Secret" || one["kind"] == "PooledRemoteMachine");
+    [templates.into(), vec![class, cluster], objects].concat()
+}
+
+impl OnMachines<'_> {
+    async fn edit_topology(&self, topology: Value) -> Result<()> {
+        self.run.patch(CAPI_CLUSTER, NAME, json!({"spec": {"topology": topology}})).await
+    }
+
+    async fn is_upgraded(&self, next: &K0s) -> Result<()> {
+        let (version, created) = (notation(next), self.created_machines()?);
+        self.edit_topology(json!({ "version": version })).await?;
+        let workers = format!("cluster.x-k8s.io/deployment-name={NAME}-workers");
+        let new = answer("a worker of the new version is created", || async {
+            let mut all = self.run.list(MACHINE, &workers).await?.into_iter();
+            all.find(|one| one["spec"]["version"] == version).context("there is none")
+        })
+        .await?;
+        for machine in self.controllers().await? {
+            let runs = self.host_of(&machine).await?.exec("timeout 20 k0s status").await?;
+            ensure!(
+                runs.contains(&next.version),
+                "there is a new worker, but {} runs {runs}",
+                name(&machine)
+            );
+        }
+        self.run.until_true(MACHINE, name(&new), "Ready").await?;
+        let kubelet = &self.until_worker().await?["status"]["nodeInfo"]["kubeletVersion"];
+        ensure!(*kubelet == version, "the kubelet of the worker is {kubelet}");
+        let is_done = |it: &Value| {
+            it["status"]["observedGeneration"] == it["metadata"]["generation"]
+                && [
+                    "TopologyReconciled",
+                    "Available",
+                    "ControlPlaneMachinesUpToDate",
+                    "WorkerMachinesUpToDate",
+                ]
+                .iter()
+                .all(|type_| condition(it, type_))
+                && !condition(it, "RollingOut")
+        };
+        self.run.until(CAPI_CLUSTER, NAME, "the upgrade is finished", is_done).await?;
+        ensure!(self.created_machines()? == created, "a controller was replaced");
+        Ok(())
+    }
+}
