@@ -227,15 +227,21 @@ async fn r34_the_leave_service_stops_before_k0s_and_a_controller_that_hangs_is_k
 #[tokio::test]
 async fn r4_no_data_stays_on_a_disk_for_etcd_or_behind_a_link() {
     // Like k0s, this unmounts what is below its data directory before it removes that.
-    let data = CONTROLLER
-        .replace(r#"echo "$@" >> /var/log/calls"#, "umount /var/lib/k0s/etcd; rm -rf /var/lib/k0s/* /data");
+    let data = CONTROLLER.replace(
+        r#"echo "$@" >> /var/log/calls"#,
+        "systemctl stop pod; umount /var/lib/k0s/etcd; rm -rf /var/lib/k0s/* /data",
+    );
     let bed = Bed::start().await;
     let (access, job) = (bed.access("root"), job_of(&data, Role::Controller));
     let disk = "mkdir -p /mnt/disk /var/lib/k0s/etcd && touch /mnt/disk/other && \
         echo '/mnt/disk /var/lib/k0s/etcd none bind 0 0' >> /etc/fstab && mount /var/lib/k0s/etcd";
     bed.machine.exec(disk).await.unwrap();
     provision(&access, &job, &|_| {}).await.unwrap();
-    bed.machine.exec("mkdir /var/lib/k0s/etcd/member").await.unwrap();
+    // A hosted control plane on this host outlives the service, and the disk is not mounted at first.
+    let pod = "cp /bin/sleep /opt/k0s && systemd-run -u pod -p KillSignal=KILL unshare -pf /opt/k0s 999";
+    bed.machine.exec(&format!("{pod} && mkdir /mnt/disk/member && umount /var/lib/k0s/etcd")).await.unwrap();
+    let failure = clean_up(&access, &undo(&job, Leave::Never)).await.unwrap_err();
+    assert!(failure.message.contains("was not mounted has a database"), "{failure}");
     clean_up(&access, &undo(&job, Leave::Never)).await.unwrap();
     assert_eq!(bed.machine.exec("ls /var/lib/k0s/etcd").await.unwrap(), "other\n");
     let again = clean_up(&access, &undo(&job, Leave::Never)).await;

@@ -469,6 +469,18 @@ async fn a_host_with_the_database_of_a_former_cluster_is_used_only_after_a_reset
 }
 
 #[tokio::test]
+async fn r4_the_directory_of_another_kubelet_is_neither_used_nor_removed() {
+    let host = Host::start();
+    host.add_k0s();
+    host.sh("mkdir -p /opt/kubelet/pki && touch /opt/kubelet/pki/kubelet.key");
+    let (access, job) =
+        (access(&host, host.port), job_of("uid-1", worker("--kubelet-root-dir=/opt/kubelet")));
+    assert!(run(&access, &job).await.unwrap_err().message.contains("keys of another kubelet"));
+    clean_up(&access, &undo(&job)).await.unwrap();
+    assert!(host.test("[ -e /opt/kubelet/pki/kubelet.key ]"));
+}
+
+#[tokio::test]
 async fn a_database_that_the_reset_of_another_data_directory_leaves_is_not_used() {
     let host = Host::start();
     host.add_k0s();

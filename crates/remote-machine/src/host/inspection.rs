@@ -49,6 +49,8 @@ pub struct Inspection {
     pub data: bool,
     /// The data directory that the bootstrap would use, if it has the database of a cluster.
     pub database: Option<String>,
+    /// The directory that the bootstrap would give to its kubelet, if it has the keys of another one.
+    pub kubelet: Option<String>,
     /// When the mark was written, in seconds since 1970.
     pub since: Option<String>,
     /// The script that cleans the host.
@@ -109,6 +111,7 @@ impl Inspection {
                 "hidden" => found.hidden = true,
                 "data" => found.data = true,
                 "database" => found.database = Some(value),
+                "kubelet" => found.kubelet = Some(value),
                 "since" => found.since = Some(value),
                 "clean-up" => found.clean_up = Some(value),
                 "runs" => found.runs = Some(value),

@@ -131,7 +131,7 @@ impl Run<'_> {
                 clean_up::built_in(&self.shell, &self.undo(), &self.former_facts(&found), Leave::IfRequested)
                     .await?;
                 // The k0s that was removed may have had another data directory.
-                if found.database.is_some() {
+                if found.database.is_some() || found.kubelet.is_some() {
                     judge(&self.inspect().await?, &job.owner, false, None)?;
                 }
                 self.begin().await?;
@@ -150,7 +150,9 @@ impl Run<'_> {
             files.push_str(&file.path);
             files.push('\n');
         }
-        let script = self.script(&[("DATA_DIR", self.job.payload.facts.data_dir())], INSPECT);
+        let facts = &self.job.payload.facts;
+        let script =
+            self.script(&[("DATA_DIR", facts.data_dir()), ("KUBELET_DIR", facts.kubelet_dir())], INSPECT);
         let output = self.shell.run(&script, files.as_bytes(), SHORT).await?;
         let found = Inspection::parse(&output.out).ok_or_else(|| {
             let why = output.err.lines().last().unwrap_or("no output");

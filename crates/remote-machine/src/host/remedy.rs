@@ -34,6 +34,7 @@ fn commands(found: &Inspection) -> String {
         let dir = quote_posix(data_dir);
         commands.push(format!("k0s reset --data-dir {dir} || rm -rf {dir}/etcd {dir}/db {dir}/pki"));
     }
+    commands.extend(found.kubelet.iter().map(|dir| format!("rm -rf {}/pki", quote_posix(dir))));
     // Not the whole directory: if the working directory is /var, for example, it is /var/run, which others use too.
     let mut removal = vec!["rm -rf /var/lib/k0smotron".to_owned()];
     if let Some(runs) = &found.runs {

@@ -85,6 +85,10 @@ fn used(found: &Inspection, owner: &Owner) -> Option<String> {
     if let Some(service) = found.services.first() {
         return Some(format!("a k0s service ({service}) is installed there"));
     }
+    // The clean-up would remove that directory, even if our own kubelet never starts.
+    if let Some(dir) = &found.kubelet {
+        return Some(format!("{dir} has the keys of another kubelet"));
+    }
     // A first controller would start with it, and serve the Secrets of another cluster.
     Some(format!("{} has the database of a former cluster", found.database.as_ref()?))
 }

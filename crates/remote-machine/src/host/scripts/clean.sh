@@ -75,7 +75,10 @@ remove_service() {
 }
 # `k0s reset` unmounts a disk below the data directory, and leaves what is on it.
 remove_from_disks() {
-  [ -z "$(processes)" ] || fail "k0s still runs (process $(processes | cut -d' ' -f1)), so its data is not removed"
+  # One in a container, such as a hosted control plane on this worker, has other data and ends with the reset.
+  for p in $(processes); do
+    [ "$(readlink "/proc/$p/ns/pid")" != "$(readlink /proc/$$/ns/pid)" ] || fail "k0s still runs (process $p), so its data is not removed"
+  done
   rm -rf "$DATA_DIR/etcd/member" "$DATA_DIR/db/state.db"* "$DATA_DIR/db/jetstream" "${KUBELET_DIR:-$DATA_DIR/kubelet}/pki" > "$o" 2>&1 ||
     fail "remove the data of k0s: $(last)"
 }
@@ -140,4 +143,5 @@ if [ "$ROLE" = controller ] || [ "$ROLE" = worker ]; then
   prove
   rmdir "$DATA_DIR" 2>/dev/null
   mount_database_disks
+  ! has_database || fail "a disk in $DATA_DIR that was not mounted has a database; the next attempt removes it"
 fi

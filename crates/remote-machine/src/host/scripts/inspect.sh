@@ -11,6 +11,7 @@ fi
 [ -s "$H/clean-up.sh" ] && echo "clean-up $H/clean-up.sh"
 [ -d "$W/run" ] && echo "runs $W/run"
 has_database && echo "database $DATA_DIR"
+[ -n "$KUBELET_DIR" ] && holds "$KUBELET_DIR/pki" && echo "kubelet $KUBELET_DIR"
 equal=yes
 while read -r sum path; do
   [ "$(sha256sum < "$path" 2>/dev/null | cut -d' ' -f1)" = "$sum" ] || { equal=no; break; }
