@@ -32,25 +32,19 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
     let run = &TestRun::start().await?;
     match std::env::var("K0SMOTRON_SCENARIO").unwrap_or_default().as_str() {
         "" => Box::pin(all_scenarios(run)).await?,
+        "hosted" => Box::pin(hosted(run)).await?,
+        "machines" => Box::pin(on_machines(run)).await?,
+        "faults" => with_other_namespaces_left_alone(run, Box::pin(faults(run))).await?,
         names => {
             // One that fails does not end the others.
             let each = names.split(',').map(async |name| {
-                let result = Box::pin(scenario(run, name)).await;
+                let result = Box::pin(machines::long_scenario(run, name)).await;
                 result.inspect_err(|error| run.log(&format!("scenario {name} has failed: {error:#}")))
             });
             join_all(each).await.into_iter().collect::<Result<()>>()?;
         }
     }
     rights::no_manager_lacks_a_right(run)
-}
-
-async fn scenario(run: &TestRun, name: &str) -> Result<()> {
-    match name {
-        "hosted" => Box::pin(hosted(run)).await,
-        "machines" => Box::pin(on_machines(run)).await,
-        "faults" => with_other_namespaces_left_alone(run, Box::pin(faults(run))).await,
-        _ => Box::pin(machines::long_scenario(run, name)).await,
-    }
 }
 
 /// Most scenarios wait for half of their time, so two or three of them run at once. The minute of silence divides those
@@ -70,7 +64,7 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
     with_other_namespaces_left_alone(run, Box::pin(async { try_join!(ends, faults(run)) })).await?;
     if testbed::is_long_run() {
         for name in machines::LONG {
-            Box::pin(scenario(run, name)).await?;
+            Box::pin(machines::long_scenario(run, name)).await?;
         }
     }
     rights::no_manager_has_a_right_that_it_never_uses(run).await

@@ -33,7 +33,10 @@ pub async fn clusterctl_and_kubectl_show_a_healthy_cluster(run: &TestRun, demo: 
         let (header, rows) = table.split_once('\n').context("the table is empty")?;
         let columns = starts(header);
         ensure!(columns.len() > 2, "{kind} has no columns of its own: {header}");
-        for row in rows.lines() {
+        // Other scenarios create their objects meanwhile.
+        let rows: Vec<_> = rows.lines().filter(|row| row.starts_with(&demo.name)).collect();
+        ensure!(!rows.is_empty(), "{} has no {kind}:\n{table}", demo.name);
+        for row in rows {
             for (index, start) in columns.iter().enumerate() {
                 let end = columns.get(index + 1).copied();
                 let (title, cell) = (cut(header, *start, end), cut(row, *start, end));

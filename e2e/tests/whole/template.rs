@@ -27,7 +27,10 @@ pub async fn a_cluster_comes_up_from_the_template(run: &TestRun, fleet: &Fleet, 
         let good = condition(object, "Available") || condition(object, "Ready");
         ensure!(good, "neither Available nor Ready: {} {}", object["kind"], object["status"]["conditions"]);
     }
-    let events = kubectl(&run.kubeconfig(), &["get", "events", "-o", "jsonpath={.items[*].reason}"]).await?;
+    let each = r#"jsonpath={range .items[*]}{.involvedObject.name} {.reason}{"\n"}{end}"#;
+    let events = kubectl(&run.kubeconfig(), &["get", "events", "-o", each]).await?;
+    let own = events.lines().filter(|line| line.starts_with(&demo.name));
+    let reasons: Vec<_> = own.filter_map(|line| line.split(' ').nth(1)).collect();
     for reason in [
         "Created",
         "HostKeyLearned",
@@ -37,7 +40,7 @@ pub async fn a_cluster_comes_up_from_the_template(run: &TestRun, fleet: &Fleet, 
         "NodeLinked",
         "EndpointChanged",
     ] {
-        ensure!(events.split(' ').any(|one| one == reason), "no event {reason} in: {events}");
+        ensure!(reasons.contains(&reason), "no event {reason} in: {events}");
     }
     run.log("all objects are Ready or Available, and all expected events were published");
     Ok(())

@@ -69,7 +69,10 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
             Box::pin(topology::a_cluster_class_creates_scales_and_upgrades_a_cluster(run, &shared.bed.k0s))
         }
         _ => {
-            bail!("K0SMOTRON_SCENARIO={name}: use hosted, machines, faults, {}, or unset it", LONG.join(", "))
+            bail!(
+                "K0SMOTRON_SCENARIO={name}: use hosted, machines, faults, any of {}, or unset it",
+                LONG.join(", ")
+            )
         }
     };
     scenario.await
