@@ -45,6 +45,10 @@ fn shown(observed: &mut Observed) -> &mut Controllers {
     shown
 }
 
+fn control_node(at: usize, version: &str) -> ControlNodeFact {
+    ControlNodeFact { name: format!("m{at}"), version: version.into(), ..ControlNodeFact::default() }
+}
+
 /// Three replicas are desired, and so many controllers m0, m1 ... have joined long ago.
 fn with_controllers(count: usize) -> Observed {
     let object = json!({
@@ -141,12 +145,7 @@ fn the_version_that_runs_decides_how_a_member_leaves() {
     let mut observed = with_controllers(2);
     edit(&mut observed, json!({"replicas": 1}));
     assert!(matches!(plan(&observed).effects[..], [Effect::Delete { .. }]));
-    let node = |name: &str| ControlNodeFact {
-        name: name.into(),
-        version: "v1.35.2+k0s.0".into(),
-        ..ControlNodeFact::default()
-    };
-    shown(&mut observed).control_nodes.extend(["m0", "m1"].map(node));
+    shown(&mut observed).control_nodes.extend([0, 1].map(|at| control_node(at, "v1.35.2+k0s.0")));
     assert_eq!(plan(&observed).effects, [Effect::Act(crate::Action::StartUpdate(0))]);
     edit(&mut observed, json!({"updateStrategy": "Recreate"}));
     let plan = plan(&observed);

@@ -4,13 +4,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use api::K0sConfigSpec;
-use k0s::ControlNodeFact;
 use kube::ResourceExt;
 use reconcile::{Effect, Next};
 use serde_json::{Value, from_value, json};
 use workload::Reach;
 
-use super::{edit, machine, shown, with_controllers};
+use super::{control_node, edit, machine, shown, with_controllers};
 use crate::Action;
 use crate::annotations::{CONFIG_HASH, TEMPLATE};
 use crate::observe::{LostQuorum, Observed};
@@ -23,12 +22,7 @@ fn message(observed: &Observed, type_: &str) -> String {
 
 fn after(change: Value) -> Observed {
     let mut observed = with_controllers(3);
-    let node = |at| ControlNodeFact {
-        name: format!("m{at}"),
-        version: "v1.36.3+k0s.0".into(),
-        ..ControlNodeFact::default()
-    };
-    shown(&mut observed).control_nodes = (0..3).map(node).collect();
+    shown(&mut observed).control_nodes = (0..3).map(|at| control_node(at, "v1.36.3+k0s.0")).collect();
     edit(&mut observed, change);
     observed
 }
@@ -243,13 +237,11 @@ fn a_question_mark_in_a_password_does_not_hide_which_database_is_named() {
 #[test]
 fn a_controller_that_was_started_with_an_older_k0s_is_reported_and_updated() {
     let mut observed = with_controllers(3);
-    let node = |(at, version): (usize, &str)| ControlNodeFact {
-        name: format!("m{at}"),
-        version: version.into(),
-        ..ControlNodeFact::default()
-    };
-    let versions = ["v1.36.3+k0s.1", "v1.36.3+k0s.0", "v1.35.7+k0s.0"];
-    shown(&mut observed).control_nodes = versions.into_iter().enumerate().map(node).collect();
+    shown(&mut observed).control_nodes = vec![
+        control_node(0, "v1.36.3+k0s.1"),
+        control_node(1, "v1.36.3+k0s.0"),
+        control_node(2, "v1.35.7+k0s.0"),
+    ];
     let plan = plan(&observed);
     assert_eq!(plan.effects, [Effect::Act(Action::StartUpdate(0))]);
     let status = plan.status.unwrap();

@@ -109,7 +109,7 @@ async fn kubeconfig_comes_back(world: &World) -> Result<()> {
 
 async fn keeps_its_address_while_a_port_is_taken(world: &World) -> Result<()> {
     let holder = ["create", "service", "nodeport", "holder", "--tcp=80", "--node-port=30443"];
-    world.server.kubectl(&[&["-n", world.namespace()], &holder[..]].concat())?;
+    world.kubectl(&holder)?;
     world.patch("one", json!({"spec": {"service": {"type": "NodePort"}}})).await?;
     reports(world, "30443 is held by Service holder").await?;
     kubeconfig_comes_back(world).await?;

@@ -76,7 +76,7 @@ async fn a_mount_and_a_manifest_that_are_removed_from_the_spec_leave_the_pods() 
     let world = World::new().await?;
     let faults = FaultHandle::new();
     let _manager = world.manager(&faults)?;
-    world.server.kubectl(&["-n", world.namespace(), "create", "configmap", "mine", "--from-literal=a=b"])?;
+    world.kubectl(&["create", "configmap", "mine", "--from-literal=a=b"])?;
     let mut spec = sqlite();
     spec["manifests"] = json!([{"name": "addons", "configMap": {"name": "mine"}}]);
     spec["mounts"] = json!([{"path": "/etc/audit", "configMap": {"name": "mine"}}]);
@@ -99,7 +99,7 @@ async fn a_mount_and_a_manifest_that_are_removed_from_the_spec_leave_the_pods() 
         })
         .await?;
     world.until("one", "available", available).await?;
-    world.server.kubectl(&["-n", world.namespace(), "get", "configmap", "mine"])?;
+    world.kubectl(&["get", "configmap", "mine"])?;
     world.quiet(&faults, Duration::from_secs(1)).await
 }
 
@@ -121,7 +121,7 @@ async fn the_service_of_a_former_type_stays_for_some_time() -> Result<()> {
         .await?;
     let address = r#"{"status":{"loadBalancer":{"ingress":[{"ip":"192.0.2.7"}]}}}"#;
     let patch = ["patch", "service", "kmc-one-lb", "--subresource=status", "-p", address];
-    world.server.kubectl(&[&["-n", world.namespace()][..], &patch].concat())?;
+    world.kubectl(&patch)?;
     world
         .until("one", "available at the new address", |one| {
             let address = one.status.as_ref().and_then(|status| status.external_address.as_deref());

@@ -94,17 +94,9 @@ async fn h8_an_edited_or_deleted_object_is_restored() -> Result<()> {
     let _manager = world.manager(&faults)?;
     world.create("one", sqlite()).await?;
     world.until("one", "available", available).await?;
-    world.server.kubectl(&["-n", world.namespace(), "delete", "configmap", "kmc-one-telemetry-config"])?;
-    world.server.kubectl(&[
-        "-n",
-        world.namespace(),
-        "label",
-        "service",
-        "kmc-one",
-        "cluster-",
-        "--overwrite",
-    ])?;
-    world.server.kubectl(&["-n", world.namespace(), "delete", "secret", "one-kubeconfig"])?;
+    world.kubectl(&["delete", "configmap", "kmc-one-telemetry-config"])?;
+    world.kubectl(&["label", "service", "kmc-one", "cluster-", "--overwrite"])?;
+    world.kubectl(&["delete", "secret", "one-kubeconfig"])?;
     world
         .eventually("all objects are restored", || async {
             let objects = world.objects("one").await?;
@@ -141,9 +133,7 @@ async fn every_kind_of_cluster_is_recognised_as_settled_by_a_restarted_manager()
     let world = World::new().await?;
     let faults = FaultHandle::new();
     let manager = world.manager(&faults)?;
-    world.server.kubectl(&[
-        "-n",
-        world.namespace(),
+    world.kubectl(&[
         "create",
         "secret",
         "generic",
@@ -207,14 +197,8 @@ async fn every_kind_of_cluster_is_recognised_as_settled_by_a_restarted_manager()
     assert!(writes.is_empty(), "{writes:#?}");
 
     // The password is in Secrets only, and reaches k0s unchanged (H-34).
-    let everything = world.server.kubectl(&[
-        "-n",
-        world.namespace(),
-        "get",
-        "configmaps,statefulsets,pods,clusters.k0smotron.io,events",
-        "-o",
-        "yaml",
-    ])?;
+    let everything =
+        world.kubectl(&["get", "configmaps,statefulsets,pods,clusters.k0smotron.io,events", "-o", "yaml"])?;
     assert!(!everything.contains("b|c&d"), "the password is somewhere else than in a Secret");
     let secrets = world.api::<Secret>().list(&ListParams::default()).await?;
     let config = secrets.iter().find(|secret| secret.name_any().starts_with("kmc-sql-config-")).unwrap();
@@ -222,9 +206,7 @@ async fn every_kind_of_cluster_is_recognised_as_settled_by_a_restarted_manager()
     assert_eq!(config["spec"]["storage"]["kine"]["dataSource"], "postgres://a:b|c&d@e/f");
 
     // The cluster becomes available as soon as the load balancer has an address (H-37).
-    world.server.kubectl(&[
-        "-n",
-        world.namespace(),
+    world.kubectl(&[
         "patch",
         "service",
         "kmc-lb-lb",
@@ -242,16 +224,7 @@ async fn a_node_port_that_is_in_use_is_reported_with_its_service_until_it_is_fre
     let world = World::alone().await?;
     let faults = FaultHandle::new();
     let _manager = world.manager(&faults)?;
-    world.server.kubectl(&[
-        "-n",
-        world.namespace(),
-        "create",
-        "service",
-        "nodeport",
-        "holder",
-        "--tcp=80",
-        "--node-port=30443",
-    ])?;
+    world.kubectl(&["create", "service", "nodeport", "holder", "--tcp=80", "--node-port=30443"])?;
     world
         .create(
             "one",
@@ -277,7 +250,7 @@ async fn a_node_port_that_is_in_use_is_reported_with_its_service_until_it_is_fre
     let events = events.list(&ListParams::default()).await?;
     let reasons: Vec<_> = events.iter().filter_map(|event| event.reason.as_deref()).collect();
     assert_eq!(reasons, ["NodePortTaken"], "the cause is reported once, and no other failure");
-    world.server.kubectl(&["-n", world.namespace(), "delete", "service", "holder"])?;
+    world.kubectl(&["delete", "service", "holder"])?;
     world
         .until("one", "waiting for a node", |one| {
             let conditions = one.status.as_ref().map(|status| &status.conditions);

@@ -90,6 +90,11 @@ impl World {
         Api::namespaced(self.admin.clone(), self.namespace())
     }
 
+    /// Runs kubectl in this namespace.
+    pub fn kubectl(&self, args: &[&str]) -> Result<String> {
+        self.server.kubectl(&[&["-n", self.namespace()], args].concat())
+    }
+
     /// Sets whether new pods become Ready.
     pub fn pods_get_ready(&self, yes: bool) {
         self.ready.store(yes, Ordering::SeqCst);

@@ -115,7 +115,7 @@ pub fn apiserver(
         format!("--audit-log-path={}", file("audit.log")),
         // In megabytes: so large that the log is not rotated and contains all requests of a test.
         "--audit-log-maxsize=10000".to_owned(),
-        // It has a single client to protect, and setting this up is a sixth of the work of its start.
+        // No test needs it, and it costs CPU at each start and each request.
         "--enable-priority-and-fairness=false".to_owned(),
         // The API server need not wait for open watches when it ends.
         "--shutdown-delay-duration=0s".to_owned(),

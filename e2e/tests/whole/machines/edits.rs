@@ -57,9 +57,7 @@ impl OnMachines<'_> {
     pub(super) async fn until_replaced(&self, old: &[Value], count: usize) -> Result<()> {
         let mut known: Vec<_> = old.iter().map(|one| name(one).to_owned()).collect();
         for _ in 0..count {
-            let new = self.next_machine(&known).await?;
-            self.backdate(name(&new), JOINED_AT).await?;
-            known.push(name(&new).to_owned());
+            self.backdate(&self.next_machine(&mut known).await?, JOINED_AT).await?;
         }
         for machine in old {
             self.run.until_deleted(MACHINE, name(machine)).await?;
@@ -70,13 +68,20 @@ impl OnMachines<'_> {
         Ok(())
     }
 
-    /// Waits for a Machine that has none of these names.
-    pub(super) async fn next_machine(&self, known: &[String]) -> Result<Value> {
-        answer("the next Machine is created", || async {
-            let mut all = self.controllers().await?.into_iter();
-            all.find(|one| known.iter().all(|it| it != name(one))).context("there is none")
+    /// Waits for a Machine that has none of these names, and adds its name to them.
+    pub(super) async fn next_machine(&self, known: &mut Vec<String>) -> Result<String> {
+        let new = answer("the next Machine is created", || async {
+            let mut all = self.controllers().await?.into_iter().map(|one| name(&one).to_owned());
+            all.find(|one| !known.contains(one)).context("there is none")
         })
-        .await
+        .await?;
+        known.push(new.clone());
+        Ok(new)
+    }
+
+    pub(super) async fn until_joined(&self, machine: &str) -> Result<()> {
+        let has_joined = |it: &Value| it["metadata"]["annotations"][JOINED_AT].is_string();
+        self.run.until(MACHINE, machine, "it has joined", has_joined).await.map(drop)
     }
 
     /// Returns only if there are more Machines.
@@ -98,13 +103,18 @@ impl OnMachines<'_> {
         Ok(())
     }
 
+    pub(super) async fn ensure_runs(&self, machine: &Value, k0s: &K0s) -> Result<()> {
+        let runs = self.host_of(machine).await?.exec("timeout 20 k0s status").await?;
+        ensure!(runs.contains(&k0s.version), "{} runs {runs}", name(machine));
+        Ok(())
+    }
+
     /// Waits until each Machine has this version, and checks that its host runs it.
     pub(super) async fn until_all_run(&self, k0s: &K0s) -> Result<()> {
         for machine in self.controllers().await? {
             let has_it = |it: &Value| it["spec"]["version"] == k0s.version;
             self.run.until(MACHINE, name(&machine), "it has the new version", has_it).await?;
-            let runs = self.host_of(&machine).await?.exec("timeout 20 k0s status").await?;
-            ensure!(runs.contains(&k0s.version), "{} runs {runs}", name(&machine));
+            self.ensure_runs(&machine, k0s).await?;
         }
         self.run.until_true(CONTROL_PLANE, NAME, "Reconciled").await.map(drop)
     }

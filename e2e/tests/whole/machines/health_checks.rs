@@ -3,7 +3,6 @@
 use anyhow::{Result, ensure};
 use serde_json::json;
 
-use super::state::{JOINED_AT, name};
 use super::{NAME, OnMachines};
 use crate::support::{CONTROL_PLANE, MACHINE, REMOTE_MACHINE, TestRun};
 
@@ -47,8 +46,7 @@ pub async fn broken_controllers_are_replaced_until_the_retries_are_used_up(run: 
                 }
             }
             if failures == 1 {
-                known.push(name(&this.next_machine(&known).await?).to_owned());
-                this.is_repaired(&known[known.len() - 1]).await?;
+                this.is_repaired(&this.next_machine(&mut known).await?).await?;
             }
         }
         let last = this.next_machine_fails(&mut known).await?;
@@ -67,8 +65,7 @@ pub async fn broken_controllers_are_replaced_until_the_retries_are_used_up(run: 
 impl OnMachines<'_> {
     /// Returns its name when its bootstrap has failed for too long.
     async fn next_machine_fails(&self, known: &mut Vec<String>) -> Result<String> {
-        let machine = name(&self.next_machine(known).await?).to_owned();
-        known.push(machine.clone());
+        let machine = self.next_machine(known).await?;
         self.run
             .until(REMOTE_MACHINE, &machine, "it fails", |it| it["status"]["run"]["phase"] == "Failed")
             .await?;
@@ -82,11 +79,6 @@ impl OnMachines<'_> {
             .until(REMOTE_MACHINE, machine, "it has a host", |it| it["spec"]["address"].is_string())
             .await?;
         self.host_of(&self.run.get(MACHINE, machine).await?).await?.exec(&format!("touch {WORKS}")).await?;
-        self.run
-            .until(MACHINE, machine, "it has joined", |it| {
-                it["metadata"]["annotations"][JOINED_AT].is_string()
-            })
-            .await
-            .map(drop)
+        self.until_joined(machine).await
     }
 }

@@ -78,7 +78,7 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
     scenario.await
 }
 
-/// Controllers without kubelets need half as much CPU.
+/// Controllers without kubelets need less CPU.
 fn no_kubelets(spec: &mut Value) {
     spec["k0sConfigSpec"]["args"] = json!([WITHOUT_NODES]);
 }

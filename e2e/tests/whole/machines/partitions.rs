@@ -5,9 +5,9 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use serde_json::json;
 
-use super::state::{JOINED_AT, is_deleting, name};
+use super::state::{is_deleting, name};
 use super::{NAME, OnMachines, no_kubelets};
-use crate::support::{CONTROL_PLANE, MACHINE, TestRun};
+use crate::support::{CONTROL_PLANE, TestRun};
 
 const PARTITION: Duration = Duration::from_mins(2);
 
@@ -26,12 +26,8 @@ impl OnMachines<'_> {
     async fn is_interrupted_twice(&self) -> Result<()> {
         let old = self.controllers().await?;
         self.edit_with_argument(json!({}), "--verbose").await?;
-        let new = self.next_machine(&old.iter().map(|one| name(one).to_owned()).collect::<Vec<_>>()).await?;
-        self.run
-            .until(MACHINE, name(&new), "it has joined", |it| {
-                it["metadata"]["annotations"][JOINED_AT].is_string()
-            })
-            .await?;
+        let mut known = old.iter().map(|one| name(one).to_owned()).collect();
+        self.until_joined(&self.next_machine(&mut known).await?).await?;
         // The next step is the deletion of an old Machine, which is due in a minute.
         self.pool.balancer.cut_off()?;
         self.changes_no_machine_and_says("ConnectionDown", "no Machine is created").await?;

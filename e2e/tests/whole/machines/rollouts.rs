@@ -42,7 +42,7 @@ impl OnMachines<'_> {
         voters: usize,
         edit: impl Future<Output = Result<()>>,
     ) -> Result<()> {
-        let old = self.controllers().await?;
+        let (old, before) = (self.controllers().await?, self.created_machines()?);
         let rollout = async {
             edit.await?;
             tokio::select! {
@@ -51,7 +51,10 @@ impl OnMachines<'_> {
                 failure = self.never_more_machines_than(voters + 1) => failure,
             }
         };
-        self.observed(&format!("all were replaced for {cause}"), Box::pin(rollout)).await
+        self.observed(&format!("all were replaced for {cause}"), Box::pin(rollout)).await?;
+        let created = self.created_machines()? - before;
+        ensure!(created == 3, "{created} Machines were created");
+        Ok(())
     }
 
     async fn use_another_template(&self) -> Result<()> {

@@ -46,6 +46,10 @@ impl OnMachines<'_> {
         Ok(all)
     }
 
+    pub(super) async fn workers(&self) -> Result<Vec<Value>> {
+        self.run.list(MACHINE, &format!("cluster.x-k8s.io/deployment-name={NAME}-workers")).await
+    }
+
     /// How many Machines the manager has created in this scenario, including any that are gone again.
     pub(super) fn created_machines(&self) -> Result<usize> {
         let mut all = self.run.bed.cluster.audit()?;
@@ -138,8 +142,7 @@ impl OnMachines<'_> {
     /// Waits until the only worker is Ready, and returns its Machine.
     pub(super) async fn until_worker(&self) -> Result<Value> {
         answer("the worker is Ready", || async {
-            let mut all =
-                self.run.list(MACHINE, &format!("cluster.x-k8s.io/deployment-name={NAME}-workers")).await?;
+            let mut all = self.workers().await?;
             ensure!(all.len() == 1 && condition(&all[0], "Ready"), "the workers are {:?}", names(&all));
             Ok(all.remove(0))
         })

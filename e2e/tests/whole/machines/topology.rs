@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use super::downloads::Downloads;
 use super::state::name;
+use super::updates::LONGEST_GAP;
 use super::{NAME, OnMachines};
 use crate::support::{CAPI_CLUSTER, MACHINE, TestRun, answer};
 
@@ -34,8 +35,12 @@ pub async fn a_cluster_class_creates_scales_and_upgrades_a_cluster(run: &TestRun
         if notation(first) == notation(next) {
             this.log("set K0S_BINARY_OLD to test an upgrade");
         } else {
-            this.observed_with_gaps_of(30.0, "the cluster was upgraded", Box::pin(this.is_upgraded(next)))
-                .await?;
+            this.observed_with_gaps_of(
+                LONGEST_GAP,
+                "the cluster was upgraded",
+                Box::pin(this.is_upgraded(next)),
+            )
+            .await?;
         }
         this.nothing_is_left(this.start_deletion().await?).await
     };
@@ -100,19 +105,13 @@ impl OnMachines<'_> {
     async fn is_upgraded(&self, next: &K0s) -> Result<()> {
         let (version, created) = (notation(next), self.created_machines()?);
         self.edit_topology(json!({ "version": version })).await?;
-        let workers = format!("cluster.x-k8s.io/deployment-name={NAME}-workers");
         let new = answer("a worker of the new version is created", || async {
-            let mut all = self.run.list(MACHINE, &workers).await?.into_iter();
+            let mut all = self.workers().await?.into_iter();
             all.find(|one| one["spec"]["version"] == version).context("there is none")
         })
         .await?;
         for machine in self.controllers().await? {
-            let runs = self.host_of(&machine).await?.exec("timeout 20 k0s status").await?;
-            ensure!(
-                runs.contains(&next.version),
-                "there is a new worker, but {} runs {runs}",
-                name(&machine)
-            );
+            self.ensure_runs(&machine, next).await.context("there is a new worker already")?;
         }
         self.run.until_true(MACHINE, name(&new), "Ready").await?;
         let kubelet = &self.until_worker().await?["status"]["nodeInfo"]["kubeletVersion"];

@@ -10,7 +10,7 @@ use super::{NAME, OnMachines};
 use crate::support::{CONTROL_PLANE, TestRun, answer, kubectl};
 
 /// The longest acceptable time without an acknowledged write while controllers restart, in seconds.
-const LONGEST_GAP: f64 = 30.0;
+pub const LONGEST_GAP: f64 = 30.0;
 
 pub async fn a_control_plane_is_updated_in_place_and_replaced_while_a_client_writes(
     run: &TestRun,

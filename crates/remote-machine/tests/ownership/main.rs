@@ -9,6 +9,8 @@
     reason = "a test ends at the first surprise, and passes what it makes"
 )]
 
+mod remains;
+#[path = "../support/mod.rs"]
 mod support;
 
 use std::collections::BTreeSet;
@@ -425,123 +427,4 @@ async fn r2_a_silent_connection_loses_the_lock_and_one_in_use_does_not() {
     until("a sign of life", || host.test("[ -z \"$(find /run/k0smotron/lock -mmin +1)\" ]")).await;
     host.sh("touch /run/go");
     assert!(matches!(cleaning.await.unwrap().unwrap(), CleanedUp::K0sLeft(_)));
-}
-
-#[tokio::test]
-async fn r4_data_that_the_commands_of_the_user_leave_behind_is_noticed() {
-    let host = Host::start();
-    host.add_k0s();
-    let (access, job) = (access(&host, host.port), job_of("uid-1", worker("")));
-    let cleaning = |command: &str| CleanUp { commands: Some(vec![command.to_owned()]), ..undo(&job) };
-    run(&access, &job).await.unwrap();
-    assert!(matches!(clean_up(&access, &cleaning("k0s stop; k0s reset")).await, Ok(CleanedUp::Clean(_))));
-    run(&access, &job).await.unwrap();
-    let partial = cleaning("k0s stop; rm /etc/init.d/k0sworker");
-    assert!(matches!(clean_up(&access, &partial).await, Ok(CleanedUp::K0sLeft(_))));
-    // A manager that was restarted comes to the same conclusion.
-    assert!(matches!(clean_up(&access, &partial).await, Ok(CleanedUp::NotOurs { in_use: true, .. })));
-}
-
-#[tokio::test]
-async fn r4_a_pooled_host_keeps_no_file_of_the_bootstrap_after_the_commands_of_the_user() {
-    let host = Host::start();
-    host.add_k0s();
-    let (access, job) = (access(&host, host.port), job_of("uid-1", worker("")));
-    for pooled in [true, false] {
-        run(&access, &job).await.unwrap();
-        let commands = Some(vec!["k0s stop; k0s reset".to_owned()]);
-        clean_up(&access, &CleanUp { commands, pooled, ..undo(&job) }).await.unwrap();
-        assert_eq!(host.test("[ -e /etc/k0s.token ]"), !pooled);
-    }
-}
-
-#[tokio::test]
-async fn a_host_with_the_database_of_a_former_cluster_is_used_only_after_a_reset() {
-    let host = Host::start();
-    host.add_k0s();
-    host.sh("mkdir -p /var/lib/k0s/etcd/member");
-    let (access, job) = (access(&host, host.port), job_of("uid-1", worker("")));
-    let failure = run(&access, &job).await.unwrap_err();
-    assert_eq!(failure.reason, Reason::HostNotClean);
-    assert!(failure.message.contains("k0s reset --data-dir /var/lib/k0s"), "{failure}");
-    run(&access, &forced(&access, job).await).await.unwrap();
-    assert!(!host.test("[ -e /var/lib/k0s/etcd ]"));
-}
-
-#[tokio::test]
-async fn r4_the_directory_of_another_kubelet_is_neither_used_nor_removed() {
-    let host = Host::start();
-    host.add_k0s();
-    host.sh("mkdir -p /opt/kubelet/pki && touch /opt/kubelet/pki/kubelet.key");
-    let (access, job) =
-        (access(&host, host.port), job_of("uid-1", worker("--kubelet-root-dir=/opt/kubelet")));
-    assert!(run(&access, &job).await.unwrap_err().message.contains("keys of another kubelet"));
-    clean_up(&access, &undo(&job)).await.unwrap();
-    assert!(host.test("[ -e /opt/kubelet/pki/kubelet.key ]"));
-}
-
-#[tokio::test]
-async fn a_database_that_the_reset_of_another_data_directory_leaves_is_not_used() {
-    let host = Host::start();
-    host.add_k0s();
-    host.sh("mkdir -p /var/lib/k0s/etcd/member; /usr/local/bin/k0s install worker --data-dir /opt/other");
-    let access = access(&host, host.port);
-    let job = forced(&access, job_of("uid-1", worker(""))).await;
-    assert!(run(&access, &job).await.unwrap_err().message.contains("database of a former cluster"));
-}
-
-#[tokio::test]
-async fn r4_a_kubelet_directory_that_the_commands_of_the_user_leave_is_noticed_and_k0s_stays_to_remove_it() {
-    let host = Host::start();
-    host.add_k0s();
-    host.sh("mv /usr/local/bin/k0s /usr/local/bin/k0s-download");
-    let job = job_of("uid-1", scripted("/opt/bin", &["--kubelet-root-dir", "/opt/kubelet"]));
-    let access = access(&host, host.port);
-    run(&access, &job).await.unwrap();
-    let commands = Some(vec!["/opt/bin/k0s stop; /opt/bin/k0s reset".to_owned()]);
-    let cleaned = clean_up(&access, &CleanUp { commands, pooled: true, ..undo(&job) }).await;
-    assert!(matches!(cleaned, Ok(CleanedUp::K0sLeft(_))), "{cleaned:?}");
-    assert!(host.test("[ -d /opt/kubelet/pods ] && [ -x /opt/bin/k0s ] && [ ! -e /etc/k0s.token ]"));
-}
-
-#[tokio::test]
-async fn i6_commands_that_leave_the_k0s_of_a_first_controller_fail_each_time() {
-    let host = Host::start();
-    host.add_k0s();
-    let commands = ["k0s install controller", "mkdir -p /var/lib/k0s/etcd/member", SENTINEL];
-    let job = job_of("uid-1", payload(vec![], &commands));
-    let access = access(&host, host.port);
-    run(&access, &job).await.unwrap();
-    let with =
-        |command: &str| CleanUp { commands: Some(vec![command.into()]), must_remove_k0s: true, ..undo(&job) };
-    let without_marks = format!("rm -rf /var/lib/k0smotron {}", job.working_dir);
-    for command in ["true", "rm /etc/init.d/k0sworker", &without_marks, "true"] {
-        let failure = clean_up(&access, &with(command)).await.unwrap_err();
-        assert_eq!(failure.reason, Reason::CleanUpFailed, "{command}");
-    }
-    // For a RemoteMachine that has run nothing there, this is the database of somebody else.
-    let refused = clean_up(&access, &CleanUp { begun: false, ..with("true") }).await;
-    assert!(matches!(refused, Ok(CleanedUp::NotOurs { in_use: true, .. })), "{refused:?}");
-    host.sh("rm -r /var/lib/k0s");
-    let cleaned = clean_up(&access, &with("true")).await;
-    assert!(matches!(cleaned, Ok(CleanedUp::NotOurs { in_use: false, .. })), "{cleaned:?}");
-}
-
-#[tokio::test]
-async fn r34_changed_bootstrap_data_resets_no_controller_that_has_started() {
-    for (install, database) in
-        [("true", "/var/lib/k0s/etcd/member"), ("k0s install controller", "/var/lib/k0s/disk")]
-    {
-        let host = Host::start();
-        host.add_k0s();
-        let access = access(&host, host.port);
-        let held = |commands: &[&str]| Job { held: true, ..job_of("uid-1", payload(vec![], commands)) };
-        run(&access, &held(&["false"])).await.unwrap_err();
-        let started =
-            run(&access, &held(&[install, &format!("mkdir -p {database}"), "false"])).await.unwrap_err();
-        assert_eq!(started.reason, Reason::CommandFailed);
-        let refusal = run(&access, &held(&["k0s install controller", SENTINEL])).await.unwrap_err();
-        assert!(refusal.message.contains("delete the Machine"), "{refusal}");
-        assert!(host.test(&format!("[ -d {database} ]")));
-    }
 }
