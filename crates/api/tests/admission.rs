@@ -14,7 +14,7 @@ use kube::{
     core::{ApiResource, GroupVersionKind},
 };
 use serde_json::{Value, json};
-use testbed::ControlPlaneOnly;
+use testbed::{ControlPlaneOnly, Reusable};
 
 #[path = "admission/bad.rs"]
 mod bad;
@@ -56,11 +56,16 @@ fn message(error: kube::Error) -> String {
     }
 }
 
-async fn with_crds() -> (ControlPlaneOnly, Client) {
-    let control_plane = ControlPlaneOnly::start().await.unwrap();
+async fn start() -> anyhow::Result<ControlPlaneOnly> {
+    let control_plane = ControlPlaneOnly::start().await?;
     let crds: Vec<Value> =
         api::crd::crds().unwrap().iter().map(|crd| serde_json::to_value(crd).unwrap()).collect();
-    control_plane.apply_crds(&crds).await.unwrap();
+    control_plane.apply_crds(&crds).await?;
+    Ok(control_plane)
+}
+
+async fn with_crds() -> (Reusable, Client) {
+    let control_plane = Reusable::take("our kinds", Box::pin(start())).await.unwrap();
     let client = control_plane.client().await.unwrap();
     (control_plane, client)
 }
@@ -143,7 +148,8 @@ async fn an_issued_token_request_cannot_be_changed() {
 /// it.
 #[tokio::test]
 async fn what_was_stored_before_a_rule_can_still_be_labelled_edited_elsewhere_and_deleted() {
-    let (control_plane, client) = with_crds().await;
+    let control_plane = start().await.unwrap();
+    let client = control_plane.client().await.unwrap();
     let crds: Vec<Value> =
         api::crd::crds().unwrap().iter().map(|crd| serde_json::to_value(crd).unwrap()).collect();
     let lenient: Vec<Value> = crds.iter().cloned().map(without_rules).collect();

@@ -7,6 +7,7 @@
 //! This crate does not know the controllers of this project, and nothing that is shipped may depend on it.
 //!
 //! * [`ControlPlaneOnly`]: etcd and kube-apiserver on free ports; many can run at the same time.
+//! * [`Reusable`]: the same, passed on from test to test.
 //! * [`faults`]: a client whose requests a test can make fail.
 //! * [`Cluster`]: a management cluster whose only node is this computer; only one can run at a time; needs root.
 //! * [`machine`]: hosts with systemd in network namespaces, reached over SSH; needs root.
@@ -31,7 +32,7 @@ pub mod yaml;
 
 pub use ::tools;
 pub use cluster::{Cluster, ClusterOptions};
-pub use control_plane::ControlPlaneOnly;
+pub use control_plane::{ControlPlaneOnly, Reusable};
 
 /// Whether to run the long versions of tests (`K0SMOTRON_LONG_DAY=1`, see CONTRIBUTING.md).
 pub fn is_long_run() -> bool {

@@ -12,10 +12,14 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use reconcile::{Context, Key, Metrics, SHUTDOWN_GRACE, Scope};
 use serde_json::{Value, json};
-use testbed::ControlPlaneOnly;
 use testbed::control_plane::ControlPlaneOptions;
+use testbed::{ControlPlaneOnly, Reusable};
 use tokio::sync::mpsc;
 use workload::{Reach, Way, WorkloadClusters};
+
+async fn api_server() -> Result<Reusable> {
+    Reusable::take("without CRDs", Box::pin(ControlPlaneOnly::start())).await
+}
 
 async fn context(plane: &ControlPlaneOnly) -> Result<Context> {
     let stop = tokio_util::sync::CancellationToken::new();
@@ -45,8 +49,7 @@ async fn woken(triggers: &mut mpsc::UnboundedReceiver<Key>) -> Result<Key> {
 #[tokio::test]
 async fn a_workload_cluster_is_found_by_its_kubeconfig_and_its_nodes_are_watched_while_somebody_waits()
 -> Result<()> {
-    let (management, workload_plane) =
-        tokio::try_join!(ControlPlaneOnly::start(), ControlPlaneOnly::start())?;
+    let (management, workload_plane) = tokio::try_join!(api_server(), api_server())?;
     let context = context(&management).await?;
     let workloads = WorkloadClusters::new(&context, false);
     let cluster = Key::new("default", "one");
@@ -97,8 +100,7 @@ async fn a_workload_cluster_is_found_by_its_kubeconfig_and_its_nodes_are_watched
 
 #[tokio::test]
 async fn an_unreachable_workload_cluster_is_reported_and_triggers_when_it_answers_again() -> Result<()> {
-    let (management, mut workload_plane) =
-        tokio::try_join!(ControlPlaneOnly::start(), ControlPlaneOnly::start())?;
+    let (management, mut workload_plane) = tokio::try_join!(api_server(), api_server())?;
     let context = context(&management).await?;
     let workloads = WorkloadClusters::new(&context, false);
     let cluster = Key::new("default", "one");
@@ -130,7 +132,7 @@ async fn an_unreachable_workload_cluster_is_reported_and_triggers_when_it_answer
 #[tokio::test]
 async fn h62_a_workload_cluster_that_hangs_holds_up_one_reconcile_and_is_then_asked_in_the_background()
 -> Result<()> {
-    let (management, plane) = tokio::try_join!(ControlPlaneOnly::start(), ControlPlaneOnly::start())?;
+    let (management, plane) = tokio::try_join!(api_server(), api_server())?;
     let context = context(&management).await?;
     let workloads = WorkloadClusters::new(&context, false);
     let key = Key::new("default", "one");
@@ -162,7 +164,7 @@ async fn h62_a_workload_cluster_that_hangs_holds_up_one_reconcile_and_is_then_as
 
 #[tokio::test]
 async fn h62_nodes_that_would_need_too_much_memory_are_not_kept() -> Result<()> {
-    let plane = ControlPlaneOnly::start().await?;
+    let plane = api_server().await?;
     let context = context(&plane).await?;
     let workloads = WorkloadClusters::new(&context, false);
     let (key, kubeconfig) = (Key::new("default", "one"), plane.admin()?.kubeconfig());
@@ -187,7 +189,7 @@ async fn h62_nodes_that_would_need_too_much_memory_are_not_kept() -> Result<()> 
 /// Each workload cluster sees only its own certificate.
 #[tokio::test]
 async fn h62_two_workload_clusters_never_share_a_client() -> Result<()> {
-    let (one, two) = tokio::try_join!(ControlPlaneOnly::start(), ControlPlaneOnly::start())?;
+    let (one, two) = tokio::try_join!(api_server(), api_server())?;
     let context = context(&one).await?;
     let workloads = WorkloadClusters::new(&context, false);
     let open = async |name: &str, plane: &ControlPlaneOnly| -> Result<String> {
@@ -255,7 +257,7 @@ async fn who_am_i(plane: &ControlPlaneOnly) -> Result<String> {
 /// If the manager runs in the management cluster.
 #[tokio::test]
 async fn a_hosted_control_plane_is_reached_by_its_service() -> Result<()> {
-    let plane = ControlPlaneOnly::start().await?;
+    let plane = api_server().await?;
     let context = context(&plane).await?;
     let labels = json!({
         "app": "k0smotron", "cluster": "one", "component": "cluster", "app.kubernetes.io/component": "control-plane",

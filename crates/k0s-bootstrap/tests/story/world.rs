@@ -9,8 +9,8 @@ use kube::api::{ApiResource, DynamicObject, ListParams, Patch, PatchParams};
 use kube::{Api, Client};
 use reconcile::{Context, Metrics, SHUTDOWN_GRACE, Scope};
 use serde_json::{Value, json};
-use testbed::ControlPlaneOnly;
 use testbed::control_plane::{AuditEntry, ControlPlaneOptions, apply};
+use testbed::{ControlPlaneOnly, Reusable};
 use tokio_util::sync::CancellationToken;
 use workload::WorkloadClusters;
 
@@ -18,8 +18,8 @@ use workload::WorkloadClusters;
 const PATIENCE: Duration = Duration::from_mins(1);
 
 pub struct World {
-    pub management: ControlPlaneOnly,
-    pub workload: ControlPlaneOnly,
+    pub management: Reusable,
+    pub workload: Reusable,
     pub client: Client,
     pub workload_client: Client,
 }
@@ -30,10 +30,16 @@ impl World {
             apiserver_args: vec!["--enable-bootstrap-token-auth=true".to_owned()],
             ..ControlPlaneOptions::default()
         };
-        let both = (ControlPlaneOnly::start(), ControlPlaneOnly::start_with(bootstrap_tokens));
-        let (management, workload) = tokio::try_join!(both.0, both.1)?;
-        management.apply_crds(&testbed::cluster_api::crds()?).await?;
-        management.apply_our_crds(&["k0sworkerconfigs", "k0scontrollerconfigs"]).await?;
+        let management = async {
+            let server = ControlPlaneOnly::start().await?;
+            server.apply_crds(&testbed::cluster_api::crds()?).await?;
+            server.apply_our_crds(&["k0sworkerconfigs", "k0scontrollerconfigs"]).await?;
+            Ok(server)
+        };
+        let (management, workload) = tokio::try_join!(
+            Box::pin(Reusable::take("management", management)),
+            Box::pin(Reusable::take("workload", ControlPlaneOnly::start_with(bootstrap_tokens)))
+        )?;
         let (client, workload_client) = (management.client().await?, workload.client().await?);
         let world = Self { management, workload, client, workload_client };
         // The API server sets up the storage of a kind at its first use, and has clients retry until then. Otherwise

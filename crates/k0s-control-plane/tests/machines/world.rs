@@ -9,7 +9,7 @@ use reconcile::{Context, Metrics, Scope, clock};
 use serde_json::{Value, json};
 use testbed::certificates::Pair;
 use testbed::faults::{FaultHandle, Relay};
-use testbed::{ControlPlaneOnly, yaml};
+use testbed::{ControlPlaneOnly, Reusable, yaml};
 use tokio_util::sync::CancellationToken;
 use workload::WorkloadClusters;
 
@@ -23,7 +23,11 @@ const USERS: [&str; 2] = ["manager", "kubernetes-admin"];
 pub const KIND: &str = "K0sControlPlane";
 
 /// An API server with the kinds that the controller needs.
-pub async fn api_server() -> Result<ControlPlaneOnly> {
+pub async fn api_server() -> Result<Reusable> {
+    Reusable::take("both clusters", Box::pin(new_api_server())).await
+}
+
+async fn new_api_server() -> Result<ControlPlaneOnly> {
     let server = ControlPlaneOnly::start().await?;
     let mut crds = testbed::cluster_api::crds()?;
     crds.extend(yaml::read(Path::new("../../e2e/k0s-stand-in/internal/controlplane/manifests/crds.yaml"))?);

@@ -40,9 +40,9 @@ const FAILURES: [Killed; 6] = [
     Killed::AfterWrite(5),
 ];
 
-/// The failures of long scenarios.
-pub fn failures() -> &'static [Killed] {
-    if testbed::is_long_run() { &FAILURES } else { &FAILURES[..2] }
+/// The failures of long scenarios. Only with etcd does the manager act between two writes, which the second one is for.
+pub fn failures(with_etcd: bool) -> &'static [Killed] {
+    if testbed::is_long_run() { &FAILURES } else { &FAILURES[..=usize::from(with_etcd)] }
 }
 
 /// A name, and the objects that exist there.

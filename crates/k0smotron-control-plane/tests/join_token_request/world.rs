@@ -10,8 +10,8 @@ use kube::api::{ListParams, Patch, PatchParams};
 use kube::{Api, Client};
 use reconcile::{Context, Metrics, SHUTDOWN_GRACE, Scope};
 use serde_json::{Value, json};
-use testbed::ControlPlaneOnly;
 use testbed::control_plane::{ControlPlaneOptions, apply};
+use testbed::{ControlPlaneOnly, Reusable};
 use tokio_util::sync::CancellationToken;
 use workload::WorkloadClusters;
 
@@ -19,8 +19,8 @@ use workload::WorkloadClusters;
 const PATIENCE: Duration = Duration::from_mins(1);
 
 pub struct World {
-    pub management: ControlPlaneOnly,
-    pub workload: ControlPlaneOnly,
+    pub management: Reusable,
+    pub workload: Reusable,
     pub client: Client,
     pub workload_client: Client,
 }
@@ -36,8 +36,15 @@ pub async fn a_workload_cluster() -> Result<ControlPlaneOnly> {
 
 impl World {
     pub async fn new() -> Result<Self> {
-        let (management, workload) = tokio::try_join!(ControlPlaneOnly::start(), a_workload_cluster())?;
-        management.apply_our_crds(&["clusters", "jointokenrequests"]).await?;
+        let management = async {
+            let server = ControlPlaneOnly::start().await?;
+            server.apply_our_crds(&["clusters", "jointokenrequests"]).await?;
+            Ok(server)
+        };
+        let (management, workload) = tokio::try_join!(
+            Box::pin(Reusable::take("management", management)),
+            Box::pin(Reusable::take("workload", a_workload_cluster()))
+        )?;
         let (client, workload_client) = (management.client().await?, workload.client().await?);
         Ok(Self { management, workload, client, workload_client })
     }

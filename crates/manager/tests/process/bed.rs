@@ -18,39 +18,47 @@ use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::{Value, json};
 use testbed::control_plane::{ControlPlaneOptions, apply};
-use testbed::{ControlPlaneOnly, cluster_api};
+use testbed::{ControlPlaneOnly, Reusable, cluster_api};
 
 /// Much longer than anything here takes on a busy machine. A watch that keeps failing is retried after half a minute.
 const TIMEOUT: Duration = Duration::from_mins(2);
 
 pub struct Bed {
-    pub server: ControlPlaneOnly,
+    pub server: Reusable,
     pub admin: Client,
 }
 
 impl Bed {
     /// An API server with the objects of a bundle, but without pods.
     pub async fn with(bundle: Bundle) -> Result<Self> {
-        Self::with_options(bundle, ControlPlaneOptions::default()).await
-    }
-
-    pub async fn with_options(bundle: Bundle, options: ControlPlaneOptions) -> Result<Self> {
-        let bed = Self::bare(options).await?;
-        bed.install(&bundle::objects(bundle, PLACEHOLDER_IMAGE)?).await?;
+        let objects = bundle::objects(bundle, PLACEHOLDER_IMAGE)?;
+        let start = async {
+            let server = start(ControlPlaneOptions::default()).await?;
+            server.apply_crds(&objects).await?;
+            Ok(server)
+        };
+        let bed = Self::on(Reusable::take(bundle.mode(), Box::pin(start)).await?).await?;
+        bed.install_all_but_crds(&objects).await?;
         Ok(bed)
     }
 
     /// An API server without any of our objects.
     pub async fn bare(options: ControlPlaneOptions) -> Result<Self> {
-        let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-        let server = ControlPlaneOnly::start_with(options).await?;
-        let admin = server.client().await?;
-        Ok(Self { server, admin })
+        Self::on(Reusable::never(start(options).await?)).await
     }
 
-    /// Applies objects, CRDs first. The Deployment is left out, because its pods would be another manager.
+    async fn on(server: Reusable) -> Result<Self> {
+        Ok(Self { admin: server.client().await?, server })
+    }
+
+    /// Applies objects, CRDs first.
     pub async fn install(&self, objects: &[Value]) -> Result<()> {
         self.server.apply_crds(objects).await?;
+        self.install_all_but_crds(objects).await
+    }
+
+    /// The Deployment is left out, because its pods would be another manager.
+    async fn install_all_but_crds(&self, objects: &[Value]) -> Result<()> {
         let rest =
             |object: &&Value| object["kind"] != "CustomResourceDefinition" && object["kind"] != "Deployment";
         apply(&self.admin, &objects.iter().filter(rest).cloned().collect::<Vec<_>>()).await
@@ -142,6 +150,11 @@ impl Bed {
         let kubeconfig = self.server.kubeconfig_file(&account(bundle))?;
         Manager::start(self.server.dir(), name, bundle, &kubeconfig, args)
     }
+}
+
+async fn start(options: ControlPlaneOptions) -> Result<ControlPlaneOnly> {
+    let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
+    ControlPlaneOnly::start_with(options).await
 }
 
 /// The user name of a bundle's ServiceAccount.

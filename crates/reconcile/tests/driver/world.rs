@@ -8,8 +8,8 @@ use kube::api::{Api, Patch, PatchParams, PostParams};
 use kube::{Client, ResourceExt};
 use reconcile::{Context, Metrics, Scope};
 use serde_json::json;
-use testbed::ControlPlaneOnly;
 use testbed::faults::FaultHandle;
+use testbed::{ControlPlaneOnly, Reusable};
 use tokio_util::sync::CancellationToken;
 
 use super::toy::{self, Toy, ToySpec};
@@ -55,20 +55,20 @@ pub fn start_with(client: Client, concurrency: usize) -> Process {
 }
 
 pub struct World {
-    pub server: ControlPlaneOnly,
+    pub server: Reusable,
     pub admin: Client,
 }
 
 impl World {
     pub async fn new() -> Result<Self> {
         let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
-        let server = ControlPlaneOnly::start().await?;
-        server
-            .apply_crds(&[
-                crd("toys", "Toy", "test.k0smotron.io", "v1"),
-                crd("clusters", "Cluster", "cluster.x-k8s.io", "v1beta2"),
-            ])
-            .await?;
+        let start = async {
+            let server = ControlPlaneOnly::start().await?;
+            let toys = crd("toys", "Toy", "test.k0smotron.io", "v1");
+            server.apply_crds(&[toys, crd("clusters", "Cluster", "cluster.x-k8s.io", "v1beta2")]).await?;
+            Ok(server)
+        };
+        let server = Reusable::take("toys", Box::pin(start)).await?;
         let admin = server.client().await?;
         Ok(Self { server, admin })
     }

@@ -8,8 +8,8 @@ use kube::api::{Api, DeleteParams, ListParams, Patch, PatchParams, PostParams};
 use kube::{Client, ResourceExt as _};
 use reconcile::{Context, Metrics, Scope};
 use serde_json::{Value, json};
-use testbed::ControlPlaneOnly;
 use testbed::faults::FaultHandle;
+use testbed::{ControlPlaneOnly, Reusable};
 use tokio_util::sync::CancellationToken;
 
 use crate::support::Host;
@@ -49,15 +49,19 @@ impl Process {
 }
 
 pub struct World {
-    pub bed: ControlPlaneOnly,
+    pub bed: Reusable,
     pub client: Client,
 }
 
 impl World {
     pub async fn new() -> Self {
-        let bed = ControlPlaneOnly::start().await.unwrap();
-        bed.apply_crds(&testbed::cluster_api::crds().unwrap()).await.unwrap();
-        bed.apply_our_crds(&["remotemachines", "pooledremotemachines", "remoteclusters"]).await.unwrap();
+        let start = async {
+            let server = ControlPlaneOnly::start().await?;
+            server.apply_crds(&testbed::cluster_api::crds()?).await?;
+            server.apply_our_crds(&["remotemachines", "pooledremotemachines", "remoteclusters"]).await?;
+            Ok(server)
+        };
+        let bed = Reusable::take("management", Box::pin(start)).await.unwrap();
         let client = bed.client().await.unwrap();
         let world = Self { bed, client };
         let namespace = Namespace {

@@ -136,7 +136,7 @@ impl Cluster {
 
     /// All requests that the API server has answered so far.
     pub fn audit(&self) -> Result<Vec<AuditEntry>> {
-        read_audit_log(&self.audit_log())
+        read_audit_log(&self.audit_log(), 0)
     }
 
     /// The audit log's file.

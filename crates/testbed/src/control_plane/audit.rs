@@ -1,6 +1,8 @@
 //! The requests to the API server, from its audit log.
 
 use std::collections::BTreeSet;
+use std::fs::File;
+use std::io::{Seek as _, SeekFrom};
 use std::path::Path;
 
 use anyhow::{Context, Result};
@@ -45,9 +47,11 @@ impl AuditEntry {
     }
 }
 
-/// Reads an audit log of level Metadata. There is one entry for each request, in the order of the log.
-pub fn read_audit_log(path: &Path) -> Result<Vec<AuditEntry>> {
-    let text = std::fs::read_to_string(path).with_context(|| path.display().to_string())?;
+/// Reads an audit log of level Metadata from this byte on. There is one entry for each request, in the order of the log.
+pub fn read_audit_log(path: &Path, start: u64) -> Result<Vec<AuditEntry>> {
+    let mut file = File::open(path).with_context(|| path.display().to_string())?;
+    file.seek(SeekFrom::Start(start))?;
+    let text = std::io::read_to_string(file)?;
     let mut seen = BTreeSet::new();
     let mut entries = Vec::new();
     // The API server may be writing the last line, so an incomplete one is ignored.

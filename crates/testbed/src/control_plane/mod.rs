@@ -4,6 +4,7 @@
 
 mod audit;
 mod objects;
+mod reuse;
 mod start;
 
 use std::path::{Path, PathBuf};
@@ -12,8 +13,10 @@ use std::time::Duration;
 use anyhow::Result;
 use serde_json::Value;
 
-pub use audit::{AuditEntry, read_audit_log};
+pub use audit::AuditEntry;
+pub(crate) use audit::read_audit_log;
 pub use objects::{apply, apply_crds};
+pub use reuse::Reusable;
 pub(crate) use start::{ready as wait_until_ready, write_audit_policy};
 
 use crate::access::Access;
@@ -47,6 +50,8 @@ pub struct ControlPlaneOnly {
     etcd_port: Port,
     port: Port,
     _etcd_peer_port: Port,
+    /// The length of the audit log when the current test began.
+    audit_start: u64,
     dir: RunDir,
 }
 
@@ -136,7 +141,11 @@ impl ControlPlaneOnly {
 
     /// All requests so far, in order: those that the API server has answered, and watches that have begun.
     pub fn audit(&self) -> Result<Vec<AuditEntry>> {
-        read_audit_log(&self.dir().join("audit.log"))
+        read_audit_log(&self.audit_log(), self.audit_start)
+    }
+
+    fn audit_log(&self) -> PathBuf {
+        self.dir().join("audit.log")
     }
 
     /// Runs kubectl as the administrator and returns its standard output; an error contains its standard error.

@@ -62,6 +62,7 @@ pub async fn start(options: ControlPlaneOptions) -> Result<ControlPlaneOnly> {
         etcd_port,
         port,
         _etcd_peer_port: etcd_peer_port,
+        audit_start: 0,
         dir,
     };
     ready(&started.admin()?, &[&started.etcd, &started.apiserver]).await?;

@@ -8,7 +8,7 @@ use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
 use kube::Api;
 use kube::api::{DeleteParams, ListParams, PostParams};
 use testbed::control_plane::ControlPlaneOptions;
-use testbed::{ControlPlaneOnly, cluster_api};
+use testbed::{ControlPlaneOnly, Reusable, cluster_api};
 
 fn config_map(name: &str) -> ConfigMap {
     let mut map = ConfigMap::default();
@@ -89,5 +89,26 @@ async fn the_kinds_of_cluster_api_are_served_without_its_webhooks() -> Result<()
         k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition,
     > = Api::all(bed.client().await?);
     assert_eq!(crds.list(&ListParams::default()).await?.items.len(), 3);
+    Ok(())
+}
+
+#[tokio::test]
+async fn the_next_test_gets_a_server_without_the_objects_and_requests_of_the_former_one() -> Result<()> {
+    let first = Reusable::take("test", ControlPlaneOnly::start()).await?;
+    let _other_test = Reusable::take("test", ControlPlaneOnly::start()).await?;
+    first.kubectl(&["create", "configmap", "left"])?;
+    first.kubectl(&[
+        "patch",
+        "configmap",
+        "left",
+        "-p",
+        r#"{"metadata":{"finalizers":["example.com/held"]}}"#,
+    ])?;
+    let pids = first.pids();
+    drop(first);
+    let next = Reusable::take("test", ControlPlaneOnly::start()).await?;
+    assert_eq!(next.pids(), pids);
+    assert!(!next.audit()?.iter().any(|entry| entry.name == "left"));
+    assert_eq!(next.kubectl(&["get", "configmaps", "-o", "name"])?, "");
     Ok(())
 }
