@@ -248,6 +248,10 @@ fn h_3_errors_of_a_worker_config_name_field_value_and_remedy() {
         (json!({"version": "one"}), "spec.version: \"one\": must look like v1.34.1+k0s.0"),
         (json!({"workingDir": "x"}), "spec.workingDir: \"x\": must be an absolute path without a line break"),
         (
+            json!({"args": ["--kubelet-root-dir=x"]}),
+            "spec.args: \"x\": the value of --kubelet-root-dir must be an absolute path without a line break",
+        ),
+        (
             json!({"k0sInstallDir": "C:\\k0s", "provisioner": {"platform": "windows"}}),
             "spec.provisioner.platform: has no effect in this release yet; use linux",
         ),

@@ -55,11 +55,6 @@ impl K0sConfigSpec {
         for error in of_k0s {
             errors.push(ValidationError::new(format!("{spec}.k0s.{}", error.path), "", error.why));
         }
-        let data_dir = k0s::data_dir(&self.args);
-        if !text::is_absolute(data_dir) {
-            let remedy = "the value of --data-dir must be an absolute path without a line break";
-            errors.push(ValidationError::new(format!("{spec}.args"), data_dir, remedy));
-        }
         let download = k0s::Download::choose(
             common.pre_installed_k0s,
             common.download_url,
@@ -122,6 +117,13 @@ fn host(spec: &str, host: HostSpec<'_>) -> Vec<ValidationError> {
                 dir,
                 "must be an absolute path without a line break",
             ));
+        }
+    }
+    for flag in k0s::flags(host.args) {
+        let is_directory = flag.name == "--data-dir" || flag.name == "--kubelet-root-dir";
+        if let Some(dir) = flag.value.filter(|dir| is_directory && !dir.is_empty() && !is_absolute(dir)) {
+            let remedy = format!("the value of {} must be an absolute path without a line break", flag.name);
+            errors.push(ValidationError::new(format!("{spec}.args"), dir, remedy));
         }
     }
     if let Some(url) = host.own_download_url() {

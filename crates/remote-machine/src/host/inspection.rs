@@ -49,7 +49,7 @@ pub struct Inspection {
     pub data: bool,
     /// The data directory that the bootstrap would use, if it has the database of a cluster.
     pub database: Option<String>,
-    /// The directory that the bootstrap would give to its kubelet, if it has the keys of another one.
+    /// A directory that the bootstrap would use, and that has the keys or the pods of another kubelet.
     pub kubelet: Option<String>,
     /// When the mark was written, in seconds since 1970.
     pub since: Option<String>,

@@ -17,6 +17,15 @@ pub(super) fn not_clean(found: &Inspection, what: &str) -> Failure {
     )
 }
 
+/// No command is offered, because volumes of pods may be mounted below that directory.
+pub(super) fn other_kubelet(dir: &str) -> Failure {
+    let message = format!(
+        "{dir} has the keys or the pods of another kubelet; if they are no longer needed, stop that kubelet, unmount \
+         the volumes of its pods, and empty the directory"
+    );
+    Failure::new(Reason::HostNotClean, message)
+}
+
 fn commands(found: &Inspection) -> String {
     // A host that was bootstrapped by this controller has a script that cleans it.
     if let Some(script) = &found.clean_up {
@@ -34,7 +43,6 @@ fn commands(found: &Inspection) -> String {
         let dir = quote_posix(data_dir);
         commands.push(format!("k0s reset --data-dir {dir} || rm -rf {dir}/etcd {dir}/db {dir}/pki"));
     }
-    commands.extend(found.kubelet.iter().map(|dir| format!("rm -rf {}/pki", quote_posix(dir))));
     // Not the whole directory: if the working directory is /var, for example, it is /var/run, which others use too.
     let mut removal = vec!["rm -rf /var/lib/k0smotron".to_owned()];
     if let Some(runs) = &found.runs {

@@ -1,7 +1,7 @@
 //! Whether a host may be bootstrapped, and where a bootstrap goes on.
 
 use super::inspection::{Inspection, RunState};
-use super::remedy::not_clean;
+use super::remedy::{not_clean, other_kubelet};
 use crate::failure::{Failure, Reason};
 use crate::owner::{Named, Owner};
 
@@ -60,7 +60,8 @@ pub fn judge(
         return Ok(Verdict::Done);
     }
     match used(found, owner) {
-        None => Ok(Verdict::Begin),
+        // The clean-up would remove that directory, even if our own kubelet never starts.
+        None => found.kubelet.as_deref().map_or(Ok(Verdict::Begin), |dir| Err(other_kubelet(dir))),
         Some(_) if force == Some(found.present_owner(owner).as_str()) => Ok(Verdict::Redo),
         Some(what) => Err(not_clean(found, &what)),
     }
@@ -84,10 +85,6 @@ fn used(found: &Inspection, owner: &Owner) -> Option<String> {
     }
     if let Some(service) = found.services.first() {
         return Some(format!("a k0s service ({service}) is installed there"));
-    }
-    // The clean-up would remove that directory, even if our own kubelet never starts.
-    if let Some(dir) = &found.kubelet {
-        return Some(format!("{dir} has the keys of another kubelet"));
     }
     // A first controller would start with it, and serve the Secrets of another cluster.
     Some(format!("{} has the database of a former cluster", found.database.as_ref()?))

@@ -55,9 +55,42 @@ async fn r4_the_directory_of_another_kubelet_is_neither_used_nor_removed() {
     host.sh("mkdir -p /opt/kubelet/pki && touch /opt/kubelet/pki/kubelet.key");
     let (access, job) =
         (access(&host, host.port), job_of("uid-1", worker("--kubelet-root-dir=/opt/kubelet")));
-    assert!(run(&access, &job).await.unwrap_err().message.contains("keys of another kubelet"));
+    assert!(run(&access, &job).await.unwrap_err().message.contains("of another kubelet"));
     clean_up(&access, &undo(&job)).await.unwrap();
     assert!(host.test("[ -e /opt/kubelet/pki/kubelet.key ]"));
+}
+
+#[tokio::test]
+async fn a_former_worker_that_has_lost_only_its_service_does_not_join_its_former_cluster() {
+    let host = Host::start();
+    host.add_k0s();
+    let (access, job) = (access(&host, host.port), job_of("uid-1", worker("")));
+    for left in ["kubelet.conf", "kubelet/pki/kubelet.key", "kubelet/pods/one"] {
+        host.sh(&format!(
+            "rm -rf /var/lib/k0s; mkdir -p $(dirname /var/lib/k0s/{left}); touch /var/lib/k0s/{left}"
+        ));
+        let failure = run(&access, &job).await.unwrap_err();
+        assert!(
+            failure.message.contains("stop that kubelet") && !failure.message.contains("force"),
+            "{failure}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn r4_pods_behind_a_link_are_noticed_and_a_k0s_in_a_container_is_left_alone() {
+    let host = Host::start();
+    host.add_k0s();
+    host.sh("mkdir /opt/disk && ln -s /opt/disk /opt/kubelet && cp /bin/sleep /opt/k0s");
+    host.sh("unshare -pf /opt/k0s 999 < /dev/null > /dev/null 2>&1 &");
+    let (access, job) =
+        (access(&host, host.port), job_of("uid-1", worker("--kubelet-root-dir=/opt/kubelet")));
+    run(&access, &job).await.unwrap();
+    let failure = clean_up(&access, &undo(&job)).await.unwrap_err();
+    assert!(failure.message.contains("empty /opt/disk yourself"), "{failure}");
+    host.sh("rmdir /opt/disk/pods");
+    clean_up(&access, &undo(&job)).await.unwrap();
+    assert!(host.test("grep -qx k0s /proc/[0-9]*/comm"));
 }
 
 #[tokio::test]

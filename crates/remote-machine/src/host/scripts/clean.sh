@@ -2,16 +2,20 @@
 # What the bootstrap noted on the host is nearer to the truth than what the machine's object says by now.
 l=$LIMIT
 [ -s "$H/facts" ] && . "$H/facts"
-LIMIT=${l:-$LIMIT} DATA_DIR=${DATA_DIR%/}
+LIMIT=${l:-$LIMIT} DATA_DIR=${DATA_DIR%/} KUBELET_DIR=${KUBELET_DIR%/}
+# The bootstrap ran there, so relative paths mean the same.
+cd /
 # Chooses the service that the functions below work on.
 choose() { service=$1 unit="/etc/systemd/system/$1.service" script="/etc/init.d/$1"; }
 o=$(mktemp 2>/dev/null || echo "/tmp/k0smotron.$$")
 trap 'rm -f "$o"; let_go' EXIT
 last() { tail -n 1 "$o" 2>/dev/null | cut -c1-256; }
-# Processes of k0s that live; a zombie only waits for its parent.
+# Processes of k0s that live; a zombie only waits for its parent. One in a container, such as a hosted control plane on
+# this worker, has other data.
 processes() {
   for p in /proc/[0-9]*; do
-    [ "$(cat "$p/comm" 2>/dev/null)" = k0s ] && [ -n "$(born "${p##*/}")" ] && printf '%s ' "${p##*/}"
+    [ "$(cat "$p/comm" 2>/dev/null)" = k0s ] && [ -n "$(born "${p##*/}")" ] || continue
+    case $(readlink "$p/ns/pid" 2>/dev/null) in "" | "$(readlink /proc/$$/ns/pid)") printf '%s ' "${p##*/}" ;; esac
   done
 }
 # Runs a command for $1 seconds at most.
@@ -75,22 +79,23 @@ remove_service() {
 }
 # `k0s reset` unmounts a disk below the data directory, and leaves what is on it.
 remove_from_disks() {
-  # One in a container, such as a hosted control plane on this worker, has other data and ends with the reset.
-  for p in $(processes); do
-    [ "$(readlink "/proc/$p/ns/pid")" != "$(readlink /proc/$$/ns/pid)" ] || fail "k0s still runs (process $p), so its data is not removed"
-  done
+  for p in $(processes); do fail "k0s still runs (process $p), so its data is not removed"; done
   rm -rf "$DATA_DIR/etcd/member" "$DATA_DIR/db/state.db"* "$DATA_DIR/db/jetstream" "${KUBELET_DIR:-$DATA_DIR/kubelet}/pki" > "$o" 2>&1 ||
     fail "remove the data of k0s: $(last)"
 }
-# Of a data directory that is a link, `k0s reset` removes only the link. It is put back, so that the rest is noticed.
+restore_link() { [ -z "$2" ] || [ -L "$1" ] || ln -s "$2" "$1"; }
+nothing_behind_link() { [ -z "$2" ] || ! holds "$1" || fail "$1 is a link, which k0s reset does not follow; empty $2 yourself"; }
+# Of a directory that is a link, `k0s reset` removes only the link. It is put back, so that the rest is noticed.
 reset_k0s() {
   eval "set -- $RESET_ARGS"
-  target=$(readlink "$DATA_DIR")
+  data_target=$(readlink "$DATA_DIR") kubelet_target=$(readlink "$KUBELET_DIR")
   limited "$k0s" reset "$@" > "$o" 2>&1 < /dev/null
   code=$?
-  [ -z "$target" ] || [ -L "$DATA_DIR" ] || ln -s "$target" "$DATA_DIR"
+  restore_link "$DATA_DIR" "$data_target"
+  restore_link "$KUBELET_DIR" "$kubelet_target"
   [ "$code" = 0 ] || fail "k0s reset ended with exit code $code: $(last)"
-  [ -z "$target" ] || ! holds "$DATA_DIR" || fail "$DATA_DIR is a link, which k0s reset does not follow; empty $target yourself"
+  nothing_behind_link "$DATA_DIR" "$data_target"
+  nothing_behind_link "$KUBELET_DIR" "$kubelet_target"
 }
 # The options with which /etc/fstab mounts a directory at each boot; nothing if it does not.
 options_in_fstab() {

@@ -11,7 +11,11 @@ fi
 [ -s "$H/clean-up.sh" ] && echo "clean-up $H/clean-up.sh"
 [ -d "$W/run" ] && echo "runs $W/run"
 has_database && echo "database $DATA_DIR"
-[ -n "$KUBELET_DIR" ] && holds "$KUBELET_DIR/pki" && echo "kubelet $KUBELET_DIR"
+# With these credentials k0s would ignore the token, and join the former cluster again.
+if [ -e "$DATA_DIR/kubelet.conf" ]; then echo "kubelet $DATA_DIR"; else
+  k=${KUBELET_DIR:-$DATA_DIR/kubelet}
+  { holds "$k/pki" || holds "$k/pods"; } && echo "kubelet $k"
+fi
 equal=yes
 while read -r sum path; do
   [ "$(sha256sum < "$path" 2>/dev/null | cut -d' ' -f1)" = "$sum" ] || { equal=no; break; }
