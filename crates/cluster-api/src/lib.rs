@@ -20,7 +20,7 @@ pub mod sets;
 pub mod validation;
 
 pub use cluster::{ApiEndpoint, Cluster, ClusterNetwork, ClusterSpec, ClusterStatus};
-pub use machine::{Bootstrap, Machine, MachineAddress, MachineSpec, MachineStatus};
+pub use machine::{Bootstrap, Machine, MachineAddress, MachineDeprecated, MachineSpec, MachineStatus};
 pub use ownership::{cluster_name_label, cluster_owner, is_paused, machine_owner, machine_pool_owner};
 pub use reason::Reason;
 pub use reference::ContractVersionedObjectReference;

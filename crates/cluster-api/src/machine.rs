@@ -131,6 +131,25 @@ pub struct MachineStatus {
     /// The `metadata.generation` that Cluster API has processed.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub observed_generation: Option<i64>,
+    /// What clients of v1beta1 read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deprecated: Option<MachineDeprecated>,
+}
+
+/// Parts of the status that belong to former versions of the API.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(default)]
+pub struct MachineDeprecated {
+    /// Those of v1beta1.
+    pub v1beta1: MachineDeprecatedV1Beta1,
+}
+
+/// The status of a Machine in v1beta1.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Deserialize, Serialize)]
+#[serde(default)]
+pub struct MachineDeprecatedV1Beta1 {
+    /// Its conditions, which have other fields than those of v1beta2.
+    pub conditions: Vec<serde_json::Value>,
 }
 
 /// Steps of the initial provisioning of a Machine. Once true, they stay true.

@@ -193,7 +193,8 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
             reasons::ROLLOUT_LOOP,
             format!(
                 "Machine {name} was created from the present spec and is outdated already ({}), so its replacement \
-                 would be too; correct the spec, or the webhook that changes new objects and then delete the Machine",
+                 would be too; correct the spec, or else the k0s that is installed on the hosts or the webhook that \
+                 changes new objects, and then delete the Machine",
                 differences(observed, name)
             ),
         ),

@@ -28,7 +28,17 @@ fn refused_version(observed: &Observed) -> Option<String> {
         kubelets: &[],
     };
     if let Err(why) = k0s::judge_upgrade(&facts) {
-        return Some(format!("spec.version: {why}"));
+        let installed = observed.joined().find_map(|machine| {
+            let runs = observed.running_version(machine)?;
+            (runs < *target && machine.version()? == *target).then(|| (machine.name(), runs))
+        });
+        return Some(match installed {
+            None => format!("spec.version: {why}"),
+            Some((name, runs)) => format!(
+                "Machine {name} has started the k0s {runs} that was installed on its host, and cannot be updated \
+                 ({why}); install {target} on the hosts, and delete the Machine"
+            ),
+        });
     }
     let url = spec.k0s_config_spec.host().own_download_url().filter(|url| url.starts_with("oci://"))?;
     spec.updates_in_place().then(|| {

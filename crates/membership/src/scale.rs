@@ -21,6 +21,10 @@ pub fn next(members: &Members) -> Result<Step, Cause> {
     match members.active().count().cmp(&replicas) {
         _ if rollout::is_due(members.facts, replicas) => rollout::next(members, replicas),
         Ordering::Less => up(members, replicas),
+        // Its deletion would only make room for another one that is outdated, too.
+        Ordering::Greater if let Some(hold @ Cause::RolloutLoop(_)) = &members.facts.hold => {
+            Err(hold.clone())
+        }
         Ordering::Greater => down(members, replicas).map(Step::Delete),
         Ordering::Equal => {
             is_at_rest(members)?;

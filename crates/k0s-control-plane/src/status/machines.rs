@@ -4,7 +4,8 @@ use api::reasons::machine::{
     api_server_healthy as health, owner_remediated as remediated, up_to_date as current,
 };
 use cluster_api::conditions::{HEALTH_CHECK_SUCCEEDED, OWNER_REMEDIATED};
-use cluster_api::{Machine, conditions};
+use cluster_api::{Machine, MachineDeprecated, conditions};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1 as meta;
 use kube::ResourceExt;
 use membership::{Cause, Controller, MachineFact, Role};
 use reconcile::{Condition, ConditionStatus, Effect, ObjectId, part_of};
@@ -52,10 +53,17 @@ impl Report<'_> {
             };
             (all[at].reason, all[at].message) = (reason.name.into(), deferral.why);
         }
-        (all != machine.object.conditions()).then(|| Effect::PatchStatus {
+        if all == machine.object.conditions() {
+            return None;
+        }
+        let mut status = json!({ "conditions": all });
+        if let Some(deprecated) = in_v1beta1(&machine.object, conditions::find(&all, OWNER_REMEDIATED)) {
+            status["deprecated"] = json!(deprecated);
+        }
+        Some(Effect::PatchStatus {
             what: ObjectId::of::<Machine>(self.observed.namespace(), machine.name()),
             version: machine.object.resource_version().unwrap_or_default(),
-            patch: json!({ "status": { "conditions": all } }),
+            patch: json!({ "status": status }),
         })
     }
 
@@ -124,4 +132,18 @@ impl Report<'_> {
             Role::Voter => bad(health::NOT_HEALTHY, &held.unwrap_or_else(|| words(problem(one)))),
         }
     }
+}
+
+/// The MachineHealthCheck also sets `OwnerRemediated` for clients of v1beta1, to whom a Machine is not Ready until it is
+/// removed there.
+fn in_v1beta1(machine: &Machine, answer: Option<&meta::Condition>) -> Option<MachineDeprecated> {
+    let mut deprecated = machine.status.as_ref()?.deprecated.clone()?;
+    let all = &mut deprecated.v1beta1.conditions;
+    let at = all.iter().position(|it| it["type"] == OWNER_REMEDIATED)?;
+    if let Some(answer) = answer {
+        all[at]["message"] = json!(answer.message);
+    } else {
+        all.remove(at);
+    }
+    Some(deprecated)
 }

@@ -96,6 +96,23 @@ fn a_rollout_that_would_repeat_itself_does_not_begin() {
 }
 
 #[test]
+fn a_replacement_that_has_started_the_former_k0s_is_not_deleted_for_the_next_one() {
+    let mut observed = with_controllers(3);
+    shown(&mut observed).control_nodes = (0..3).map(|at| control_node(at, "v1.36.2+k0s.0")).collect();
+    let spec = &mut Arc::make_mut(&mut observed.object).spec;
+    (spec.replicas, spec.update_strategy) = (Some(2), Some(api::control_plane::UpdateStrategy::Recreate));
+    assert_eq!(plan(&observed).step, "RolloutLoop");
+}
+
+#[test]
+fn a_controller_whose_installed_k0s_is_too_old_for_an_update_is_named() {
+    let mut observed = with_controllers(3);
+    shown(&mut observed).control_nodes = vec![control_node(2, "v1.34.3+k0s.0")];
+    let why = crate::refused::impossible_change(&observed).unwrap();
+    assert!(why.contains(observed.machines[2].name()) && why.contains("delete the Machine"), "{why}");
+}
+
+#[test]
 fn i9_a_record_that_cannot_be_read_is_reported_and_replaces_nothing() {
     let mut observed = after(json!({"k0sConfigSpec": {"args": ["--debug"]}}));
     machine(&mut observed, 0).annotations_mut().remove(CONFIG_HASH);
@@ -189,6 +206,24 @@ fn a_health_check_that_waits_for_the_node_of_a_controller_without_a_kubelet_repl
         machine(&mut observed, 0).status = from_value(json!({ "conditions": failed })).unwrap();
         assert_eq!(plan(&observed).step, step);
     }
+}
+
+#[test]
+fn a_machine_that_is_healthy_again_loses_the_mark_in_both_versions_of_its_conditions() {
+    let mut observed = with_controllers(3);
+    let both = [("HealthCheckSucceeded", "True"), ("OwnerRemediated", "False")].map(|(type_, status)| {
+        json!({"type": type_, "status": status, "reason": "Any", "message": "", "lastTransitionTime": observed.now})
+    });
+    let of_first_machine = |observed: &Observed| plan(observed).independent.into_iter().nth_back(2);
+    // The answer is written after our own conditions.
+    let Some(Effect::ApplyStatus(ours)) = of_first_machine(&observed) else { unreachable!() };
+    let all = [ours.data["status"]["conditions"].as_array().unwrap(), &both[..]].concat();
+    let status = json!({"conditions": all, "deprecated": {"v1beta1": {"conditions": both}}});
+    machine(&mut observed, 0).status = from_value(status).unwrap();
+    let Some(Effect::PatchStatus { patch, .. }) = of_first_machine(&observed) else { unreachable!() };
+    let status = &patch["status"];
+    assert_eq!(status["deprecated"]["v1beta1"]["conditions"], json!([both[0]]));
+    assert!(!status.to_string().contains("OwnerRemediated"), "{status}");
 }
 
 #[test]
