@@ -1,8 +1,9 @@
-//! Compares a K0sControlPlane of three controllers and a worker with the same joins by shell commands, and measures
-//! what such a control plane costs the manager.
+//! Compares a K0sControlPlane of three controllers and a worker with the same joins and leaves by shell commands, and
+//! measures what such a control plane costs the manager.
 
 mod by_hand;
 mod copies;
+mod rollout;
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -13,11 +14,13 @@ use e2e::demo::{Demo, condition};
 use e2e::k0s::K0s;
 use e2e::pool::{JOIN_PORT, Pool};
 use e2e::progress::Progress;
+use e2e::writer::Writer;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Client, Config};
 use serde_json::Value;
 use testbed::{Cluster, ClusterOptions};
 
+use self::by_hand::ByHand;
 use crate::manager;
 use crate::requests::Requests;
 use crate::table::{Table, as_f64};
@@ -59,8 +62,11 @@ pub async fn run(args: Args) -> Result<()> {
 async fn measure(bed: &Bed, program: PathBuf, copies: usize) -> Result<Table> {
     let demo = Demo { name: "bench".into(), namespace: "default".into() };
     let pool = fresh_hosts(bed).await?;
-    let by_hand = by_hand::run(&pool, &pool.cluster(bed, &demo)?).await?;
+    let (mut cluster, by_hand) = ByHand::create(&pool, &pool.cluster(bed, &demo)?).await?;
     eprintln!("machines: {by_hand:.1} s by shell commands");
+    let (rollout_by_hand, gap_by_hand) = while_writing(&cluster.workload.clone(), cluster.roll_out()).await?;
+    eprintln!("machines: {rollout_by_hand:.1} s for a rollout by shell commands");
+    drop(cluster);
     drop(pool);
 
     let pool = fresh_hosts(bed).await?;
@@ -69,7 +75,8 @@ async fn measure(bed: &Bed, program: PathBuf, copies: usize) -> Result<Table> {
     let began = Instant::now();
     demo.apply_objects(bed, &objects)?;
     let kubeconfig = retry(async || demo.kubeconfig(&bed.cluster)).await?;
-    until_complete(&client(&std::fs::read_to_string(kubeconfig)?).await?).await?;
+    let workload = client(&std::fs::read_to_string(kubeconfig)?).await?;
+    until_complete(&workload).await?;
     let ours = began.elapsed().as_secs_f64();
     eprintln!("machines: {ours:.1} s with K0sControlPlane");
     let available = format!("jsonpath={{.status.availableReplicas}}={CONTROLLERS}");
@@ -92,12 +99,27 @@ async fn measure(bed: &Bed, program: PathBuf, copies: usize) -> Result<Table> {
         row(&format!("{mode}: reads per Machine"), as_f64(requests.reads) / as_f64(machines), "");
     }
     row("memory per settled control plane, MiB", copies::memory(bed, program, copies).await?, "0.5");
+    let (rollout, gap) = while_writing(&workload, rollout::run(bed, &demo.name, &workload)).await?;
+    row("rollout: shell commands, s", rollout_by_hand, "");
+    row("rollout: K0sControlPlane, s", rollout, "");
+    row("rollout: ratio", rollout / rollout_by_hand, "1.3");
+    row("longest gap: shell commands, s", gap_by_hand, "");
+    row("longest gap: K0sControlPlane, s", gap, "10");
     Ok(table)
 }
 
-/// Used hosts would have the images of k0s already.
+/// The seconds that a change takes, and the longest time meanwhile in which no write of a client was acknowledged.
+async fn while_writing(workload: &Client, change: impl Future<Output = Result<()>>) -> Result<(f64, f64)> {
+    let (writer, began) = (Writer::start(workload.clone()), Instant::now());
+    change.await?;
+    let took = began.elapsed().as_secs_f64();
+    Ok((took, writer.stop(workload.clone()).await?.1))
+}
+
+/// Used hosts would have the images of k0s already. Besides those of the controllers, one is for the worker and one for a
+/// rollout.
 async fn fresh_hosts(bed: &Bed) -> Result<Pool> {
-    let pool = Pool::start(bed, "bench", CONTROLLERS + 1, JOIN_PORT).await?;
+    let pool = Pool::start(bed, "bench", CONTROLLERS + 2, JOIN_PORT).await?;
     pool.import_images(&bed.k0s).await?;
     Ok(pool)
 }

@@ -19,3 +19,4 @@ pub mod repo;
 mod run;
 pub mod stand_in;
 pub mod table;
+pub mod writer;

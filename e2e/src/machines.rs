@@ -15,6 +15,9 @@ pub const K0S: &str = "/usr/local/bin/k0s";
 /// The build that follows the one with which the tests begin.
 const NEXT_VERSION: &str = "v1.36.3+k0s.1";
 
+/// A version that stops an etcd member before it removes it.
+const STOPS_FIRST: &str = "v1.35.2+k0s.0";
+
 /// Options of a host with k0s and its own containerd.
 pub(crate) fn options(k0s: &K0s, images: &HostImages) -> MachineOptions {
     MachineOptions {
@@ -61,8 +64,16 @@ pub(crate) async fn import_images(machine: &Machine, k0s: &K0s) -> Result<()> {
 pub fn old_version() -> Result<K0s> {
     match std::env::var_os("K0S_BINARY_OLD").filter(|path| !path.is_empty()) {
         Some(path) => K0s::given(path.into()),
-        None => K0s::find("v1.35.2+k0s.0"),
+        None => K0s::find(STOPS_FIRST),
     }
+}
+
+/// A k0s that removes a dead etcd member at once, and its successor. With `K0S_BINARY` they are that program and
+/// `K0S_BINARY_NEXT`, or the same program again.
+pub fn versions_for_repairs() -> Result<(K0s, K0s)> {
+    let next = std::env::var_os("K0S_BINARY_NEXT").filter(|path| !path.is_empty());
+    let next = next.map_or_else(|| K0s::find(STOPS_FIRST), |path| K0s::given(path.into()))?;
+    Ok((K0s::find("v1.34.3+k0s.0")?, next))
 }
 
 /// The version for an update: `K0S_BINARY_NEXT`, or the next build of the stand-in; `None` if there is only one

@@ -5,12 +5,13 @@ use std::collections::BTreeMap;
 
 use anyhow::{Result, ensure};
 use e2e::k0s::K0s;
+use e2e::writer::Writer;
 use e2e::{images, machines};
 use serde_json::{Value, json};
 use testbed::Cluster;
 
 use crate::support::pods;
-use crate::support::{CLUSTER, KillLoop, TestRun, Writer, eventually, hosted, hosted_ready, member};
+use crate::support::{CLUSTER, KillLoop, TestRun, eventually, hosted, hosted_ready, member, workload_client};
 
 /// The longest acceptable time without an acknowledged write, in seconds. Replacing a member or an API server may
 /// take that long, but not the whole change.
@@ -42,7 +43,7 @@ async fn scenario(run: &TestRun, name: &str, port: u16) -> Result<()> {
     run.apply(&spec(1, &runs)).await?;
     hosted_ready(run, name, 1, 1).await?;
     run.log(&format!("{name}: one control plane with one etcd member"));
-    let writer = Writer::start(run, name).await?;
+    let writer = Writer::start(workload_client(run, name).await?);
     let acknowledged = |what: &str| {
         let gap = writer.longest_gap();
         run.log(&format!("{name}: {what}; longest gap {gap:.1} s"));
@@ -91,7 +92,7 @@ async fn scenario(run: &TestRun, name: &str, port: u16) -> Result<()> {
 
     run.apply(&spec(1, &runs)).await?;
     hosted_ready(run, name, 1, 1).await?;
-    let (written, gap) = writer.stop(run, name).await?;
+    let (written, gap) = writer.stop(workload_client(run, name).await?).await?;
     run.log(&format!(
         "{name}: one control plane with one etcd member again; {written} acknowledged writes, none lost; longest gap {gap:.1} s"
     ));

@@ -22,9 +22,9 @@ use std::time::Duration;
 use anyhow::Result;
 use e2e::demo::Demo;
 use futures::future::join_all;
-use machines::OnMachines;
+use machines::{OnMachines, Operation};
 use storage::Storages;
-use support::{Fleet, TestRun, with_other_namespaces_left_alone};
+use support::{FaultyManager, Fleet, TestRun, with_other_namespaces_left_alone};
 use tokio::try_join;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -35,6 +35,8 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
         "hosted" => Box::pin(hosted(run)).await?,
         "machines" => Box::pin(on_machines(run)).await?,
         "faults" => with_other_namespaces_left_alone(run, Box::pin(faults(run))).await?,
+        "operation" => Box::pin(operation(run)).await?,
+        "killed-operation" => with_other_namespaces_left_alone(run, Box::pin(killed_operation(run))).await?,
         names => {
             // One that fails does not end the others.
             let each = names.split(',').map(async |name| {
@@ -47,22 +49,41 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
     rights::no_manager_lacks_a_right(run)
 }
 
-/// Most scenarios wait for half of their time, so two or three of them run at once. The minute of silence divides those
-/// that leave clusters behind from those in which managers are killed.
+/// Most scenarios wait for half of their time, so several of them run at once. The silence divides those that leave
+/// clusters behind from those in which managers are killed.
 async fn all_scenarios(run: &TestRun) -> Result<()> {
+    let (first, next) = e2e::machines::versions_for_repairs()?;
+    let (operation, defaults) =
+        (&run.within("operation", first)?, &run.within("defaults", run.bed.k0s.clone())?);
     let on_machines = Box::pin(async {
         let on_machines = OnMachines::comes_up(run).await?;
         on_machines.changes().await?;
         anyhow::Ok(on_machines)
     });
-    let (hosted, on_machines) = try_join!(Box::pin(Hosted::comes_up(run)), on_machines)?;
+    // Even idle clusters use so much CPU that the others would be slowed down if these two began earlier.
+    let others = Box::pin(async {
+        let hosted = Hosted::comes_up(run).await?;
+        let (smallest, operated) = try_join!(
+            Box::pin(machines::defaults_that_are_written_out_replace_nothing(defaults)),
+            Box::pin(Operation::comes_up(operation, next))
+        )?;
+        Ok((hosted, smallest, operated))
+    });
+    let (on_machines, (hosted, smallest, operated)) = try_join!(on_machines, others)?;
     on_machines.explain_failure(silence(run)).await?;
     let ends = Box::pin(async {
         try_join!(on_machines.shrinks(), hosted.delete(run))?;
         try_join!(on_machines.delete(), hosted_etcd(run))
     });
-    with_other_namespaces_left_alone(run, Box::pin(async { try_join!(ends, faults(run)) })).await?;
+    let other_ends = Box::pin(async {
+        let _managers =
+            try_join!(FaultyManager::start(defaults, |_| ()), FaultyManager::start(operation, |_| ()))?;
+        try_join!(smallest.ends(), operated.goes_on_while_a_client_writes_and_a_user_watches())
+    });
+    with_other_namespaces_left_alone(run, Box::pin(async { try_join!(ends, other_ends, faults(run)) }))
+        .await?;
     if testbed::is_long_run() {
+        with_other_namespaces_left_alone(run, Box::pin(killed_operation(run))).await?;
         for name in machines::LONG {
             Box::pin(machines::long_scenario(run, name)).await?;
         }
@@ -83,6 +104,18 @@ async fn on_machines(run: &TestRun) -> Result<()> {
     on_machines.explain_failure(silence(run)).await?;
     on_machines.shrinks().await?;
     on_machines.delete().await
+}
+
+async fn operation(shared: &TestRun) -> Result<()> {
+    let (first, next) = e2e::machines::versions_for_repairs()?;
+    let run = shared.within("operation", first)?;
+    Operation::comes_up(&run, next).await?.goes_on_while_a_client_writes_and_a_user_watches().await
+}
+
+async fn killed_operation(shared: &TestRun) -> Result<()> {
+    let (first, next) = e2e::machines::versions_for_repairs()?;
+    let run = shared.within("killed-operation", first)?;
+    machines::a_killed_manager_repairs_updates_and_replaces_a_control_plane(&run, next).await
 }
 
 /// Control planes on machines whose managers fail.
@@ -144,5 +177,5 @@ async fn hosted_etcd(run: &TestRun) -> Result<()> {
 async fn silence(run: &TestRun) -> Result<()> {
     // Longer than all timers of up to a minute.
     let window = Duration::from_secs(if testbed::is_long_run() { 300 } else { 60 });
-    silence::settled_clusters_cost_no_request_and_a_restart_writes_nothing(run, window).await
+    silence::settled_clusters_cost_no_request_and_an_upgrade_writes_nothing(run, window).await
 }

@@ -1,4 +1,4 @@
-//! Settled clusters cause no requests, and a restart of the managers changes nothing (H-22).
+//! Settled clusters cause no requests, and an upgrade of the managers changes nothing (H-22).
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -6,10 +6,10 @@ use std::time::Duration;
 use anyhow::{Context, Result, bail, ensure};
 use serde_json::Value;
 
-use crate::support::{TestRun, Traffic, costs, differences, restart_managers, settle, written};
+use crate::support::{TestRun, Traffic, costs, differences, settle, upgrade_managers, written};
 
-/// Observes the managers for the duration `window` and during a restart.
-pub async fn settled_clusters_cost_no_request_and_a_restart_writes_nothing(
+/// Observes the managers for the duration `window`, and for the same time after an upgrade.
+pub async fn settled_clusters_cost_no_request_and_an_upgrade_writes_nothing(
     run: &TestRun,
     window: Duration,
 ) -> Result<()> {
@@ -30,11 +30,16 @@ pub async fn settled_clusters_cost_no_request_and_a_restart_writes_nothing(
         ));
     }
     let objects = written(run).await?;
-    let restart = Traffic::of(run, restart_managers(run)).await?;
-    ensure!(restart.writes().is_empty(), "writes after a restart: {:#?}", restart.writes());
+    let upgrade = Traffic::of(run, async {
+        upgrade_managers(run).await?;
+        tokio::time::sleep(window).await;
+        Ok(())
+    })
+    .await?;
+    ensure!(upgrade.writes().is_empty(), "writes after an upgrade: {:#?}", upgrade.writes());
     let changed = differences(&objects, &written(run).await?);
-    ensure!(changed.is_empty(), "a restart changed objects: {changed:#?}");
-    run.log("the managers were restarted and wrote nothing");
+    ensure!(changed.is_empty(), "an upgrade changed objects: {changed:#?}");
+    run.log(&format!("new managers have taken over and wrote nothing in {seconds} s"));
     Ok(())
 }
 

@@ -46,6 +46,11 @@ impl OnMachines<'_> {
         self.nothing_is_left(began).await
     }
 
+    pub async fn ends(self) -> Result<()> {
+        self.explain_failure(Box::pin(async { self.nothing_is_left(self.start_deletion().await?).await }))
+            .await
+    }
+
     pub(super) async fn start_deletion(&self) -> Result<Instant> {
         let began = Instant::now();
         kubectl(&self.run.kubeconfig(), &["delete", "clusters.cluster.x-k8s.io", NAME, "--wait=false"])
@@ -66,6 +71,9 @@ impl OnMachines<'_> {
         ensure!(took < LONGEST_DELETION, "the deletion took {took:.0?}");
         for host in &self.pool.hosts {
             let pooled = self.pooled(host).await?;
+            if self.destroyed.get() == Some(host.address()) {
+                continue;
+            }
             let dirty = condition(&pooled, "Clean").is_some_and(|(status, _, _)| status != "True");
             ensure!(
                 pooled["status"]["reserved"] == false && !dirty,

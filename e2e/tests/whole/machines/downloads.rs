@@ -6,7 +6,6 @@ use anyhow::Result;
 use e2e::k0s::K0s;
 use e2e::pool::Pool;
 use serde_json::{Value, json};
-use sha2::{Digest, Sha256};
 use testbed::tools::{architecture, pages};
 
 use crate::support::TestRun;
@@ -18,17 +17,16 @@ pub struct Downloads {
 }
 
 impl Downloads {
-    /// Also imports the images of these programs into the hosts.
     pub async fn of(run: &TestRun, pool: &Pool, programs: &[&K0s]) -> Result<Self> {
         let folder = run.folder(&format!("{}/downloads", run.namespace))?;
         let mut offered = Vec::new();
         for k0s in programs {
-            pool.import_images(k0s).await?;
             let file = folder.join(format!("k0s-{}-{}", k0s.version, architecture()));
             let _ = std::fs::remove_file(&file);
             symlink(k0s.binary.canonicalize()?, &file)?;
-            let sum = tokio::task::spawn_blocking(|| std::fs::read(file).map(Sha256::digest)).await??;
-            offered.push((k0s.version.clone(), hex::encode(sum)));
+            // A development build would need ten times as long.
+            let sum = tokio::process::Command::new("sha256sum").arg(file).output().await?.stdout;
+            offered.push((k0s.version.clone(), String::from_utf8(sum)?.chars().take(64).collect()));
         }
         let server = pages::serve_at(pool.balancer.address(), &folder, |_| pages::Behaviour::Answer)?;
         Ok(Self { server, offered })

@@ -12,8 +12,7 @@ const CHECKED: &str = "example.com/checked";
 const WORKS: &str = "/run/works";
 
 pub async fn broken_controllers_are_replaced_until_the_retries_are_used_up(run: &TestRun) -> Result<()> {
-    let pool = OnMachines::pool(run, 3, e2e::pool::JOIN_PORT).await?;
-    pool.import_images(&run.bed.k0s).await?;
+    let pool = OnMachines::pool_with_images(run, 3, &[&run.bed.k0s]).await?;
     let this = OnMachines::without_workers(run, pool, |spec| {
         spec["k0sConfigSpec"]["preK0sCommands"] = json!([format!("test -e {WORKS}")]);
         spec["remediation"] = json!({"maxRetry": 2});

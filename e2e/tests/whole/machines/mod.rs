@@ -1,12 +1,14 @@
 //! A K0sControlPlane and a MachineDeployment on hosts of one pool, from the shipped template to the deletion.
 
 mod configuration;
+mod defaults;
 mod deletion;
 mod downloads;
 mod edits;
 mod failures;
 mod health_checks;
 mod killed_manager;
+mod operation;
 mod partitions;
 mod repairs;
 mod rollouts;
@@ -19,16 +21,20 @@ mod topology;
 mod updates;
 
 use std::cell::Cell;
+use std::net::Ipv4Addr;
 
 use anyhow::{Result, bail};
 use e2e::demo::Demo;
+use e2e::k0s::K0s;
 use e2e::pool::Pool;
 use futures::future::LocalBoxFuture;
 use serde_json::{Value, json};
 
 use crate::support::{CONTROL_PLANE, TestRun, WITHOUT_NODES};
 
+pub use defaults::defaults_that_are_written_out_replace_nothing;
 pub use killed_manager::a_manager_that_is_killed_again_and_again_loses_no_member;
+pub use operation::{Operation, a_killed_manager_repairs_updates_and_replaces_a_control_plane};
 pub use stale_cache::a_cache_that_is_behind_causes_no_duplicate_and_keeps_the_finalizer;
 
 /// The name of the Cluster and its control plane, with which the names of all other objects begin.
@@ -51,9 +57,7 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
     let k0s = if name == "topology" { e2e::machines::old_version()? } else { shared.bed.k0s.clone() };
     let run = &shared.within(name, k0s)?;
     let scenario: LocalBoxFuture<_> = match name {
-        "updates" => {
-            Box::pin(updates::a_control_plane_is_updated_in_place_and_replaced_while_a_client_writes(run))
-        }
+        "updates" => Box::pin(updates::a_control_plane_is_updated_in_place_twice_while_a_client_writes(run)),
         "rollouts" => Box::pin(rollouts::each_strategy_replaces_all_controllers_and_keeps_the_data(run)),
         "partitions" => Box::pin(partitions::a_rollout_waits_during_partitions_and_ends_afterwards(run)),
         "repairs" => Box::pin(repairs::lost_hosts_are_replaced_and_a_lost_quorum_is_recovered(run)),
@@ -70,7 +74,7 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         }
         _ => {
             bail!(
-                "K0SMOTRON_SCENARIO={name}: use hosted, machines, faults, any of {}, or unset it",
+                "K0SMOTRON_SCENARIO={name}: use hosted, machines, operation, faults, killed-operation, any of {}, or unset it",
                 LONG.join(", ")
             )
         }
@@ -94,6 +98,8 @@ pub struct OnMachines<'a> {
     spare: Vec<Value>,
     /// How often the output of kubectl and clusterctl was checked while a controller joined or left.
     samples: Cell<usize>,
+    /// A host that no longer exists.
+    destroyed: Cell<Option<Ipv4Addr>>,
 }
 
 impl<'a> OnMachines<'a> {
@@ -136,6 +142,15 @@ impl<'a> OnMachines<'a> {
         Pool::start(&run.bed, &run.namespace, hosts, join_port).await
     }
 
+    /// Hosts on which kubelets of these programs can run pods.
+    async fn pool_with_images(run: &TestRun, hosts: usize, programs: &[&K0s]) -> Result<Pool> {
+        let pool = Self::pool(run, hosts, e2e::pool::JOIN_PORT).await?;
+        for k0s in programs {
+            pool.import_images(k0s).await?;
+        }
+        Ok(pool)
+    }
+
     /// Applies the template, after `edit` has changed its objects.
     fn apply(run: &'a TestRun, pool: Pool, edit: impl Fn(Vec<Value>) -> Vec<Value>) -> Result<Self> {
         let demo = Demo { name: NAME.into(), namespace: run.namespace.clone() };
@@ -143,7 +158,7 @@ impl<'a> OnMachines<'a> {
         let spare = objects.split_off(objects.len() - pool.hosts.len().saturating_sub(4));
         let began = reconcile::clock::now();
         demo.apply_objects(&run.bed, &objects)?;
-        let this = Self { run, demo, pool, began, spare, samples: Cell::new(0) };
+        let this = Self { run, demo, pool, began, spare, samples: Cell::new(0), destroyed: Cell::new(None) };
         this.log(&format!("the template is applied, with {}", run.bed.k0s.describe()));
         Ok(this)
     }

@@ -17,8 +17,7 @@ const LONGEST_DIAGNOSIS: Duration = Duration::from_mins(4);
 const CONFIG: &str = "/etc/k0s.yaml";
 
 pub async fn lost_hosts_are_replaced_and_a_lost_quorum_is_recovered(run: &TestRun) -> Result<()> {
-    let pool = OnMachines::pool(run, 6, e2e::pool::JOIN_PORT).await?;
-    pool.import_images(&run.bed.k0s).await?;
+    let pool = OnMachines::pool_with_images(run, 6, &[&run.bed.k0s]).await?;
     let this = OnMachines::without_workers(run, pool, |spec| {
         spec["remediation"] = json!({"lostNodeTimeoutSeconds": 60});
     })?;
@@ -28,6 +27,7 @@ pub async fn lost_hosts_are_replaced_and_a_lost_quorum_is_recovered(run: &TestRu
         this.keeps_its_data(Box::pin(async {
             this.users_see_which_machine_is_handled(Box::pin(this.a_destroyed_host_is_replaced())).await?;
             this.samples_were_taken()?;
+            run.until_event(CONTROL_PLANE, NAME, "MachineDeleted", &["lostNodeTimeoutSeconds"]).await?;
             this.the_steps_in_the_condition_bring_back_a_lost_quorum().await
         }))
         .await?;
@@ -37,19 +37,20 @@ pub async fn lost_hosts_are_replaced_and_a_lost_quorum_is_recovered(run: &TestRu
 }
 
 impl OnMachines<'_> {
-    async fn a_destroyed_host_is_replaced(&self) -> Result<()> {
+    pub(super) async fn a_destroyed_host_is_replaced(&self) -> Result<()> {
         let lost = self.controllers().await?.swap_remove(0);
         let host = self.host_of(&lost).await?;
         host.kill().await?;
+        self.destroyed.set(Some(host.address()));
         let began = Instant::now();
         self.log(&format!("the host of {} is destroyed", name(&lost)));
         self.run
-            .until_event(CONTROL_PLANE, NAME, "MachineDeleted", &[name(&lost), "lostNodeTimeoutSeconds"])
+            .until(MACHINE, name(&lost), "it is being deleted", |it| it.is_null() || is_deleting(it))
             .await?;
         self.run.until_deleted(MACHINE, name(&lost)).await?;
         self.until_ready(3, 3).await?;
         let took = began.elapsed();
-        self.until_controllers(3).await?;
+        self.settles(3).await?;
         let is_dirty = |it: &Value| it["metadata"]["annotations"]["k0smotron.io/not-clean"].is_string();
         self.run.until(POOLED, name(&self.pooled(host).await?), "it is not clean", is_dirty).await?;
         self.log(&format!(

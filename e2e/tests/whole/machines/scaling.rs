@@ -2,13 +2,14 @@
 
 use anyhow::{Context, Result, ensure};
 use e2e::demo::condition;
+use e2e::writer::Writer;
 use jiff::Timestamp;
 use serde_json::Value;
 
 use super::deletion::ensure_clean;
 use super::state::{LEASES, MEMBERS, name};
 use super::{NAME, OnMachines};
-use crate::support::{CONTROL_PLANE, MACHINE, POOLED, Writer, answer, kubectl};
+use crate::support::{CONTROL_PLANE, MACHINE, POOLED, answer, kubectl, workload_client};
 
 /// The longest acceptable time without an acknowledged write, in seconds.
 const LONGEST_GAP: f64 = 10.0;
@@ -28,9 +29,9 @@ impl OnMachines<'_> {
         what: &str,
         change: impl Future<Output = Result<()>>,
     ) -> Result<()> {
-        let writer = Writer::start(self.run, NAME).await?;
+        let writer = Writer::start(workload_client(self.run, NAME).await?);
         self.users_see_which_machine_is_handled(Box::pin(change)).await?;
-        let (written, gap) = writer.stop(self.run, NAME).await?;
+        let (written, gap) = writer.stop(workload_client(self.run, NAME).await?).await?;
         self.log(&format!("{what}; {written} acknowledged writes, none lost; longest gap {gap:.1} s"));
         ensure!(gap <= seconds, "{what}: {gap:.1} s without an acknowledged write");
         Ok(())

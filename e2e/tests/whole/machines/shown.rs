@@ -1,27 +1,30 @@
-//! While controllers join and leave, kubectl and clusterctl say which Machine is being handled, and why.
+//! While controllers join, leave and are updated, kubectl and clusterctl say which Machine is being handled, and why.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Result, ensure};
+use serde_json::Value;
 use testbed::Cluster;
 use testbed::cluster_api::clusterctl;
 
 use super::state::{JOINED_AT, is_deleting, name};
 use super::{NAME, OnMachines};
-use crate::support::kubectl;
+use crate::support::{CONTROL_PLANE, condition, kubectl};
 
 /// The time between samples, which is also the time that the status has to catch up with a change.
 const INTERVAL: Duration = Duration::from_secs(5);
 
-/// What may be said about a Machine that joins, and about one that is deleted.
-const JOINING: [&str; 4] = [
+/// What may be said about a Machine.
+type Phrases = &'static [&'static str];
+
+const JOINING: Phrases = &[
     "creating Machine {}",
     "Machine {} begins to join",
     "waiting for Machine {} to join",
     "Machine {} has not joined yet",
 ];
-const DELETED: [&str; 8] = [
+const DELETED: Phrases = &[
     "Machine {} leaves after its drain",
     "Machine {} is held",
     "{} to leave etcd",
@@ -31,14 +34,16 @@ const DELETED: [&str; 8] = [
     "waiting for the deletion of Machine {}",
     "Machine {} is being deleted",
 ];
+/// Before its k0s restarts, the state of each controller in the Plan is shown.
+const UPDATED: Phrases = &["Machine {} is being updated", "{}: Pending", "{}: Sent", "{}: Downloading"];
+const LOST: Phrases = &["Machine {} does not renew its lease"];
 
 /// clusterctl wraps messages, and draws its tree between their lines.
-fn explains(text: &str, handled: &BTreeMap<String, bool>) -> bool {
+fn explains(text: &str, handled: &BTreeMap<String, Phrases>) -> bool {
     let text = text.split_whitespace().filter(|word| word.is_ascii()).collect::<Vec<_>>().join(" ");
-    handled.iter().any(|(machine, deleted)| {
-        let phrases = if *deleted { &DELETED[..] } else { &JOINING[..] };
-        phrases.iter().any(|phrase| text.contains(&phrase.replace("{}", machine)))
-    })
+    handled
+        .iter()
+        .any(|(machine, phrases)| phrases.iter().any(|phrase| text.contains(&phrase.replace("{}", machine))))
 }
 
 impl OnMachines<'_> {
@@ -53,8 +58,8 @@ impl OnMachines<'_> {
     }
 
     pub(super) fn samples_were_taken(&self) -> Result<()> {
-        let samples = self.samples.get();
-        ensure!(samples > 0, "no Machine was seen joining or leaving");
+        let samples = self.samples.take();
+        ensure!(samples > 0, "no Machine was seen being handled");
         self.log(&format!(
             "kubectl and clusterctl said which Machine is handled and why in all {samples} samples"
         ));
@@ -64,14 +69,14 @@ impl OnMachines<'_> {
     /// Returns only if it fails.
     async fn sample(&self) -> Result<()> {
         loop {
-            let handled = self.joining_or_leaving().await?;
+            let handled = self.handled().await?;
             tokio::time::sleep(INTERVAL).await;
             if handled.is_empty() {
                 continue;
             }
             let table = kubectl(&self.run.kubeconfig(), &["get", "k0scontrolplane", NAME]).await?;
             let tree = self.describe().await?;
-            if handled != self.joining_or_leaving().await? {
+            if handled != self.handled().await? {
                 continue;
             }
             ensure!(explains(&table, &handled), "kubectl explains none of {handled:?}:\n{table}");
@@ -87,11 +92,30 @@ impl OnMachines<'_> {
         }
     }
 
-    /// Their names, and whether they are deleted.
-    async fn joining_or_leaving(&self) -> Result<BTreeMap<String, bool>> {
-        let mut machines = self.controllers().await?;
-        machines.retain(|one| is_deleting(one) || one["metadata"]["annotations"][JOINED_AT].is_null());
-        Ok(machines.iter().map(|machine| (name(machine).to_owned(), is_deleting(machine))).collect())
+    /// The Machines that are being changed, by name.
+    async fn handled(&self) -> Result<BTreeMap<String, Phrases>> {
+        let spec = &self.run.get(CONTROL_PLANE, NAME).await?["spec"];
+        let phrases = |machine: &Value| {
+            if is_deleting(machine) {
+                Some(DELETED)
+            } else if machine["metadata"]["annotations"][JOINED_AT].is_null() {
+                Some(JOINING)
+            } else if self.is_lost(machine) {
+                Some(LOST)
+            } else {
+                let in_place = spec["updateStrategy"].as_str().is_none_or(|strategy| strategy == "InPlace");
+                (in_place && machine["spec"]["version"] != spec["version"]).then_some(UPDATED)
+            }
+        };
+        let machines = self.controllers().await?;
+        Ok(machines.iter().filter_map(|one| Some((name(one).to_owned(), phrases(one)?))).collect())
+    }
+
+    /// Its host is destroyed, and the manager has noticed that.
+    fn is_lost(&self, machine: &Value) -> bool {
+        let host = machine["spec"]["providerID"].as_str().unwrap_or_default();
+        self.destroyed.get().is_some_and(|address| host.contains(&format!("/{address}:")))
+            && condition(machine, "APIServerHealthy").is_some_and(|(status, _, _)| status == "False")
     }
 
     async fn describe(&self) -> Result<String> {

@@ -51,7 +51,7 @@ async fn replaces_all(run: &TestRun, pool: e2e::pool::Pool, storage: &Value) -> 
 
 pub async fn a_single_node_is_updated_in_place(run: &TestRun) -> Result<()> {
     let (first, next) = (&run.bed.k0s, &run.next_version()?);
-    let pool = OnMachines::pool(run, 1, e2e::pool::JOIN_PORT).await?;
+    let pool = OnMachines::pool_with_images(run, 1, &[first, next]).await?;
     let downloads = Downloads::of(run, &pool, &[first, next]).await?;
     let this = OnMachines::without_workers(run, pool, |spec| {
         spec["replicas"] = json!(1);

@@ -14,7 +14,7 @@ use crate::support::{CAPI_CLUSTER, MACHINE, TestRun, answer};
 /// `run` has the older k0s.
 pub async fn a_cluster_class_creates_scales_and_upgrades_a_cluster(run: &TestRun, next: &K0s) -> Result<()> {
     let first = &run.bed.k0s;
-    let pool = OnMachines::pool(run, 5, e2e::pool::JOIN_PORT).await?;
+    let pool = OnMachines::pool_with_images(run, 5, &[first, next]).await?;
     let downloads = Downloads::of(run, &pool, &[first, next]).await?;
     let this = OnMachines::apply(run, pool, |objects| with_class(objects, &downloads, &notation(first)))?;
     let steps = async {

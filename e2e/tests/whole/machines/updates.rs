@@ -1,22 +1,19 @@
-//! Three controllers that download k0s get new versions in place, and are then replaced for a new argument.
+//! Three controllers with kubelets get new versions in place, after a first attempt with a wrong URL.
 
 use anyhow::{Result, ensure};
 use e2e::k0s::K0s;
 use serde_json::json;
 
 use super::downloads::Downloads;
-use super::state::is_deleting;
 use super::{NAME, OnMachines};
-use crate::support::{CONTROL_PLANE, TestRun, answer, kubectl};
+use crate::support::{CONTROL_PLANE, TestRun, kubectl};
 
 /// The longest acceptable time without an acknowledged write while controllers restart, in seconds.
 pub const LONGEST_GAP: f64 = 30.0;
 
-pub async fn a_control_plane_is_updated_in_place_and_replaced_while_a_client_writes(
-    run: &TestRun,
-) -> Result<()> {
+pub async fn a_control_plane_is_updated_in_place_twice_while_a_client_writes(run: &TestRun) -> Result<()> {
     let (first, next) = (&run.bed.k0s, &run.next_version()?);
-    let pool = OnMachines::pool(run, 4, e2e::pool::JOIN_PORT).await?;
+    let pool = OnMachines::pool_with_images(run, 3, &[first, next]).await?;
     let downloads = Downloads::of(run, &pool, &[first, next]).await?;
     let this = OnMachines::without_workers(run, pool, |spec| downloads.choose(first, spec))?;
     let steps = async {
@@ -28,10 +25,8 @@ pub async fn a_control_plane_is_updated_in_place_and_replaced_while_a_client_wri
                 (this.updates_in_place(&downloads, k0s), format!("all were updated to {}", k0s.version));
             this.observed_with_gaps_of(LONGEST_GAP, &what, update).await?;
         }
-        let argument = this.edit_with_argument(json!({}), "--labels=generation=2");
-        this.replaces_all_and_keeps_voters("a new argument", 3, argument).await?;
         this.samples_were_taken()?;
-        this.is_deleted_during_a_rollout_without_its_api().await
+        this.nothing_is_left(this.start_deletion().await?).await
     };
     this.explain_failure(Box::pin(steps)).await
 }
@@ -61,17 +56,5 @@ impl OnMachines<'_> {
                 .await?;
         ensure!(events.contains("update"), "nothing has told users about the update");
         Ok(())
-    }
-
-    async fn is_deleted_during_a_rollout_without_its_api(&self) -> Result<()> {
-        self.edit_with_argument(json!({"updateStrategy": "RecreateDeleteFirst"}), "--verbose").await?;
-        answer("a Machine is deleted first", || async {
-            let all = self.controllers().await?;
-            ensure!(all.len() == 3 && all.iter().any(is_deleting), "there are {} Machines", all.len());
-            Ok(())
-        })
-        .await?;
-        self.pool.balancer.cut_off()?;
-        self.nothing_is_left(self.start_deletion().await?).await
     }
 }

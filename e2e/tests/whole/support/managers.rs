@@ -1,4 +1,4 @@
-//! The processes of the managers: measures their resources, restarts them, and kills one of them repeatedly.
+//! The processes of the managers: measures their resources, upgrades them, and kills one of them repeatedly.
 
 use std::fs;
 use std::net::{SocketAddr, TcpListener, TcpStream};
@@ -7,8 +7,10 @@ use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail, ensure};
 use e2e::bed::NAMESPACE;
-use e2e::repo;
+use e2e::{images, repo};
+use k8s_openapi::api::coordination::v1::Lease;
 use k8s_openapi::api::core::v1::Pod;
+use kube::ResourceExt;
 use kube::api::{Api, ListParams};
 use serde_json::{Value, json};
 use testbed::process::{Lifetime, Process, Program};
@@ -16,13 +18,28 @@ use tokio::sync::oneshot;
 
 use super::{TestRun, eventually, kubectl};
 
-/// Replaces the pods of the managers and waits until they lead again and have reconciled all objects.
-pub async fn restart_managers(run: &TestRun) -> Result<()> {
-    kubectl(&run.kubeconfig(), &["delete", "pods", "-n", NAMESPACE, "--all", "--grace-period=5"]).await?;
-    testbed::cluster_api::available(&run.bed.cluster, NAMESPACE).await?;
-    // Becoming the leader, listing and reconciling a few objects takes a second or two.
-    tokio::time::sleep(Duration::from_secs(20)).await;
-    Ok(())
+/// Rolls the managers out with a new image, and waits until they lead. It has the program `K0SMOTRON_MANAGER_NEXT`, or the
+/// same as before.
+pub async fn upgrade_managers(run: &TestRun) -> Result<()> {
+    // A test bed that was kept has the image of an earlier run.
+    let image = format!("{}-{}", images::MANAGER, std::process::id());
+    if let Some(program) = std::env::var_os("K0SMOTRON_MANAGER_NEXT").filter(|path| !path.is_empty()) {
+        run.bed.cluster.import(&images::manager(Path::new(&program))?)?;
+    }
+    run.bed.cluster.tag(images::MANAGER, &image)?;
+    let change = ["set", "image", "-n", NAMESPACE, "deployments", "--all", &format!("manager={image}")];
+    kubectl(&run.kubeconfig(), &change).await?;
+    let (pods, leases): (Api<Pod>, Api<Lease>) =
+        (Api::namespaced(run.client.clone(), NAMESPACE), Api::namespaced(run.client.clone(), NAMESPACE));
+    eventually("only the new managers run, and they lead", || async {
+        let (pods, leases) =
+            (pods.list(&ListParams::default()).await?, leases.list(&ListParams::default()).await?);
+        let holders = leases.into_iter().filter_map(|lease| lease.spec?.holder_identity).collect::<String>();
+        Ok(pods.iter().all(|pod| {
+            json!(pod.spec)["containers"][0]["image"] == image && holders.contains(&pod.name_any())
+        }))
+    })
+    .await
 }
 
 /// The resources that the process of a manager has used so far.

@@ -7,7 +7,6 @@ mod managers;
 mod objects;
 mod traffic;
 mod workload;
-mod writer;
 
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
@@ -23,14 +22,13 @@ use testbed::Cluster;
 pub use faulty_manager::FaultyManager;
 pub use fleet::Fleet;
 pub use hosted::{hosted, hosted_ready, member, pods};
-pub use managers::{KillLoop, costs, restart_managers, with_other_namespaces_left_alone};
+pub use managers::{KillLoop, costs, upgrade_managers, with_other_namespaces_left_alone};
 pub use objects::{
     CAPI_CLUSTER, CLUSTER, CONTROL_PLANE, CONTROLLER_CONFIG, MACHINE, POOLED, REMOTE_MACHINE, REQUEST,
     SECRET, SERVICE, condition, differences, written,
 };
 pub use traffic::{Traffic, settle};
 pub use workload::{workload_client, workload_config};
-pub use writer::Writer;
 
 /// Much longer than any step takes, so a test that waits longer has failed.
 const TIMEOUT: Duration = Duration::from_mins(5);

@@ -1,0 +1,79 @@
+//! A client that writes continuously.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::{Duration, Instant};
+
+use anyhow::{Context, Result, ensure};
+use k8s_openapi::api::core::v1::ConfigMap;
+use kube::api::{Api, ListParams, ObjectMeta, PostParams};
+use kube::{Client, ResourceExt};
+use tokio::task::JoinHandle;
+
+/// Writes to a workload cluster every 100 ms, and records which writes were acknowledged.
+#[derive(Debug)]
+pub struct Writer {
+    shared: Arc<Shared>,
+    acknowledged: JoinHandle<BTreeSet<String>>,
+}
+
+#[derive(Debug, Default)]
+struct Shared {
+    stop: AtomicBool,
+    longest_gap_millis: AtomicU64,
+}
+
+impl Writer {
+    /// Begins to write.
+    pub fn start(client: Client) -> Self {
+        let shared = Arc::<Shared>::default();
+        Self { acknowledged: tokio::spawn(write(Api::namespaced(client, "default"), shared.clone())), shared }
+    }
+
+    /// The longest time between two acknowledged writes since the last call, in seconds.
+    pub fn longest_gap(&self) -> f64 {
+        Duration::from_millis(self.shared.longest_gap_millis.swap(0, Ordering::Relaxed)).as_secs_f64()
+    }
+
+    /// Stops, and checks with this client that no acknowledged write is lost. Returns their number and the longest gap.
+    pub async fn stop(self, client: Client) -> Result<(usize, f64)> {
+        self.shared.stop.store(true, Ordering::Relaxed);
+        let gap = self.longest_gap();
+        let acknowledged = self.acknowledged.await.context("the writer has failed")?;
+        let api: Api<ConfigMap> = Api::namespaced(client, "default");
+        let there: BTreeSet<String> =
+            api.list(&ListParams::default()).await?.iter().map(ResourceExt::name_any).collect();
+        let lost: Vec<_> = acknowledged.difference(&there).collect();
+        ensure!(
+            lost.is_empty(),
+            "{} acknowledged writes are lost: {:?}",
+            lost.len(),
+            &lost[..lost.len().min(5)]
+        );
+        ensure!(!acknowledged.is_empty(), "nothing was written");
+        Ok((acknowledged.len(), gap))
+    }
+}
+
+async fn write(api: Api<ConfigMap>, shared: Arc<Shared>) -> BTreeSet<String> {
+    // A cluster may still have the objects of an earlier writer.
+    static WRITES: AtomicU64 = AtomicU64::new(0);
+    let (mut acknowledged, mut last) = (BTreeSet::new(), Instant::now());
+    while !shared.stop.load(Ordering::Relaxed) {
+        let name = format!("write-{}", WRITES.fetch_add(1, Ordering::Relaxed));
+        let metadata = ObjectMeta { name: Some(name.clone()), ..Default::default() };
+        let object = ConfigMap { metadata, ..Default::default() };
+        let sent =
+            tokio::time::timeout(Duration::from_secs(2), api.create(&PostParams::default(), &object)).await;
+        // A gap also counts while it lasts.
+        let millis = u64::try_from(last.elapsed().as_millis()).unwrap_or(u64::MAX);
+        shared.longest_gap_millis.fetch_max(millis, Ordering::Relaxed);
+        if matches!(sent, Ok(Ok(_))) {
+            last = Instant::now();
+            acknowledged.insert(name);
+        }
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+    acknowledged
+}
