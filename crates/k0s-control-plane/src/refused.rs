@@ -1,7 +1,7 @@
 //! Changes of the spec that a running cluster cannot follow.
 
 use api::records::ALLOW_DOWNGRADE;
-use k0s::{ClusterConfig, Storage, UpgradeFacts};
+use k0s::{ClusterConfig, Storage, UpgradeBlocked, UpgradeFacts};
 use kube::ResourceExt;
 use serde_json::{Value, json};
 
@@ -28,17 +28,7 @@ fn refused_version(observed: &Observed) -> Option<String> {
         kubelets: &[],
     };
     if let Err(why) = k0s::judge_upgrade(&facts) {
-        let installed = observed.joined().find_map(|machine| {
-            let runs = observed.running_version(machine)?;
-            (runs < *target && machine.version()? == *target).then(|| (machine.name(), runs))
-        });
-        return Some(match installed {
-            None => format!("spec.version: {why}"),
-            Some((name, runs)) => format!(
-                "Machine {name} has started the k0s {runs} that was installed on its host, and cannot be updated \
-                 ({why}); install {target} on the hosts, and delete the Machine"
-            ),
-        });
+        return Some(installed_too_old(observed, &why).unwrap_or_else(|| format!("spec.version: {why}")));
     }
     let url = spec.k0s_config_spec.host().own_download_url().filter(|url| url.starts_with("oci://"))?;
     spec.updates_in_place().then(|| {
@@ -47,6 +37,23 @@ fn refused_version(observed: &Observed) -> Option<String> {
              http(s) URL, or set spec.updateStrategy to Recreate"
         )
     })
+}
+
+/// A pre-installed k0s is started whatever its version is. A Machine can be deleted only if a better one stays.
+fn installed_too_old(observed: &Observed, why: &UpgradeBlocked) -> Option<String> {
+    let UpgradeBlocked::VersionSkip { from, to } = why else { return None };
+    let runs = |machine| observed.running_version(machine);
+    let old =
+        observed.joined().find(|it| runs(it).as_ref() == Some(from) && it.version().as_ref() == Some(to))?;
+    let remedy = if observed.joined().any(|it| runs(it).is_some_and(|version| version > *from)) {
+        format!("install {to} on the hosts, and delete that Machine")
+    } else {
+        format!("set spec.version to {from}, and then raise it by one minor version at a time")
+    };
+    let name = old.name();
+    Some(format!(
+        "Machine {name} has started the k0s {from} that was installed on its host, which is too old for an update to {to}; {remedy}"
+    ))
 }
 
 /// The same for the k0s configuration alone.

@@ -27,6 +27,8 @@ pub struct Comparison {
     pub download: bool,
     /// What only a new Machine gets.
     pub others: Vec<String>,
+    /// It was created from the present spec, and differs from it all the same.
+    pub arrived_outdated: bool,
     /// Its replacement would be outdated at once, too.
     pub repeats: bool,
     /// Its `k0sConfigSpec` cannot be compared.
@@ -72,7 +74,8 @@ pub fn compare(observed: &Observed) -> Vec<Comparison> {
         // An older k0s that was installed before is updated in place, which needs no replacement.
         let is_curable = spec.updates_in_place() && machine.version() == spec.k0s_version();
         let differs = (found.version.is_some() && !is_curable) || found.download || !found.others.is_empty();
-        found.repeats = differs && machine.annotation(CREATED_FROM) == Some(&source);
+        found.arrived_outdated = differs && machine.annotation(CREATED_FROM) == Some(&source);
+        found.repeats = found.arrived_outdated;
         for (at, why) in rollout_times(observed, machine).into_iter().filter(|(at, _)| *at <= observed.now) {
             found.repeats |= why == EXPIRING
                 && !machine.has(ANNOTATION_CERTIFICATES_EXPIRY)

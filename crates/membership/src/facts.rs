@@ -156,6 +156,8 @@ pub struct MachineFact {
     pub node_unready: bool,
     /// It differs from the spec in something that only a new Machine gets.
     pub outdated: bool,
+    /// It is outdated although it was created from the present spec.
+    pub arrived_outdated: bool,
     /// It needs an update in place.
     pub behind: bool,
     /// It has had one, which is not recorded on it yet.

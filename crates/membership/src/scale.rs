@@ -21,8 +21,11 @@ pub fn next(members: &Members) -> Result<Step, Cause> {
     match members.active().count().cmp(&replicas) {
         _ if rollout::is_due(members.facts, replicas) => rollout::next(members, replicas),
         Ordering::Less => up(members, replicas),
-        // Its deletion would only make room for another one that is outdated, too.
-        Ordering::Greater if let Some(hold @ Cause::RolloutLoop(_)) = &members.facts.hold => {
+        // A deletion would only make room for another replacement that is outdated, too.
+        Ordering::Greater
+            if let Some(hold) = &members.facts.hold
+                && members.facts.active().any(|machine| machine.arrived_outdated) =>
+        {
             Err(hold.clone())
         }
         Ordering::Greater => down(members, replicas).map(Step::Delete),

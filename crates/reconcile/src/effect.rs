@@ -186,9 +186,14 @@ impl Condition {
         reason: impl Into<String>,
         message: impl Into<String>,
     ) -> Self {
-        Self { type_, status: status.into(), reason: reason.into(), message: message.into() }
+        let mut message = message.into();
+        message.truncate(message.floor_char_boundary(LONGEST_MESSAGE));
+        Self { type_, status: status.into(), reason: reason.into(), message }
     }
 }
+
+/// The API server refuses a whole status if one message is longer, and messages quote what others have written.
+const LONGEST_MESSAGE: usize = 32_768;
 
 /// When an event is published.
 #[derive(Clone, Debug, PartialEq, Eq)]

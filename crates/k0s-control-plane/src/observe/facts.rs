@@ -166,6 +166,7 @@ impl Observed {
             outdated: !found.others.is_empty()
                 || (found.version.is_some() && !in_place)
                 || (found.download && !updates && !behind),
+            arrived_outdated: found.arrived_outdated,
             behind,
             updated: in_place::new_version(self, machine).is_some()
                 || (found.download && updates && found.version.is_none()),

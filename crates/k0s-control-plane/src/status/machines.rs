@@ -51,7 +51,8 @@ impl Report<'_> {
             } else {
                 remediated::REMEDIATION_DEFERRED
             };
-            (all[at].reason, all[at].message) = (reason.name.into(), deferral.why);
+            let answer = Condition::new(remediated::TYPE, false, reason, deferral.why);
+            (all[at].reason, all[at].message) = (answer.reason, answer.message);
         }
         if all == machine.object.conditions() {
             return None;

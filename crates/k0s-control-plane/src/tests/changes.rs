@@ -11,7 +11,7 @@ use workload::Reach;
 
 use super::{control_node, edit, machine, shown, with_controllers};
 use crate::Action;
-use crate::annotations::{CONFIG_HASH, TEMPLATE};
+use crate::annotations::{CONFIG_HASH, PAUSE_ROLLOUT, TEMPLATE};
 use crate::observe::{LostQuorum, Observed};
 use crate::plan::plan;
 use crate::up_to_date::config_hash;
@@ -102,14 +102,35 @@ fn a_replacement_that_has_started_the_former_k0s_is_not_deleted_for_the_next_one
     let spec = &mut Arc::make_mut(&mut observed.object).spec;
     (spec.replicas, spec.update_strategy) = (Some(2), Some(api::control_plane::UpdateStrategy::Recreate));
     assert_eq!(plan(&observed).step, "RolloutLoop");
+    Arc::make_mut(&mut observed.object).annotations_mut().insert(PAUSE_ROLLOUT.into(), "true".into());
+    assert_eq!(plan(&observed).effects, []);
+
+    let fewer = after(json!({"replicas": 2, "rollout": {"before": {"certificatesExpiryDays": 400}}}));
+    assert_eq!(plan(&fewer).effects.len(), 1, "a user can still scale down");
 }
 
 #[test]
 fn a_controller_whose_installed_k0s_is_too_old_for_an_update_is_named() {
     let mut observed = with_controllers(3);
-    shown(&mut observed).control_nodes = vec![control_node(2, "v1.34.3+k0s.0")];
+    shown(&mut observed).control_nodes =
+        vec![control_node(0, "v1.36.2+k0s.0"), control_node(2, "v1.34.3+k0s.0")];
     let why = crate::refused::impossible_change(&observed).unwrap();
-    assert!(why.contains(observed.machines[2].name()) && why.contains("delete the Machine"), "{why}");
+    assert!(why.starts_with("Machine m2 ") && why.contains("delete that Machine"), "{why}");
+
+    let mut alone = with_controllers(1);
+    shown(&mut alone).control_nodes = vec![control_node(0, "v1.34.3+k0s.0")];
+    let why = crate::refused::impossible_change(&alone).unwrap();
+    assert!(why.contains("set spec.version to v1.34.3") && !why.contains("delete"), "{why}");
+}
+
+#[test]
+fn a_long_text_in_the_workload_cluster_does_not_make_the_status_invalid() {
+    let mut observed = with_controllers(3);
+    let description = "é".repeat(40_000);
+    shown(&mut observed).plan =
+        Some(k0s::PlanFact { id: "id-cp-1".into(), description, ..Default::default() });
+    let longest = plan(&observed).conditions.iter().map(|it| it.message.len()).max().unwrap();
+    assert!((30_000..=32_768).contains(&longest), "{longest}");
 }
 
 #[test]

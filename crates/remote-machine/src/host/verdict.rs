@@ -1,5 +1,7 @@
 //! Whether a host may be bootstrapped, and where a bootstrap goes on.
 
+use std::path::Path;
+
 use super::inspection::{Inspection, RunState};
 use super::remedy::{not_clean, other_kubelet};
 use crate::failure::{Failure, Reason};
@@ -59,9 +61,17 @@ pub fn judge(
         // The Go implementation has bootstrapped the host for this machine, and could not report it. It leaves no mark.
         return Ok(Verdict::Done);
     }
-    match used(found, owner) {
-        // The clean-up would remove that directory, even if our own kubelet never starts.
-        None => found.kubelet.as_deref().map_or(Ok(Verdict::Begin), |dir| Err(other_kubelet(dir))),
+    let used = used(found, owner);
+    // A reset would remove that directory, even if our own kubelet never starts. One can be forced only for what belongs
+    // to a k0s.
+    if let Some(dir) = &found.kubelet {
+        let is_with_database = found.database.as_ref().is_some_and(|data| Path::new(dir).starts_with(data));
+        if used.is_none() || (!found.is_marked() && found.services.is_empty() && !is_with_database) {
+            return Err(other_kubelet(dir));
+        }
+    }
+    match used {
+        None => Ok(Verdict::Begin),
         Some(_) if force == Some(found.present_owner(owner).as_str()) => Ok(Verdict::Redo),
         Some(what) => Err(not_clean(found, &what)),
     }

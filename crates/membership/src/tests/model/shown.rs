@@ -87,6 +87,7 @@ impl World {
             level: self.level,
             node_unready: false,
             outdated: self.is_outdated(node),
+            arrived_outdated: false,
             behind: self.spec.strategy == Strategy::InPlace && machine.version != self.spec.version,
             updated: node.control_node.is_some_and(|version| version != machine.version),
             host_gone: machine.host_gone,

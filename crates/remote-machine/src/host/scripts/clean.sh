@@ -84,7 +84,10 @@ remove_from_disks() {
     fail "remove the data of k0s: $(last)"
 }
 restore_link() { [ -z "$2" ] || [ -L "$1" ] || ln -s "$2" "$1"; }
-nothing_behind_link() { [ -z "$2" ] || ! holds "$1" || fail "$1 is a link, which k0s reset does not follow; empty $2 yourself"; }
+nothing_behind_link() {
+  [ -z "$2" ] || ! holds "$1" ||
+    fail "$1 is a link, which k0s reset does not follow; unmount all volumes below it, or their data would be deleted, and then empty $(readlink -f "$1") yourself"
+}
 # Of a directory that is a link, `k0s reset` removes only the link. It is put back, so that the rest is noticed.
 reset_k0s() {
   eval "set -- $RESET_ARGS"
