@@ -34,17 +34,9 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
         "" => Box::pin(all_scenarios(run)).await?,
         "hosted" => Box::pin(hosted(run)).await?,
         "machines" => Box::pin(on_machines(run)).await?,
-        "faults" => with_other_namespaces_left_alone(run, Box::pin(faults(run))).await?,
+        "faults" => with_other_namespaces_left_alone(run, &[], Box::pin(faults(run))).await?,
         "operation" => Box::pin(operation(run)).await?,
-        "killed-operation" => with_other_namespaces_left_alone(run, Box::pin(killed_operation(run))).await?,
-        names => {
-            // One that fails does not end the others.
-            let each = names.split(',').map(async |name| {
-                let result = Box::pin(machines::long_scenario(run, name)).await;
-                result.inspect_err(|error| run.log(&format!("scenario {name} has failed: {error:#}")))
-            });
-            join_all(each).await.into_iter().collect::<Result<()>>()?;
-        }
+        names => long_scenarios(run, &names.split(',').collect::<Vec<_>>()).await?,
     }
     rights::no_manager_lacks_a_right(run)
 }
@@ -62,10 +54,11 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
     });
     // Even idle clusters use so much CPU that the others would be slowed down if these two began earlier.
     let others = Box::pin(async {
-        let hosted = Hosted::comes_up(run).await?;
+        let (hosted, pool) =
+            try_join!(Box::pin(Hosted::comes_up(run)), Box::pin(Operation::hosts(operation)))?;
         let (smallest, operated) = try_join!(
             Box::pin(machines::defaults_that_are_written_out_replace_nothing(defaults)),
-            Box::pin(Operation::comes_up(operation, next))
+            Box::pin(Operation::comes_up(operation, pool, next))
         )?;
         Ok((hosted, smallest, operated))
     });
@@ -80,12 +73,11 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
             try_join!(FaultyManager::start(defaults, |_| ()), FaultyManager::start(operation, |_| ()))?;
         try_join!(smallest.ends(), operated.goes_on_while_a_client_writes_and_a_user_watches())
     });
-    with_other_namespaces_left_alone(run, Box::pin(async { try_join!(ends, other_ends, faults(run)) }))
+    with_other_namespaces_left_alone(run, &[], Box::pin(async { try_join!(ends, other_ends, faults(run)) }))
         .await?;
     if testbed::is_long_run() {
-        with_other_namespaces_left_alone(run, Box::pin(killed_operation(run))).await?;
         for name in machines::LONG {
-            Box::pin(machines::long_scenario(run, name)).await?;
+            long_scenarios(run, &[name]).await?;
         }
     }
     rights::no_manager_has_a_right_that_it_never_uses(run).await
@@ -109,13 +101,22 @@ async fn on_machines(run: &TestRun) -> Result<()> {
 async fn operation(shared: &TestRun) -> Result<()> {
     let (first, next) = e2e::machines::versions_for_repairs()?;
     let run = shared.within("operation", first)?;
-    Operation::comes_up(&run, next).await?.goes_on_while_a_client_writes_and_a_user_watches().await
+    let pool = Operation::hosts(&run).await?;
+    Operation::comes_up(&run, pool, next).await?.goes_on_while_a_client_writes_and_a_user_watches().await
 }
 
-async fn killed_operation(shared: &TestRun) -> Result<()> {
-    let (first, next) = e2e::machines::versions_for_repairs()?;
-    let run = shared.within("killed-operation", first)?;
-    machines::a_killed_manager_repairs_updates_and_replaces_a_control_plane(&run, next).await
+/// Runs them at the same time. One that fails does not end the others.
+async fn long_scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
+    let each = names.iter().map(async |name| {
+        let result = Box::pin(machines::long_scenario(run, name)).await;
+        result.inspect_err(|error| run.log(&format!("scenario {name} has failed: {error:#}")))
+    });
+    let all = async { join_all(each).await.into_iter().collect() };
+    if !names.contains(&machines::KILLED) {
+        return all.await;
+    }
+    let others: Vec<_> = names.iter().copied().filter(|name| *name != machines::KILLED).collect();
+    with_other_namespaces_left_alone(run, &others, Box::pin(all)).await
 }
 
 /// Control planes on machines whose managers fail.
@@ -146,6 +147,7 @@ impl Hosted {
         template::the_pods_of_k0s_are_ready_and_names_resolve(run, &demo).await?;
         let others = async {
             troubles::hosted_clusters_report_their_errors_and_recover(run).await?;
+            machines::until_reactions_are_measured(run).await?;
             let storages = Storages::come_up(run).await?;
             storages.keep_their_data(run).await?;
             Ok(storages)

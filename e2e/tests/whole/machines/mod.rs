@@ -34,14 +34,15 @@ use crate::support::{CONTROL_PLANE, TestRun, WITHOUT_NODES};
 
 pub use defaults::defaults_that_are_written_out_replace_nothing;
 pub use killed_manager::a_manager_that_is_killed_again_and_again_loses_no_member;
-pub use operation::{Operation, a_killed_manager_repairs_updates_and_replaces_a_control_plane};
+pub use operation::Operation;
 pub use stale_cache::a_cache_that_is_behind_causes_no_duplicate_and_keeps_the_finalizer;
 
 /// The name of the Cluster and its control plane, with which the names of all other objects begin.
 const NAME: &str = "metal";
 
 /// The scenarios of the long run. Each has its own hosts, and a namespace of its name.
-pub const LONG: [&str; 9] = [
+pub const LONG: [&str; 10] = [
+    KILLED,
     "updates",
     "rollouts",
     "partitions",
@@ -52,11 +53,18 @@ pub const LONG: [&str; 9] = [
     "single",
     "topology",
 ];
+/// The scenario that has a manager of its own.
+pub const KILLED: &str = "killed-operation";
 
 pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
-    let k0s = if name == "topology" { e2e::machines::old_version()? } else { shared.bed.k0s.clone() };
+    let k0s = match name {
+        "topology" => e2e::machines::old_version()?,
+        KILLED => e2e::machines::versions_for_repairs()?.0,
+        _ => shared.bed.k0s.clone(),
+    };
     let run = &shared.within(name, k0s)?;
     let scenario: LocalBoxFuture<_> = match name {
+        KILLED => Box::pin(operation::a_killed_manager_repairs_updates_and_replaces_a_control_plane(run)),
         "updates" => Box::pin(updates::a_control_plane_is_updated_in_place_twice_while_a_client_writes(run)),
         "rollouts" => Box::pin(rollouts::each_strategy_replaces_all_controllers_and_keeps_the_data(run)),
         "partitions" => Box::pin(partitions::a_rollout_waits_during_partitions_and_ends_afterwards(run)),
@@ -74,12 +82,18 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         }
         _ => {
             bail!(
-                "K0SMOTRON_SCENARIO={name}: use hosted, machines, operation, faults, killed-operation, any of {}, or unset it",
+                "K0SMOTRON_SCENARIO={name}: use hosted, machines, operation, faults, any of {}, or unset it",
                 LONG.join(", ")
             )
         }
     };
     scenario.await
+}
+
+/// The time from a join to the next Machine means nothing while five other control planes start.
+pub async fn until_reactions_are_measured(run: &TestRun) -> Result<()> {
+    let is_complete = |it: &Value| it.is_null() || it["status"]["replicas"].as_u64() >= Some(3);
+    run.until(CONTROL_PLANE, NAME, "it has three Machines", is_complete).await.map(drop)
 }
 
 /// Controllers without kubelets need less CPU.

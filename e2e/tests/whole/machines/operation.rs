@@ -3,6 +3,7 @@
 
 use anyhow::{Result, ensure};
 use e2e::k0s::K0s;
+use e2e::pool::Pool;
 use serde_json::json;
 
 use super::downloads::Downloads;
@@ -19,10 +20,13 @@ pub struct Operation<'a> {
 }
 
 impl<'a> Operation<'a> {
+    /// One host is lost, and a rollout needs a spare one.
+    pub async fn hosts(run: &TestRun) -> Result<Pool> {
+        OnMachines::pool(run, 5, e2e::pool::JOIN_PORT).await
+    }
+
     /// Ends when they are settled.
-    pub async fn comes_up(run: &'a TestRun, next: K0s) -> Result<Self> {
-        // One host is lost, and a rollout needs a spare one.
-        let pool = OnMachines::pool(run, 5, e2e::pool::JOIN_PORT).await?;
+    pub async fn comes_up(run: &'a TestRun, pool: Pool, next: K0s) -> Result<Self> {
         let downloads = Downloads::of(run, &pool, &[&run.bed.k0s, &next]).await?;
         let cluster = OnMachines::without_workers(run, pool, |spec| {
             no_kubelets(spec);
@@ -80,16 +84,15 @@ impl<'a> Operation<'a> {
     }
 }
 
-pub async fn a_killed_manager_repairs_updates_and_replaces_a_control_plane(
-    run: &TestRun,
-    next: K0s,
-) -> Result<()> {
+pub async fn a_killed_manager_repairs_updates_and_replaces_a_control_plane(run: &TestRun) -> Result<()> {
+    let (_, next) = e2e::machines::versions_for_repairs()?;
     let manager = FaultyManager::start(run, |faults| {
         faults.events_do_not_count();
         faults.cut_after_write(2);
     })
     .await?;
-    Box::pin(Operation::comes_up(run, next).await?.goes_on_without_duplicates()).await?;
+    let pool = Operation::hosts(run).await?;
+    Box::pin(Operation::comes_up(run, pool, next).await?.goes_on_without_duplicates()).await?;
     let kills = manager.stop().await?;
     ensure!(kills > 40, "the manager was killed only {kills} times");
     run.log(&format!("{}: the manager was killed {kills} times", run.namespace));

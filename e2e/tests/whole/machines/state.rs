@@ -35,7 +35,9 @@ fn names(objects: &[Value]) -> BTreeSet<&str> {
 fn etcd_and_leases(control_plane: &Value) -> (bool, bool) {
     let spec = &control_plane["spec"]["k0sConfigSpec"];
     let single = spec["args"].as_array().is_some_and(|args| args.iter().any(|arg| arg == "--single"));
-    (!single && spec["k0s"]["spec"]["storage"].is_null(), !single)
+    let storage = &spec["k0s"]["spec"]["storage"];
+    let sqlite = storage["type"] == "kine" && storage["kine"].is_null();
+    (!single && storage.is_null(), !single && !sqlite)
 }
 
 impl OnMachines<'_> {

@@ -213,9 +213,10 @@ async fn arguments(run: &TestRun, except: &[&str]) -> Result<Vec<String>> {
     Ok(args)
 }
 
-/// Runs scenarios while the pod of the manager for control planes handles only the namespace of `run`.
+/// Runs scenarios while the pod of the manager for control planes handles only the namespace of `run` and these.
 pub async fn with_other_namespaces_left_alone<T>(
     run: &TestRun,
+    namespaces: &[&str],
     scenarios: impl Future<Output = Result<T>>,
 ) -> Result<T> {
     let restart_with = async |args: &[String]| {
@@ -229,7 +230,8 @@ pub async fn with_other_namespaces_left_alone<T>(
         scale(run, 1).await
     };
     let shipped = arguments(run, &["--namespace"]).await?;
-    restart_with(&[shipped.clone(), vec![format!("--namespace={}", run.namespace)]].concat()).await?;
+    let only = format!("--namespace={}", [&[run.namespace.as_str()], namespaces].concat().join(","));
+    restart_with(&[shipped.clone(), vec![only]].concat()).await?;
     let result = scenarios.await;
     let restored = restart_with(&shipped).await;
     result.and_then(|result| restored.map(|()| result))
