@@ -1,7 +1,7 @@
 //! Changes of the spec that a running cluster cannot follow.
 
 use api::records::ALLOW_DOWNGRADE;
-use k0s::{ClusterConfig, Storage, UpgradeBlocked, UpgradeFacts};
+use k0s::{ClusterConfig, Storage, UpgradeBlocked, UpgradeFacts, Version};
 use kube::ResourceExt;
 use serde_json::{Value, json};
 
@@ -18,7 +18,13 @@ fn refused_version(observed: &Observed) -> Option<String> {
     let (spec, target) = (&observed.object.spec, &observed.desired.as_ref()?.version);
     observed.joined().find_map(|machine| in_place::other_version(observed, machine))?;
     // Somebody else may have updated the hosts, and the Machines do not say that.
-    let running: Vec<_> = observed.joined().filter_map(|machine| observed.running_version(machine)).collect();
+    let one_stays = observed.joined().any(|machine| !machine.object.is_deleting());
+    let running = observed.joined().filter_map(|machine| {
+        // A deleted Machine that is too old may be held until its replacement has joined.
+        let is_leaving = one_stays && machine.object.is_deleting();
+        observed.running_version(machine).filter(|version| !is_leaving || version >= target)
+    });
+    let running: Vec<_> = running.collect();
     let allowed = observed.object.annotations().get(ALLOW_DOWNGRADE).and_then(|text| text.parse().ok());
     let facts = UpgradeFacts {
         running: &running,
@@ -39,14 +45,18 @@ fn refused_version(observed: &Observed) -> Option<String> {
     })
 }
 
-/// A pre-installed k0s is started whatever its version is. A Machine can be deleted only if a better one stays.
+/// A pre-installed k0s is started whatever its version is. A Machine can be deleted only if a recent one stays.
 fn installed_too_old(observed: &Observed, why: &UpgradeBlocked) -> Option<String> {
     let UpgradeBlocked::VersionSkip { from, to } = why else { return None };
     let runs = |machine| observed.running_version(machine);
     let old =
         observed.joined().find(|it| runs(it).as_ref() == Some(from) && it.version().as_ref() == Some(to))?;
-    let remedy = if observed.joined().any(|it| runs(it).is_some_and(|version| version > *from)) {
-        format!("install {to} on the hosts, and delete that Machine")
+    let is_recent = |it: &OwnMachine| {
+        let version = observed.control_node(it.name()).and_then(|node| node.version.parse::<Version>().ok());
+        !it.object.is_deleting() && version.is_some_and(|version| version.numbers()[1] + 1 >= to.numbers()[1])
+    };
+    let remedy = if observed.joined().any(is_recent) {
+        format!("install {to} on the hosts for new Machines, and delete that Machine")
     } else {
         format!("set spec.version to {from}, and then raise it by one minor version at a time")
     };

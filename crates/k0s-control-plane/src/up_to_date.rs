@@ -27,7 +27,7 @@ pub struct Comparison {
     pub download: bool,
     /// What only a new Machine gets.
     pub others: Vec<String>,
-    /// It was created from the present spec, and differs from it all the same.
+    /// It was created from the present spec, and is outdated all the same.
     pub arrived_outdated: bool,
     /// Its replacement would be outdated at once, too.
     pub repeats: bool,
@@ -74,14 +74,15 @@ pub fn compare(observed: &Observed) -> Vec<Comparison> {
         // An older k0s that was installed before is updated in place, which needs no replacement.
         let is_curable = spec.updates_in_place() && machine.version() == spec.k0s_version();
         let differs = (found.version.is_some() && !is_curable) || found.download || !found.others.is_empty();
-        found.arrived_outdated = differs && machine.annotation(CREATED_FROM) == Some(&source);
-        found.repeats = found.arrived_outdated;
+        let is_of_present_spec = machine.annotation(CREATED_FROM) == Some(&source);
+        found.repeats = differs && is_of_present_spec;
         for (at, why) in rollout_times(observed, machine).into_iter().filter(|(at, _)| *at <= observed.now) {
             found.repeats |= why == EXPIRING
                 && !machine.has(ANNOTATION_CERTIFICATES_EXPIRY)
                 && at.duration_since(machine.created()) < DAY;
             found.others.push(why.to_owned());
         }
+        found.arrived_outdated = found.repeats && is_of_present_spec;
         found
     };
     observed.machines.iter().map(one).collect()

@@ -105,6 +105,12 @@ fn a_replacement_that_has_started_the_former_k0s_is_not_deleted_for_the_next_one
     Arc::make_mut(&mut observed.object).annotations_mut().insert(PAUSE_ROLLOUT.into(), "true".into());
     assert_eq!(plan(&observed).effects, []);
 
+    let mut expiring = with_controllers(3);
+    let spec = &mut Arc::make_mut(&mut expiring.object).spec;
+    spec.replicas = Some(2);
+    spec.rollout = from_value(json!({"before": {"certificatesExpiryDays": 400}})).unwrap();
+    assert_eq!(plan(&expiring).step, "RolloutLoop");
+
     let fewer = after(json!({"replicas": 2, "rollout": {"before": {"certificatesExpiryDays": 400}}}));
     assert_eq!(plan(&fewer).effects.len(), 1, "a user can still scale down");
 }
@@ -117,10 +123,14 @@ fn a_controller_whose_installed_k0s_is_too_old_for_an_update_is_named() {
     let why = crate::refused::impossible_change(&observed).unwrap();
     assert!(why.starts_with("Machine m2 ") && why.contains("delete that Machine"), "{why}");
 
-    let mut alone = with_controllers(1);
-    shown(&mut alone).control_nodes = vec![control_node(0, "v1.34.3+k0s.0")];
-    let why = crate::refused::impossible_change(&alone).unwrap();
-    assert!(why.contains("set spec.version to v1.34.3") && !why.contains("delete"), "{why}");
+    machine(&mut observed, 2).metadata.deletion_timestamp = observed.machines[2].object.creation_timestamp();
+    assert_eq!(crate::refused::impossible_change(&observed), None, "its replacement may be created");
+
+    let mut all_old = with_controllers(2);
+    shown(&mut all_old).control_nodes =
+        vec![control_node(0, "v1.34.3+k0s.0"), control_node(1, "v1.34.4+k0s.0")];
+    let why = crate::refused::impossible_change(&all_old).unwrap();
+    assert!(why.contains("set spec.version to v1.34.") && !why.contains("delete"), "{why}");
 }
 
 #[test]

@@ -57,7 +57,7 @@ async fn r4_the_directory_of_another_kubelet_is_neither_used_nor_removed() {
         (access(&host, host.port), job_of("uid-1", worker("--kubelet-root-dir=/opt/kubelet")));
     assert!(run(&access, &job).await.unwrap_err().message.contains("of another kubelet"));
     clean_up(&access, &undo(&job)).await.unwrap();
-    host.sh("mkdir -p /var/lib/k0s/etcd/member");
+    host.sh("mkdir -p /var/lib/k0s/etcd/member && touch /var/lib/k0s/kubelet.conf");
     run(&access, &Job { force: Some("unmarked".into()), ..job }).await.unwrap_err();
     assert!(host.test("[ -e /opt/kubelet/pki/kubelet.key ]"));
 }

@@ -11,10 +11,10 @@ fi
 [ -s "$H/clean-up.sh" ] && echo "clean-up $H/clean-up.sh"
 [ -d "$W/run" ] && echo "runs $W/run"
 has_database && echo "database $DATA_DIR"
+k=${KUBELET_DIR:-$DATA_DIR/kubelet}
+if holds "$k/pki" || holds "$k/pods"; then echo "kubelet $k"
 # With these credentials k0s would ignore the token, and join the former cluster again.
-if [ -e "$DATA_DIR/kubelet.conf" ]; then echo "kubelet $DATA_DIR"; else
-  k=${KUBELET_DIR:-$DATA_DIR/kubelet}
-  { holds "$k/pki" || holds "$k/pods"; } && echo "kubelet $k"
+elif [ -e "$DATA_DIR/kubelet.conf" ]; then echo "kubelet $DATA_DIR"
 fi
 equal=yes
 while read -r sum path; do
