@@ -119,7 +119,7 @@ fn creation_obstacle(observed: &Observed) -> Option<(Reason, String)> {
             observed.keys.problem.clone().unwrap_or_default(),
         ));
     }
-    if let Some(change) = refused::impossible_change(observed) {
+    if let Some(change) = refused::impossible_for_new_machine(observed) {
         return Some((reconciled::CHANGE_REFUSED, change));
     }
     if let Some(missing) = observed.template.as_ref().err().or(observed.missing.as_ref()) {

@@ -9,32 +9,30 @@ use crate::annotations::{FIXED, SAME_DATABASE};
 use crate::in_place;
 use crate::observe::{Observed, OwnMachine};
 
-/// A change with which a new controller would not fit the running cluster, and the remedy.
+/// A change that the running cluster cannot follow, and the remedy.
 pub fn impossible_change(observed: &Observed) -> Option<String> {
-    refused_version(observed).or_else(|| refused_config(observed))
+    refused_version(observed, &observed.joined().collect::<Vec<_>>()).or_else(|| refused_config(observed))
 }
 
-fn refused_version(observed: &Observed) -> Option<String> {
+/// The same for a new controller. A deleted Machine that is too old does not count, because it may be held until its
+/// replacement has joined.
+pub fn impossible_for_new_machine(observed: &Observed) -> Option<String> {
+    let target = &observed.desired.as_ref()?.version;
+    let mut machines: Vec<_> = observed.joined().collect();
+    if machines.iter().any(|it| !it.object.is_deleting()) {
+        machines
+            .retain(|it| !it.object.is_deleting() || observed.running_version(it).as_ref() >= Some(target));
+    }
+    refused_version(observed, &machines).or_else(|| refused_config(observed))
+}
+
+fn refused_version(observed: &Observed, machines: &[&OwnMachine]) -> Option<String> {
     let (spec, target) = (&observed.object.spec, &observed.desired.as_ref()?.version);
-    observed.joined().find_map(|machine| in_place::other_version(observed, machine))?;
-    // Somebody else may have updated the hosts, and the Machines do not say that.
-    let one_stays = observed.joined().any(|machine| !machine.object.is_deleting());
-    let running = observed.joined().filter_map(|machine| {
-        // A deleted Machine that is too old may be held until its replacement has joined.
-        let is_leaving = one_stays && machine.object.is_deleting();
-        observed.running_version(machine).filter(|version| !is_leaving || version >= target)
-    });
-    let running: Vec<_> = running.collect();
-    let allowed = observed.object.annotations().get(ALLOW_DOWNGRADE).and_then(|text| text.parse().ok());
-    let facts = UpgradeFacts {
-        running: &running,
-        served: &running,
-        target,
-        allow_downgrade: allowed.as_ref(),
-        kubelets: &[],
-    };
-    if let Err(why) = k0s::judge_upgrade(&facts) {
-        return Some(installed_too_old(observed, &why).unwrap_or_else(|| format!("spec.version: {why}")));
+    machines.iter().find_map(|machine| in_place::other_version(observed, machine))?;
+    if let Err(why) = judge(observed, machines, target) {
+        return Some(
+            installed_too_old(observed, machines, &why).unwrap_or_else(|| format!("spec.version: {why}")),
+        );
     }
     let url = spec.k0s_config_spec.host().own_download_url().filter(|url| url.starts_with("oci://"))?;
     spec.updates_in_place().then(|| {
@@ -45,20 +43,36 @@ fn refused_version(observed: &Observed) -> Option<String> {
     })
 }
 
+fn judge(observed: &Observed, machines: &[&OwnMachine], target: &Version) -> Result<(), UpgradeBlocked> {
+    // Somebody else may have updated the hosts, and the Machines do not say that.
+    let running: Vec<_> = machines.iter().filter_map(|machine| observed.running_version(machine)).collect();
+    let allowed = observed.object.annotations().get(ALLOW_DOWNGRADE).and_then(|text| text.parse().ok());
+    k0s::judge_upgrade(&UpgradeFacts {
+        running: &running,
+        served: &running,
+        target,
+        allow_downgrade: allowed.as_ref(),
+        kubelets: &[],
+    })
+}
+
 /// A pre-installed k0s is started whatever its version is. A Machine can be deleted only if a recent one stays.
-fn installed_too_old(observed: &Observed, why: &UpgradeBlocked) -> Option<String> {
+fn installed_too_old(observed: &Observed, machines: &[&OwnMachine], why: &UpgradeBlocked) -> Option<String> {
     let UpgradeBlocked::VersionSkip { from, to } = why else { return None };
-    let runs = |machine| observed.running_version(machine);
-    let old =
-        observed.joined().find(|it| runs(it).as_ref() == Some(from) && it.version().as_ref() == Some(to))?;
+    let is_old = |it: &&&OwnMachine| {
+        observed.running_version(it).as_ref() == Some(from) && it.version().as_ref() == Some(to)
+    };
+    let old = machines.iter().filter(is_old).min_by_key(|it| it.object.is_deleting())?;
     let is_recent = |it: &OwnMachine| {
         let version = observed.control_node(it.name()).and_then(|node| node.version.parse::<Version>().ok());
         !it.object.is_deleting() && version.is_some_and(|version| version.numbers()[1] + 1 >= to.numbers()[1])
     };
-    let remedy = if observed.joined().any(is_recent) {
+    let remedy = if !old.object.is_deleting() && observed.joined().any(is_recent) {
         format!("install {to} on the hosts for new Machines, and delete that Machine")
-    } else {
+    } else if judge(observed, machines, from).is_ok() {
         format!("set spec.version to {from}, and then raise it by one minor version at a time")
+    } else {
+        "update k0s on that host yourself, by one minor version at a time".to_owned()
     };
     let name = old.name();
     Some(format!(

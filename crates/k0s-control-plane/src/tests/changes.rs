@@ -124,7 +124,9 @@ fn a_controller_whose_installed_k0s_is_too_old_for_an_update_is_named() {
     assert!(why.starts_with("Machine m2 ") && why.contains("delete that Machine"), "{why}");
 
     machine(&mut observed, 2).metadata.deletion_timestamp = observed.machines[2].object.creation_timestamp();
-    assert_eq!(crate::refused::impossible_change(&observed), None, "its replacement may be created");
+    assert_eq!(crate::refused::impossible_for_new_machine(&observed), None);
+    let why = crate::refused::impossible_change(&observed).expect("no update in place may include it");
+    assert!(why.contains("on that host yourself"), "{why}");
 
     let mut all_old = with_controllers(2);
     shown(&mut all_old).control_nodes =
