@@ -104,7 +104,9 @@ impl OnMachines<'_> {
                 Some(LOST)
             } else {
                 let in_place = spec["updateStrategy"].as_str().is_none_or(|strategy| strategy == "InPlace");
-                (in_place && machine["spec"]["version"] != spec["version"]).then_some(UPDATED)
+                // A Machine has the number of the build, which the spec may leave out.
+                let is_current = machine["spec"]["version"].as_str()?.starts_with(spec["version"].as_str()?);
+                (in_place && !is_current).then_some(UPDATED)
             }
         };
         let machines = self.controllers().await?;
