@@ -25,9 +25,16 @@ pub async fn lost_hosts_are_replaced_and_a_lost_quorum_is_recovered(run: &TestRu
         run.apply(&this.spare).await?;
         this.until_controllers(3).await?;
         this.keeps_its_data(Box::pin(async {
+            let oldest = this.controllers().await?.swap_remove(0);
             this.users_see_which_machine_is_handled(Box::pin(this.a_destroyed_host_is_replaced())).await?;
             this.samples_were_taken()?;
-            run.until_event(CONTROL_PLANE, NAME, "MachineDeleted", &["lostNodeTimeoutSeconds"]).await?;
+            run.until_event(
+                CONTROL_PLANE,
+                NAME,
+                "MachineDeleted",
+                &[name(&oldest), "lostNodeTimeoutSeconds"],
+            )
+            .await?;
             this.the_steps_in_the_condition_bring_back_a_lost_quorum().await
         }))
         .await?;
