@@ -12,6 +12,9 @@ use crate::k0s::K0s;
 /// The path of k0s on a host.
 pub const K0S: &str = "/usr/local/bin/k0s";
 
+/// The environment variable with the program to which scenarios update.
+const NEXT: &str = "K0S_BINARY_NEXT";
+
 /// The build that follows the one with which the tests begin.
 const NEXT_VERSION: &str = "v1.36.3+k0s.1";
 
@@ -62,28 +65,23 @@ pub(crate) async fn import_images(machine: &Machine, k0s: &K0s) -> Result<()> {
 /// A k0s that stops an etcd member before it removes it: `K0S_BINARY_OLD`, or one that is found as usual. With only
 /// `K0S_BINARY` it is that program, whatever its version.
 pub fn old_version() -> Result<K0s> {
-    match std::env::var_os("K0S_BINARY_OLD").filter(|path| !path.is_empty()) {
-        Some(path) => K0s::given(path.into()),
-        None => K0s::find(STOPS_FIRST),
-    }
+    named_by("K0S_BINARY_OLD").unwrap_or_else(|| K0s::find(STOPS_FIRST))
 }
 
 /// A k0s that removes a dead etcd member at once, and its successor. With `K0S_BINARY` they are that program and
 /// `K0S_BINARY_NEXT`, or the same program again.
 pub fn versions_for_repairs() -> Result<(K0s, K0s)> {
-    let next = std::env::var_os("K0S_BINARY_NEXT").filter(|path| !path.is_empty());
-    let next = next.map_or_else(|| K0s::find(STOPS_FIRST), |path| K0s::given(path.into()))?;
+    let next = named_by(NEXT).unwrap_or_else(|| K0s::find(STOPS_FIRST))?;
     Ok((K0s::find("v1.34.3+k0s.0")?, next))
 }
 
 /// The version for an update: `K0S_BINARY_NEXT`, or the next build of the stand-in; `None` if there is only one
 /// genuine k0s.
 pub fn next_version(k0s: &K0s) -> Result<Option<K0s>> {
-    if let Some(path) = std::env::var_os("K0S_BINARY_NEXT").filter(|path| !path.is_empty()) {
-        return K0s::given(path.into()).map(Some);
-    }
-    if k0s.genuine() {
-        return Ok(None);
-    }
-    K0s::stand_in(NEXT_VERSION).map(Some)
+    named_by(NEXT).or_else(|| (!k0s.genuine()).then(|| K0s::stand_in(NEXT_VERSION))).transpose()
+}
+
+/// The program whose path is in this environment variable.
+fn named_by(variable: &str) -> Option<Result<K0s>> {
+    std::env::var_os(variable).filter(|path| !path.is_empty()).map(|path| K0s::given(path.into()))
 }

@@ -44,7 +44,14 @@ impl Writer {
         let api: Api<ConfigMap> = Api::namespaced(client, "default");
         let there: BTreeSet<String> =
             api.list(&ListParams::default()).await?.iter().map(ResourceExt::name_any).collect();
-        let lost: Vec<_> = acknowledged.difference(&there).collect();
+        let mut lost = Vec::new();
+        // With kine, a list can come from the cache of an API server that has not seen the writes of the others yet.
+        for name in acknowledged.difference(&there) {
+            match api.get_opt(name).await? {
+                Some(_) => eprintln!("{name} exists, but was not listed"),
+                None => lost.push(name),
+            }
+        }
         ensure!(
             lost.is_empty(),
             "{} acknowledged writes are lost: {:?}",

@@ -17,14 +17,14 @@ mod support;
 mod template;
 mod troubles;
 
-use std::time::Duration;
-
 use anyhow::Result;
 use e2e::demo::Demo;
 use futures::future::join_all;
 use machines::{OnMachines, Operation};
+use silence::{an_upgrade_of_the_managers_writes_nothing, settled_clusters_cost_no_request};
 use storage::Storages;
 use support::{FaultyManager, Fleet, TestRun, with_other_namespaces_left_alone};
+use tokio::sync::oneshot;
 use tokio::try_join;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -47,23 +47,34 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
     let (first, next) = e2e::machines::versions_for_repairs()?;
     let (operation, defaults) =
         (&run.within("operation", first)?, &run.within("defaults", run.bed.k0s.clone())?);
-    let on_machines = Box::pin(async {
-        let on_machines = OnMachines::comes_up(run).await?;
-        on_machines.changes().await?;
-        anyhow::Ok(on_machines)
+    let (hosted_is_up, may_begin) = oneshot::channel();
+    let in_default = Box::pin(async {
+        let on_machines = Box::pin(async {
+            let on_machines = OnMachines::comes_up(run).await?;
+            on_machines.changes().await?;
+            anyhow::Ok(on_machines)
+        });
+        let hosted = Box::pin(async {
+            let hosted = Hosted::comes_up(run).await?;
+            let _ = hosted_is_up.send(());
+            Ok(hosted)
+        });
+        let (on_machines, hosted) = try_join!(on_machines, hosted)?;
+        let busy = [operation.namespace.as_str(), &defaults.namespace];
+        on_machines.explain_failure(settled_clusters_cost_no_request(run, &busy)).await?;
+        anyhow::Ok((on_machines, hosted))
     });
-    // Even idle clusters use so much CPU that the others would be slowed down if these two began earlier.
     let others = Box::pin(async {
-        let (hosted, pool) =
-            try_join!(Box::pin(Hosted::comes_up(run)), Box::pin(Operation::hosts(operation)))?;
-        let (smallest, operated) = try_join!(
+        let pool = Operation::hosts(operation).await?;
+        // Even idle clusters use so much CPU that the others would be slowed down if these two began earlier.
+        may_begin.await?;
+        try_join!(
             Box::pin(machines::defaults_that_are_written_out_replace_nothing(defaults)),
             Box::pin(Operation::comes_up(operation, pool, next))
-        )?;
-        Ok((hosted, smallest, operated))
+        )
     });
-    let (on_machines, (hosted, smallest, operated)) = try_join!(on_machines, others)?;
-    on_machines.explain_failure(silence(run)).await?;
+    let ((on_machines, hosted), (smallest, operated)) = try_join!(in_default, others)?;
+    on_machines.explain_failure(an_upgrade_of_the_managers_writes_nothing(run)).await?;
     let ends = Box::pin(async {
         try_join!(on_machines.shrinks(), hosted.delete(run))?;
         try_join!(on_machines.delete(), hosted_etcd(run))
@@ -177,7 +188,6 @@ async fn hosted_etcd(run: &TestRun) -> Result<()> {
 }
 
 async fn silence(run: &TestRun) -> Result<()> {
-    // Longer than all timers of up to a minute.
-    let window = Duration::from_secs(if testbed::is_long_run() { 300 } else { 60 });
-    silence::settled_clusters_cost_no_request_and_an_upgrade_writes_nothing(run, window).await
+    settled_clusters_cost_no_request(run, &[]).await?;
+    an_upgrade_of_the_managers_writes_nothing(run).await
 }

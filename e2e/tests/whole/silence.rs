@@ -1,54 +1,67 @@
 //! Settled clusters cause no requests, and an upgrade of the managers changes nothing (H-22).
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
-use serde_json::Value;
 
 use crate::support::{TestRun, Traffic, costs, differences, settle, upgrade_managers, written};
 
-/// Observes the managers for the duration `window`, and for the same time after an upgrade.
-pub async fn settled_clusters_cost_no_request_and_an_upgrade_writes_nothing(
-    run: &TestRun,
-    window: Duration,
-) -> Result<()> {
-    settle(run).await?;
-    let (before, objects) = (costs()?, written(run).await?);
-    let idle = Traffic::during(run, window).await?;
-    no_requests(run, &idle, &objects).await?;
-    let seconds = window.as_secs();
-    run.log(&format!("{seconds} s without any request of a manager besides watches and leases"));
-    for now in costs()? {
-        let then = before.iter().find(|then| then.pid == now.pid);
-        let then = then.with_context(|| format!("manager {} was restarted", now.mode))?;
-        run.log(&format!(
-            "  {:14} {:5.1} MiB resident, {:4} ms of CPU in {seconds} s",
-            now.mode,
-            f64::from(u32::try_from(now.resident_kib)?) / 1024.0,
-            now.cpu.checked_sub(then.cpu).unwrap_or_default().as_millis()
-        ));
-    }
+/// The time in which a new manager may read what its caches do not contain.
+const FIRST_READS: Duration = Duration::from_secs(20);
+
+/// How long the managers are observed: longer than all timers of up to a minute.
+fn window() -> Duration {
+    Duration::from_secs(if testbed::is_long_run() { 300 } else { 60 })
+}
+
+/// Clusters in the namespaces `busy` may change meanwhile.
+pub async fn settled_clusters_cost_no_request(run: &TestRun, busy: &[&str]) -> Result<()> {
+    settle(run, busy).await?;
+    no_requests(run, window(), busy).await?;
+    run.log(&format!("{:?} without any request of a manager besides watches and leases", window()));
+    Ok(())
+}
+
+pub async fn an_upgrade_of_the_managers_writes_nothing(run: &TestRun) -> Result<()> {
+    settle(run, &[]).await?;
     let objects = written(run).await?;
     let upgrade = Traffic::of(run, async {
         upgrade_managers(run).await?;
-        tokio::time::sleep(window).await;
-        Ok(())
+        tokio::time::sleep(FIRST_READS).await;
+        idle_with_costs(run, window().saturating_sub(FIRST_READS)).await
     })
     .await?;
     ensure!(upgrade.writes().is_empty(), "writes after an upgrade: {:#?}", upgrade.writes());
     let changed = differences(&objects, &written(run).await?);
     ensure!(changed.is_empty(), "an upgrade changed objects: {changed:#?}");
-    run.log(&format!("new managers have taken over and wrote nothing in {seconds} s"));
+    run.log(&format!("new managers have taken over and wrote nothing in {:?}", window()));
     Ok(())
 }
 
-/// Fails if there were requests, and shows which objects have changed.
-async fn no_requests(run: &TestRun, seen: &Traffic, before: &BTreeMap<String, Value>) -> Result<()> {
+async fn idle_with_costs(run: &TestRun, time: Duration) -> Result<()> {
+    let before = costs()?;
+    no_requests(run, time, &[]).await?;
+    for now in costs()? {
+        let then = before.iter().find(|then| then.pid == now.pid);
+        let then = then.with_context(|| format!("manager {} was restarted", now.mode))?;
+        run.log(&format!(
+            "  {:14} {:5.1} MiB resident, {:4} ms of CPU in {time:?}",
+            now.mode,
+            f64::from(u32::try_from(now.resident_kib)?) / 1024.0,
+            now.cpu.checked_sub(then.cpu).unwrap_or_default().as_millis()
+        ));
+    }
+    Ok(())
+}
+
+/// Fails if there are requests, and shows which objects have changed.
+async fn no_requests(run: &TestRun, time: Duration, busy: &[&str]) -> Result<()> {
+    let before = written(run).await?;
+    let seen = Traffic::during(run, time).await?.outside(busy);
     let requests = [seen.writes(), seen.reads()].concat();
     if requests.is_empty() {
         return Ok(());
     }
-    let changed = differences(before, &written(run).await?);
+    let changed = differences(&before, &written(run).await?);
     bail!("requests while idle: {requests:#?}\nobjects that have changed: {changed:#?}");
 }

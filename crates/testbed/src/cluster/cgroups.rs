@@ -1,5 +1,5 @@
-//! The cgroup that contains all pods. By it their processes are found and killed, whatever their parent processes
-//! are.
+//! The cgroup that contains all pods and the API server. By it their processes are found and killed, whatever their
+//! parent processes are.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -9,8 +9,12 @@ use anyhow::{Context, Result, bail};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 
+use crate::process::Process;
+
 /// The name of the cgroup in each hierarchy.
 pub const GROUP: &str = "k0smotron-testbed";
+/// The cgroup in it that the kubelet creates for all pods.
+const PODS: &str = "kubepods";
 
 /// The mount points of all hierarchies of this version.
 fn mounted(version: &str) -> Vec<PathBuf> {
@@ -47,7 +51,22 @@ pub fn create() -> Result<()> {
     weigh(GROUP, 16)
 }
 
-/// Gives a cgroup at the top as much CPU time as so many processes outside of it get. By default it counts as one.
+/// Gives these processes CPU time before the pods get any. Every controller and every test waits for the API server,
+/// which needs seconds for a request if it counts as one process among starting control planes.
+pub fn prefer(processes: &[&Process]) -> Result<()> {
+    let name = format!("{GROUP}/preferred");
+    for root in hierarchies().iter().filter(|root| root.join(GROUP).join("cpu.stat").exists()) {
+        let group = root.join(&name);
+        fs::create_dir_all(&group).with_context(|| group.display().to_string())?;
+        for process in processes {
+            fs::write(group.join("cgroup.procs"), process.pid().to_string())
+                .with_context(|| format!("cannot move {} to {}", process.name(), group.display()))?;
+        }
+    }
+    weigh(&name, 100)
+}
+
+/// Gives a cgroup as much CPU time as so many processes beside it get. By default it counts as one.
 pub fn weigh(group: &str, processes: u32) -> Result<()> {
     for root in hierarchies() {
         for (file, of_one) in [("cpu.shares", 1024), ("cpu.weight", 100)] {
@@ -61,10 +80,10 @@ pub fn weigh(group: &str, processes: u32) -> Result<()> {
     Ok(())
 }
 
-/// Kills all processes of the cgroup.
-pub fn kill_all() {
+/// Kills the processes of all pods.
+pub fn kill_pods() {
     for group in left() {
-        for pid in below(&group).1 {
+        for pid in below(&group.join(PODS)).1 {
             let _ = kill(Pid::from_raw(pid), Signal::SIGKILL);
         }
     }

@@ -41,12 +41,12 @@ pub fn clean(state: &Path) -> Result<()> {
         end_pods(&dir);
     }
     stop("kubelet", 5);
-    // Remaining processes of pods are killed by their cgroup, while containerd still runs and notices it.
+    // The API server, etcd and remaining processes of pods are killed by their cgroup, while containerd still runs and
+    // notices it.
     attempt(cgroups::remove());
     end_shims(&dir);
-    // A database of a test shuts down now that it has no clients. The API server ends before etcd, because it would
-    // hang without it.
-    for name in ["postgres", "kube-proxy", "containerd", "coredns", "kube-apiserver", "etcd"] {
+    // A database of a test shuts down now that it has no clients.
+    for name in ["postgres", "kube-proxy", "containerd", "coredns"] {
         stop(name, 10);
     }
     for process in &mut processes {
@@ -89,7 +89,7 @@ fn end_pods(dir: &Path) {
     // The kubelet still grants a pod that was already being deleted its original grace period. Nobody needs these
     // pods any more, so their processes are killed. They are not restarted, because the pods are being deleted.
     let deleted = delete(&["--wait=false"]);
-    cgroups::kill_all();
+    cgroups::kill_pods();
     if let Err(error) = deleted.and_then(|_| delete(&["--wait", "--timeout=20s"])) {
         // A webhook or a finalizer of a test may prevent the deletion. Killing the processes does not depend on it.
         eprintln!("cluster: the pods could not be deleted: {error:#}");

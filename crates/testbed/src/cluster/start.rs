@@ -71,6 +71,8 @@ pub async fn start(options: ClusterOptions) -> Result<Cluster> {
         None => cluster.agent = Some(InProcessAgent::start(agent::Options::of(&dir))?),
     }
     node_ready(&client, || programs.iter().try_for_each(crate::process::Process::check)).await?;
+    // With version 2, a cgroup has a weight only after the kubelet has enabled the controllers of its parent.
+    cgroups::prefer(&[&etcd, &apiserver])?;
     log("the node is Ready");
     if options.keep.is_some() {
         fs::write(dir.join("kept"), "")?;

@@ -267,7 +267,7 @@ impl Repository {
     }
 }
 
-/// The core provider, with the components file of its release but with our image.
+/// The core provider, with the components file of its release but with our image and a request for CPU.
 fn core_provider(repository: &Path) -> Result<Provider> {
     let version = core_version()?;
     let dir = repository.join("cluster-api").join(&version);
@@ -275,19 +275,22 @@ fn core_provider(repository: &Path) -> Result<Provider> {
     let module = tools::files(Files::ClusterApi)?;
     let mut kustomize = Command::new(tools::path(Tool::Kubectl)?);
     let components = output(kustomize.arg("kustomize").arg(module.join("core/config/default")))?;
-    let components: Vec<String> = components.lines().map(with_our_image).collect();
+    let components: Vec<String> = components.lines().map(adapted).collect();
     fs::write(dir.join("core-components.yaml"), components.join("\n") + "\n")?;
     fs::copy(module.join("metadata.yaml"), dir.join("metadata.yaml"))?;
     Ok(Provider { name: "cluster-api".to_owned(), kind: ProviderKind::Core, version, dir })
 }
 
-fn with_our_image(line: &str) -> String {
+fn adapted(line: &str) -> String {
     let indent = &line[..line.len() - line.trim_start().len()];
     match line.trim_start() {
         image if image.starts_with("image: ") && image.contains("cluster-api") => {
             format!("{indent}image: {CORE_IMAGE}")
         }
-        policy if policy.starts_with("imagePullPolicy: ") => format!("{indent}imagePullPolicy: IfNotPresent"),
+        // Without a request it gets hardly any CPU while control planes start, and each write waits for its webhooks.
+        policy if policy.starts_with("imagePullPolicy: ") => {
+            format!("{indent}imagePullPolicy: IfNotPresent\n{indent}resources: {{requests: {{cpu: 10m}}}}")
+        }
         _ => line.to_owned(),
     }
 }

@@ -2,7 +2,7 @@
 
 use std::os::unix::fs::symlink;
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use e2e::k0s::K0s;
 use e2e::pool::Pool;
 use serde_json::{Value, json};
@@ -25,8 +25,9 @@ impl Downloads {
             let _ = std::fs::remove_file(&file);
             symlink(k0s.binary.canonicalize()?, &file)?;
             // A development build would need ten times as long.
-            let sum = tokio::process::Command::new("sha256sum").arg(file).output().await?.stdout;
-            offered.push((k0s.version.clone(), String::from_utf8(sum)?.chars().take(64).collect()));
+            let sum = tokio::process::Command::new("sha256sum").arg(file).output().await?;
+            ensure!(sum.status.success(), "sha256sum: {}", String::from_utf8_lossy(&sum.stderr));
+            offered.push((k0s.version.clone(), String::from_utf8(sum.stdout)?.chars().take(64).collect()));
         }
         let server = pages::serve_at(pool.balancer.address(), &folder, |_| pages::Behaviour::Answer)?;
         Ok(Self { server, offered })

@@ -39,6 +39,12 @@ impl Traffic {
         Ok(Self { requests: Self::all(run)?.requests.split_off(before) })
     }
 
+    /// Without the requests for objects in these namespaces.
+    pub fn outside(mut self, namespaces: &[&str]) -> Self {
+        self.requests.retain(|entry| !namespaces.contains(&entry.namespace.as_str()));
+        self
+    }
+
     /// A description of each write.
     pub fn writes(&self) -> Vec<String> {
         self.requests.iter().filter(|entry| entry.is_write()).map(Self::describe).collect()
@@ -61,11 +67,11 @@ impl Traffic {
     }
 }
 
-/// Waits until the managers have written nothing for ten seconds.
-pub async fn settle(run: &TestRun) -> Result<()> {
+/// Waits until the managers have written nothing for ten seconds, except in the namespaces `busy`.
+pub async fn settle(run: &TestRun, busy: &[&str]) -> Result<()> {
     let began = Instant::now();
     loop {
-        let quiet = Traffic::during(run, Duration::from_secs(10)).await?;
+        let quiet = Traffic::during(run, Duration::from_secs(10)).await?.outside(busy);
         if quiet.writes().is_empty() {
             return Ok(());
         }
