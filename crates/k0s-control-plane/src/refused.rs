@@ -1,7 +1,7 @@
 //! Changes of the spec that a running cluster cannot follow.
 
 use api::records::ALLOW_DOWNGRADE;
-use k0s::{ClusterConfig, Storage, UpgradeBlocked, UpgradeFacts, Version};
+use k0s::{ClusterConfig, LeaveLevel, Storage, UpgradeBlocked, UpgradeFacts, Version};
 use kube::ResourceExt;
 use serde_json::{Value, json};
 
@@ -59,15 +59,20 @@ fn judge(observed: &Observed, machines: &[&OwnMachine], target: &Version) -> Res
 /// A pre-installed k0s is started whatever its version is. A Machine can be deleted only if a recent one stays.
 fn installed_too_old(observed: &Observed, machines: &[&OwnMachine], why: &UpgradeBlocked) -> Option<String> {
     let UpgradeBlocked::VersionSkip { from, to } = why else { return None };
+    if from > to {
+        return None;
+    }
     let is_old = |it: &&&OwnMachine| {
         observed.running_version(it).as_ref() == Some(from) && it.version().as_ref() == Some(to)
     };
     let old = machines.iter().filter(is_old).min_by_key(|it| it.object.is_deleting())?;
     let is_recent = |it: &OwnMachine| {
         let version = observed.control_node(it.name()).and_then(|node| node.version.parse::<Version>().ok());
-        !it.object.is_deleting() && version.is_some_and(|version| version.numbers()[1] + 1 >= to.numbers()[1])
+        !it.object.is_deleting()
+            && version.is_some_and(|version| version.numbers()[1].saturating_add(1) >= to.numbers()[1])
     };
-    let remedy = if !old.object.is_deleting() && observed.joined().any(is_recent) {
+    let can_leave = observed.joined().count() > 2 || LeaveLevel::of(from) != LeaveLevel::L2;
+    let remedy = if can_leave && !old.object.is_deleting() && observed.joined().any(is_recent) {
         format!("install {to} on the hosts for new Machines, and delete that Machine")
     } else if judge(observed, machines, from).is_ok() {
         format!("set spec.version to {from}, and then raise it by one minor version at a time")

@@ -180,7 +180,7 @@ impl<'a> Members<'a> {
     }
 
     /// Without learners, a controller votes from its request to join on, although it is not shown before it has started.
-    fn hidden_voters(&self) -> usize {
+    pub(crate) fn hidden_voters(&self) -> usize {
         if self.with_role(Role::Voter).all(|one| one.machine.level == LeaveLevel::L3) {
             return 0;
         }

@@ -7,6 +7,7 @@ use crate::facts::{Facts, MachineFact};
 use crate::quorum::Members;
 use crate::scale::{create, is_at_rest, may_delete, missed_least, useless};
 use crate::step::{Cause, Step};
+use crate::update;
 
 /// A rollout waits this long for an outdated controller that is dead. It may only be rebooting or cut off, but it may
 /// also have died of the spec that the user is now correcting.
@@ -28,9 +29,10 @@ pub fn is_due(facts: &Facts, replicas: usize) -> bool {
 /// 1. Rollouts are paused or refused: wait.
 /// 2. An outdated Machine does nothing for the cluster: delete it, so that a corrected spec ends a rollout that is stuck.
 /// 3. A controller does not work, or the Node of an up-to-date one is not Ready: wait.
-/// 4. A replacement has joined: delete an outdated Machine.
-/// 5. A former Machine is still there: wait.
-/// 6. Create a replacement, or delete an outdated Machine first.
+/// 4. A replacement has started an older k0s than the others run: update it, or the rollout would be a downgrade.
+/// 5. A replacement has joined: delete an outdated Machine.
+/// 6. A former Machine is still there: wait.
+/// 7. Create a replacement, or delete an outdated Machine first.
 pub fn next(members: &Members, replicas: usize) -> Result<Step, Cause> {
     let facts = members.facts;
     if let Some(hold) = &facts.hold {
@@ -49,6 +51,13 @@ pub fn next(members: &Members, replicas: usize) -> Result<Step, Cause> {
     members.none_held()?;
     if let Some(new) = members.active().find(|one| !one.machine.outdated && one.machine.node_unready) {
         return Err(Cause::NodeNotReady(new.name()));
+    }
+    let has = |outdated, behind| facts.active().any(|it| (it.outdated, it.behind) == (outdated, behind));
+    if has(false, true)
+        && has(true, false)
+        && let Some(step) = update::next(members)
+    {
+        return Ok(step);
     }
     if has_replacement {
         let victim = missed_least(members, |one| one.machine.outdated)?;

@@ -21,12 +21,9 @@ pub fn next(members: &Members) -> Result<Step, Cause> {
     match members.active().count().cmp(&replicas) {
         _ if rollout::is_due(members.facts, replicas) => rollout::next(members, replicas),
         Ordering::Less => up(members, replicas),
-        // A deletion would only make room for another replacement that is outdated, too.
-        Ordering::Greater
-            if let Some(hold) = &members.facts.hold
-                && members.facts.active().any(|machine| machine.arrived_outdated) =>
-        {
-            Err(hold.clone())
+        Ordering::Greater if let Some(hold) = hold_with_replacement(members.facts, replicas) => {
+            let dead = useless(members, |one| !one.machine.arrived_outdated);
+            dead.map(|one| Step::Delete(one.name())).ok_or_else(|| hold.clone())
         }
         Ordering::Greater => down(members, replicas).map(Step::Delete),
         Ordering::Equal => {
@@ -34,6 +31,15 @@ pub fn next(members: &Members) -> Result<Step, Cause> {
             Ok(abandoned_lease(members).map_or(Step::Settled, Step::DeleteLease))
         }
     }
+}
+
+/// A rollout has stopped at a replacement that is outdated itself. The deletion of a controller that works would only make
+/// room for another such replacement.
+fn hold_with_replacement(facts: &Facts, replicas: usize) -> Option<&Cause> {
+    let is_refused = facts.hold == Some(Cause::ChangeRefused)
+        && facts.active().count() == replicas + 1
+        && facts.active().all(|machine| machine.outdated);
+    facts.hold.as_ref().filter(|_| is_refused || facts.active().any(|machine| machine.arrived_outdated))
 }
 
 /// Fails unless each Machine is a reliable voter.

@@ -40,6 +40,10 @@ fn start(members: &Members) -> Result<Step, Cause> {
         return Err(hold.clone());
     }
     members.is_complete()?;
+    if members.hidden_voters() > 0 {
+        // Beside a member that never started, each restart may cost the quorum.
+        return Err(Cause::Dangling);
+    }
     if let Some(one) = members.with_role(Role::Voter).find(|one| one.machine.paused) {
         return Err(Cause::Paused(one.name()));
     }

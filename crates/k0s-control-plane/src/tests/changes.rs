@@ -133,6 +133,15 @@ fn a_controller_whose_installed_k0s_is_too_old_for_an_update_is_named() {
         vec![control_node(0, "v1.34.3+k0s.0"), control_node(1, "v1.34.4+k0s.0")];
     let why = crate::refused::impossible_change(&all_old).unwrap();
     assert!(why.contains("set spec.version to v1.34.") && !why.contains("delete"), "{why}");
+
+    // This version could not leave an etcd of two members.
+    shown(&mut all_old).control_nodes[0] = control_node(0, "v1.36.2+k0s.0");
+    let why = crate::refused::impossible_change(&all_old).unwrap();
+    assert!(why.contains("on that host yourself"), "{why}");
+
+    shown(&mut all_old).control_nodes[1] = control_node(1, "v1.38.0+k0s.0");
+    let why = crate::refused::impossible_change(&all_old).unwrap();
+    assert!(why.starts_with("spec.version: "), "{why}");
 }
 
 #[test]

@@ -125,3 +125,23 @@ fn with_a_shared_database_an_outdated_machine_is_not_given_up_before_its_lease_w
     shown(&mut facts).leases[0].liveness = k0s::Liveness::Stale;
     assert_eq!(decide(&facts), Step::Replace("m1".into()));
 }
+
+#[test]
+fn a_replacement_with_an_older_k0s_is_updated_before_the_next_machine_is_deleted() {
+    let mut facts = outdated(healthy(L3, 3, 4), 3);
+    facts.machines[3].behind = true;
+    assert_eq!(decide(&facts), Step::StartUpdate(0));
+    facts.machines.iter_mut().for_each(|machine| machine.behind = true);
+    assert_eq!(decide(&facts), Step::Delete("m1".into()));
+}
+
+#[test]
+fn a_rollout_that_has_stopped_at_a_replacement_deletes_only_a_dead_controller() {
+    for (hold, arrived_outdated) in [(Cause::RolloutLoop("m4".into()), true), (Cause::ChangeRefused, false)] {
+        let mut facts = Facts { hold: Some(hold.clone()), ..outdated(healthy(L3, 3, 4), 4) };
+        facts.machines[3].arrived_outdated = arrived_outdated;
+        assert_eq!(decide(&facts), Step::Wait(hold));
+        kill(&mut facts, 1);
+        assert_eq!(decide(&facts), Step::Delete("m2".into()));
+    }
+}

@@ -136,3 +136,10 @@ fn a_drain_that_does_not_end_does_not_keep_a_dead_controller() {
     facts.now += k0s::UPDATE_TIMEOUT;
     assert_eq!(decide(&facts), Step::Remediate("m1".into(), 0));
 }
+
+#[test]
+fn no_controller_restarts_beside_a_member_that_may_vote_and_never_started() {
+    let beside_failed_join = |level| Facts { dangling: vec!["m9".into()], ..behind(healthy(level, 3, 3)) };
+    assert_eq!(decide(&beside_failed_join(L2)), Step::Wait(Cause::Dangling));
+    assert_eq!(decide(&beside_failed_join(L3)), Step::StartUpdate(0));
+}

@@ -80,6 +80,19 @@ async fn a_former_worker_that_has_lost_only_its_service_does_not_join_its_former
 }
 
 #[tokio::test]
+async fn directories_of_pods_that_a_reset_leaves_on_a_disk_do_not_count_unless_a_volume_is_mounted() {
+    let host = Host::start();
+    host.add_k0s();
+    let (access, job) = (access(&host, host.port), job_of("uid-1", worker("")));
+    for dir in ["kubelet", "kubelet/pods/one"] {
+        host.sh(&format!("mkdir -p /var/lib/k0s/{dir} && mount -t tmpfs none /var/lib/k0s/{dir}"));
+    }
+    assert!(run(&access, &job).await.unwrap_err().message.contains("of another kubelet"));
+    host.sh("umount /var/lib/k0s/kubelet/pods/one");
+    run(&access, &job).await.unwrap();
+}
+
+#[tokio::test]
 async fn r4_pods_behind_a_link_are_noticed_and_a_k0s_in_a_container_is_left_alone() {
     let host = Host::start();
     host.add_k0s();
