@@ -15,6 +15,8 @@ use crate::process::Process;
 pub const GROUP: &str = "k0smotron-testbed";
 /// The cgroup in it that the kubelet creates for all pods.
 const PODS: &str = "kubepods";
+/// The one for a test and its children.
+const TEST: &str = "test";
 
 /// The mount points of all hierarchies of this version.
 fn mounted(version: &str) -> Vec<PathBuf> {
@@ -54,16 +56,23 @@ pub fn create() -> Result<()> {
 /// Gives these processes CPU time before the pods get any. Every controller and every test waits for the API server,
 /// which needs seconds for a request if it counts as one process among starting control planes.
 pub fn prefer(processes: &[&Process]) -> Result<()> {
-    let name = format!("{GROUP}/preferred");
+    processes.iter().try_for_each(|process| add("preferred", process.pid(), 100))
+}
+
+/// Gives this process, and those that it starts from now on, as much CPU time as all pods together.
+pub fn join() -> Result<()> {
+    add(TEST, Pid::this().as_raw(), 2)
+}
+
+fn add(name: &str, pid: i32, weight: u32) -> Result<()> {
+    let name = format!("{GROUP}/{name}");
     for root in hierarchies().iter().filter(|root| root.join(GROUP).join("cpu.stat").exists()) {
         let group = root.join(&name);
         fs::create_dir_all(&group).with_context(|| group.display().to_string())?;
-        for process in processes {
-            fs::write(group.join("cgroup.procs"), process.pid().to_string())
-                .with_context(|| format!("cannot move {} to {}", process.name(), group.display()))?;
-        }
+        fs::write(group.join("cgroup.procs"), pid.to_string())
+            .with_context(|| format!("cannot move process {pid} to {}", group.display()))?;
     }
-    weigh(&name, 100)
+    weigh(&name, weight)
 }
 
 /// Gives a cgroup as much CPU time as so many processes beside it get. By default it counts as one.
@@ -89,13 +98,17 @@ pub fn kill_pods() {
     }
 }
 
-/// Kills all processes of the cgroup and removes it.
+/// Kills all processes of the cgroup except those of the test, and removes it.
 pub fn remove() -> Result<()> {
     let start = Instant::now();
     loop {
         let mut busy = false;
         for group in left() {
-            let (groups, pids) = below(&group);
+            for pid in below(&group.join(TEST)).1 {
+                let _ = fs::write(group.with_file_name("cgroup.procs"), pid.to_string());
+            }
+            let (groups, mut pids) = below(&group);
+            pids.retain(|pid| *pid != Pid::this().as_raw());
             for pid in pids {
                 busy = true;
                 let _ = kill(Pid::from_raw(pid), Signal::SIGKILL);

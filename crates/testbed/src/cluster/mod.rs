@@ -129,6 +129,11 @@ impl Cluster {
         self.access(user, groups)?.client().await
     }
 
+    /// Keeps pods and hosts from starving this process. That is for a test that runs controllers itself.
+    pub fn share_cpu_with_this_process(&self) -> Result<()> {
+        cgroups::join()
+    }
+
     /// Runs kubectl as the administrator and returns its standard output; an error contains its standard error.
     pub fn kubectl(&self, args: &[&str]) -> Result<String> {
         run_kubectl(&self.kubeconfig(), args)

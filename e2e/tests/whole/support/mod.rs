@@ -57,6 +57,7 @@ impl TestRun {
             .map_or_else(|| std::env::temp_dir().join("k0smotron-whole"), Into::into);
         let options = BedOptions { state, keep: None, version: k0s::VERSION.into() };
         let bed = Bed::up(options, &progress).await?;
+        bed.cluster.share_cpu_with_this_process()?;
         let client = bed.cluster.client().await?;
         Ok(Self { kubeconfig: bed.cluster.kubeconfig(), bed, client, progress, namespace: "default".into() })
     }
