@@ -117,6 +117,7 @@ impl Controller for ControlPlanes {
     const FIELD_MANAGER: FieldManager = FieldManager::new("k0smotron");
     const FINALIZER: Option<&'static str> = Some(FINALIZER);
     const FAILURE_CONDITION: Option<&'static str> = Some(reconciled::TYPE);
+    const REPORTS_SLOW_STEPS: bool = true;
 
     async fn observe(&self, reconcile: &Reconcile<K0sControlPlane>) -> anyhow::Result<Observed> {
         Box::pin(observe::observe(self, reconcile)).await

@@ -22,7 +22,11 @@ pub fn next(members: &Members) -> Result<Step, Cause> {
         _ if rollout::is_due(members.facts, replicas) => rollout::next(members, replicas),
         Ordering::Less => up(members, replicas),
         Ordering::Greater if let Some(hold) = hold_with_replacement(members.facts, replicas) => {
-            let dead = useless(members, |one| !one.machine.arrived_outdated);
+            let is_given_up = |one: &Controller| {
+                !one.machine.arrived_outdated
+                    && one.machine.is_unhealthy_for(rollout::PATIENCE_WITH_DEAD, members.facts.now)
+            };
+            let dead = useless(members, is_given_up);
             dead.map(|one| Step::Delete(one.name())).ok_or_else(|| hold.clone())
         }
         Ordering::Greater => down(members, replicas).map(Step::Delete),

@@ -18,6 +18,9 @@ use crate::pause;
 use crate::status;
 use crate::writer::{Outdated, Writer};
 
+/// A step usually takes a tenth of this.
+const SLOW: Duration = Duration::from_secs(1);
+
 /// The result of the effects of a plan.
 #[derive(Default)]
 struct Done {
@@ -61,7 +64,8 @@ impl<C: Controller> Driver<C> {
         }
         // A reconcile that has changed something is followed by one that sees the result and writes the status. So
         // there is one write less.
-        if !changed || failed {
+        let is_slow = C::REPORTS_SLOW_STEPS && plan.disruptive && clock::now() > reconcile.now + SLOW;
+        if !changed || failed || is_slow {
             self.write_plan_status(key, entry, &live, &plan, failed, writer).await?;
         }
         // Only the first failure is returned. One that no condition explains needs an event, so it comes first.

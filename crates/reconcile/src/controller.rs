@@ -68,6 +68,9 @@ pub trait Controller: Send + Sync + 'static {
     /// Whether the driver reports a pause in the condition `Paused`, and other obstacles in conditions too. It must not
     /// if the status of this kind belongs to another controller.
     const REPORTS_PAUSE: bool = true;
+    /// Whether the status of a plan describes its step. It is then also written after a slow step that has changed
+    /// something, because several such steps in a row would leave users with a message that is long outdated.
+    const REPORTS_SLOW_STEPS: bool = false;
 
     /// Reads everything that the plan depends on, once, through `reconcile`: from caches, or live before a disruptive
     /// step. That something does not answer is an observation; an error means that no plan is possible.

@@ -1,8 +1,11 @@
 //! Controllers that leave, may not leave, or never join.
 
+use std::time::Duration;
+
 use anyhow::Result;
 use serde_json::json;
 use testbed::ControlPlaneOnly;
+use testbed::faults::{Fault, Rule};
 
 use crate::actor::State::{Asked, Gone, Joining, Left, Voting};
 use crate::objects::{condition, is_deleting};
@@ -15,6 +18,19 @@ async fn no_controller_leaves_at_the_cost_of_the_quorum() -> Result<()> {
     two_controllers_become_one_only_if_their_version_survives_that(&server).await?;
     a_leave_is_withdrawn_when_another_controller_stops_and_that_one_goes_first(&server).await?;
     a_controller_that_dies_while_it_joins_is_named_with_the_command_that_helps(&server).await
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_step_that_is_slow_is_shown_before_the_next_one_has_ended() -> Result<()> {
+    let server = api_server().await?;
+    let mut world = World::new(&server, "slow", 2, "v1.36.3+k0s").await?;
+    world.settles(2).await?;
+    world.age().await?;
+    // The event about the step makes it slow, and the next reconcile waits for the caches.
+    world.faults.fail(Rule::every(Fault::Timeout(Duration::from_millis(1100))).resource("events"));
+    world.faults.delay_watches(Duration::from_secs(4));
+    world.edit(json!({"replicas": 1})).await?;
+    world.says("Reconciled", &["deleting Machine", "fewer replicas"]).await.map(drop)
 }
 
 async fn of_two_deleted_machines_one_stays_until_a_replacement_has_joined(

@@ -140,8 +140,10 @@ fn a_rollout_that_has_stopped_at_a_replacement_deletes_only_a_dead_controller() 
     for (hold, arrived_outdated) in [(Cause::RolloutLoop("m4".into()), true), (Cause::ChangeRefused, false)] {
         let mut facts = Facts { hold: Some(hold.clone()), ..outdated(healthy(L3, 3, 4), 4) };
         facts.machines[3].arrived_outdated = arrived_outdated;
-        assert_eq!(decide(&facts), Step::Wait(hold));
+        assert_eq!(decide(&facts), Step::Wait(hold.clone()));
         kill(&mut facts, 1);
+        assert_eq!(decide(&facts), Step::Wait(hold), "it may be rebooting");
+        facts.now += SignedDuration::from_mins(5);
         assert_eq!(decide(&facts), Step::Delete("m2".into()));
     }
 }

@@ -25,6 +25,7 @@ const JOINING: Phrases = &[
     "Machine {} has not joined yet",
 ];
 const DELETED: Phrases = &[
+    "deleting Machine {}, because",
     "Machine {} leaves after its drain",
     "Machine {} is held",
     "{} to leave etcd",
@@ -36,7 +37,7 @@ const DELETED: Phrases = &[
 ];
 /// Before its k0s restarts, the state of each controller in the Plan is shown.
 const UPDATED: Phrases = &["Machine {} is being updated", "{}: Pending", "{}: Sent", "{}: Downloading"];
-const LOST: Phrases = &["Machine {} does not renew its lease"];
+const LOST: Phrases = &["Machine {} does not renew its lease", "Machine {} has failed"];
 
 /// clusterctl wraps messages, and draws its tree between their lines.
 fn explains(text: &str, handled: &BTreeMap<String, Phrases>) -> bool {
