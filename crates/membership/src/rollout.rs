@@ -29,7 +29,7 @@ pub fn is_due(facts: &Facts, replicas: usize) -> bool {
 /// 1. Rollouts are paused or refused: wait.
 /// 2. An outdated Machine does nothing for the cluster: delete it, so that a corrected spec ends a rollout that is stuck.
 /// 3. A controller does not work, or the Node of an up-to-date one is not Ready: wait.
-/// 4. A replacement has started an older k0s than the others run: update it, or the rollout would be a downgrade.
+/// 4. A replacement runs an older k0s, as a pre-installed one may: update first, or the rollout could be a downgrade.
 /// 5. A replacement has joined: delete an outdated Machine.
 /// 6. A former Machine is still there: wait.
 /// 7. Create a replacement, or delete an outdated Machine first.
@@ -52,9 +52,7 @@ pub fn next(members: &Members, replicas: usize) -> Result<Step, Cause> {
     if let Some(new) = members.active().find(|one| !one.machine.outdated && one.machine.node_unready) {
         return Err(Cause::NodeNotReady(new.name()));
     }
-    let has = |outdated, behind| facts.active().any(|it| (it.outdated, it.behind) == (outdated, behind));
-    if has(false, true)
-        && has(true, false)
+    if facts.active().any(|machine| machine.behind && !machine.outdated)
         && let Some(step) = update::next(members)
     {
         return Ok(step);

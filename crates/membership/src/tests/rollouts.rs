@@ -132,6 +132,8 @@ fn a_replacement_with_an_older_k0s_is_updated_before_the_next_machine_is_deleted
     facts.machines[3].behind = true;
     assert_eq!(decide(&facts), Step::StartUpdate(0));
     facts.machines.iter_mut().for_each(|machine| machine.behind = true);
+    assert_eq!(decide(&facts), Step::StartUpdate(0), "it may be further behind than the others");
+    facts.machines[3].behind = false;
     assert_eq!(decide(&facts), Step::Delete("m1".into()));
 }
 

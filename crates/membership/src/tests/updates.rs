@@ -104,7 +104,7 @@ fn machines_that_a_rollout_is_about_to_replace_are_not_updated() {
     member(&mut facts, 0).joined = Some(false);
     (facts.machines[0].record, facts.machines[0].hook) = (Record::Left, false);
     assert_eq!(decide(&facts), Step::StartUpdate(0));
-    facts.machines[1].outdated = true;
+    facts.machines.iter_mut().for_each(|machine| machine.outdated = true);
     assert_eq!(decide(&facts), Step::Wait(Cause::Deleting("m1".into())));
 }
 
