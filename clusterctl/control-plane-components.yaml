@@ -19,6 +19,7 @@ kind: CustomResourceDefinition
 metadata:
   labels:
     cluster.x-k8s.io/provider: k0sproject-k0smotron
+    cluster.x-k8s.io/v1beta1: v1beta1
     cluster.x-k8s.io/v1beta2: v1beta2
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
@@ -29,6 +30,17 @@ metadata:
     app.kubernetes.io/version: "3.0.0"
   name: k0scontrolplanes.controlplane.cluster.x-k8s.io
 spec:
+  conversion:
+    strategy: Webhook
+    webhook:
+      clientConfig:
+        service:
+          name: k0smotron-webhook-service-control-plane
+          namespace: k0smotron
+          path: /convert
+      conversionReviewVersions:
+      - v1
+      - v1beta1
   group: controlplane.cluster.x-k8s.io
   names:
     categories:
@@ -695,8 +707,9 @@ spec:
                 oldSelf.value().k0sConfigSpec.args)) || (!(self.replicas > 1 &&
                 has(self.k0sConfigSpec.args) && '--single' in self.k0sConfigSpec.args))
             - message: >-
-                updateStrategy must be InPlace with --single, because no other controller can
-                take over the data
+                UpdateStrategy Recreate strategy is not allowed when the cluster is running in
+                single mode; updateStrategy must be InPlace with --single, because no other
+                controller can take over the data
               optionalOldSelf: true
               rule: >-
                 (oldSelf.hasValue() && (oldSelf.value().updateStrategy != 'InPlace' &&
@@ -868,12 +881,847 @@ spec:
         specReplicasPath: .spec.replicas
         statusReplicasPath: .status.replicas
       status: {}
+  - additionalPrinterColumns:
+    - jsonPath: .metadata.labels['cluster\.x-k8s\.io/cluster-name']
+      name: Cluster
+      type: string
+    - jsonPath: .status.ready
+      name: API Server Available
+      type: boolean
+    - jsonPath: .spec.replicas
+      name: Desired
+      priority: 10
+      type: integer
+    - jsonPath: .status.replicas
+      name: Replicas
+      type: integer
+    - jsonPath: .status.readyReplicas
+      name: Ready
+      type: integer
+    - jsonPath: .status.updatedReplicas
+      name: Updated
+      type: integer
+    - jsonPath: .status.unavailableReplicas
+      name: Unavailable
+      type: integer
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    - jsonPath: .spec.version
+      name: Version
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Paused')].status
+      name: Paused
+      priority: 10
+      type: string
+    deprecated: true
+    deprecationWarning: controlplane.cluster.x-k8s.io/v1beta1 K0sControlPlane is deprecated; use v1beta2
+    name: v1beta1
+    schema:
+      openAPIV3Schema:
+        description: "The control plane of a Cluster API Cluster: k0s controllers that run on Machines."
+        properties:
+          apiVersion:
+            description: The version of the schema of this object.
+            type: string
+          kind:
+            description: The kind of this object.
+            type: string
+          metadata:
+            type: object
+          spec:
+            description: Desired state of a control plane on Machines.
+            properties:
+              k0sConfigSpec:
+                description: How k0s is installed and configured on each host.
+                properties:
+                  args:
+                    description: Additional arguments of `k0s install controller`, e.g. `--enable-worker`.
+                    items:
+                      type: string
+                    type: array
+                  customUserDataRef:
+                    description: >-
+                      Secret or ConfigMap with your own user data. It is merged with the generated
+                      one.
+                    properties:
+                      configMapRef:
+                        description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
+                        properties:
+                          key:
+                            description: Key in its data.
+                            type: string
+                          name:
+                            description: Name of the object.
+                            type: string
+                        required:
+                        - name
+                        - key
+                        type: object
+                      secretRef:
+                        description: A key of a Secret in the namespace of the Cluster.
+                        properties:
+                          key:
+                            description: Key in its data.
+                            type: string
+                          name:
+                            description: Name of the object.
+                            type: string
+                        required:
+                        - name
+                        - key
+                        type: object
+                    type: object
+                  downloadSHA256:
+                    additionalProperties:
+                      type: string
+                    description: |-
+                      SHA-256 of the binary for each architecture (`amd64`, `arm64`, `arm`). If any is given, new hosts and updates in
+                      place install only a binary that has the checksum for its architecture.
+                    type: object
+                  downloadURL:
+                    description: |-
+                      URL from which the binary is downloaded (`https`, `http` or `oci`). In the first two, `{version}` stands for the
+                      version and `{arch}` for `amd64`, `arm64` or `arm`. Default: the script at `https://get.k0s.sh` downloads it.
+                    type: string
+                    x-kubernetes-validations:
+                    - message: downloadURL must begin with https://, http:// or oci://
+                      rule: self == '' || self.matches('^(https?|oci)://[^\\s]+$')
+                  failOnCommandError:
+                    description: |-
+                      Whether the bootstrap stops if one of `preStartCommands` and `postStartCommands` fails. Default: true for
+                      RemoteMachines, which show the failure in a condition; false for other hosts.
+                    type: boolean
+                  files:
+                    description: Files that are written to the host before k0s is installed.
+                    items:
+                      description: A file that is written to the host before k0s starts.
+                      properties:
+                        content:
+                          description: Content of the file. Exactly one of `content` and `contentFrom` must be set.
+                          type: string
+                        contentFrom:
+                          description: >-
+                            Secret or ConfigMap with the content. It is read when the bootstrap data is
+                            created.
+                          properties:
+                            configMapRef:
+                              description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
+                              properties:
+                                key:
+                                  description: Key in its data.
+                                  type: string
+                                name:
+                                  description: Name of the object.
+                                  type: string
+                              required:
+                              - name
+                              - key
+                              type: object
+                            secretRef:
+                              description: A key of a Secret in the namespace of the Cluster.
+                              properties:
+                                key:
+                                  description: Key in its data.
+                                  type: string
+                                name:
+                                  description: Name of the object.
+                                  type: string
+                              required:
+                              - name
+                              - key
+                              type: object
+                          type: object
+                        path:
+                          description: Absolute path of the file on the host. Each path can be used once.
+                          type: string
+                        permissions:
+                          description: Permissions as an octal number in quotes, e.g. `"0600"`. Default `"0644"`.
+                          type: string
+                        rendering:
+                          description: |-
+                            Whether expressions in `{{ }}` are left unchanged (`Literal`) or replaced by cloud-init (`Jinja`). Default
+                            `Auto`: as the feature gate `CloudInitVars` says.
+                          enum:
+                          - Auto
+                          - Literal
+                          - Jinja
+                          type: string
+                      type: object
+                      x-kubernetes-validations:
+                      - message: exactly one of content and contentFrom must be given
+                        rule: "has(self.contentFrom) ? (!has(self.content) || self.content == '') : has(self.content)"
+                    type: array
+                  ignition:
+                    description: Settings for type `ignition`.
+                    properties:
+                      additionalConfig:
+                        description: A complete Butane document in YAML. It is merged with the generated one.
+                        type: string
+                      variant:
+                        description: "Butane variant: the operating system of the host."
+                        enum:
+                        - fcos
+                        - flatcar
+                        - openshift
+                        - r4e
+                        - fiot
+                        type: string
+                      version:
+                        description: Butane version, e.g. `1.1.0`.
+                        type: string
+                    required:
+                    - variant
+                    - version
+                    type: object
+                  k0s:
+                    description: "Configuration of k0s: a ClusterConfig, in which `apiVersion` and `kind` may be left out."
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                  k0sInstallDir:
+                    default: /usr/local/bin
+                    description: |-
+                      Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
+                      `/usr/local/bin`.
+                    type: string
+                    x-kubernetes-validations:
+                    - message: k0sInstallDir must be an absolute path without a line break
+                      rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+                  postStartCommands:
+                    description: >-
+                      Commands that run after k0s has been started, in the same way as
+                      `preStartCommands`.
+                    items:
+                      type: string
+                    type: array
+                  preInstalledK0s:
+                    description: "Whether the binary `k0s` is already on the host. Default false: it is downloaded."
+                    type: boolean
+                  preStartCommands:
+                    description: |-
+                      Commands that run before k0s is downloaded. Each runs in its own shell, which starts with the working
+                      directory and the exported variables of the previous one.
+                    items:
+                      type: string
+                    type: array
+                  provisioner:
+                    description: "Format of the bootstrap data. Default: cloud-config for Linux."
+                    properties:
+                      platform:
+                        description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                        enum:
+                        - linux
+                        - windows
+                        type: string
+                      type:
+                        description: >-
+                          Format of the bootstrap data. Default `cloud-config`; the others are not
+                          supported yet.
+                        enum:
+                        - cloud-config
+                        - ignition
+                        - powershell
+                        - powershell-xml
+                        type: string
+                    type: object
+                    x-kubernetes-validations:
+                    - message: >-
+                        provisioner.type powershell and powershell-xml require provisioner.platform
+                        windows
+                      rule: "!has(self.type) || !self.type.startsWith('powershell') || (has(self.platform) && self.platform == 'windows')"
+                  secretMetadata:
+                    description: Labels and annotations of the Secret with the bootstrap data.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: Annotations to set.
+                        type: object
+                      labels:
+                        additionalProperties:
+                          type: string
+                        description: Labels to set.
+                        type: object
+                    type: object
+                  tunneling:
+                    description: >-
+                      A tunnel through which the management cluster reaches the API server. Not
+                      supported yet.
+                    properties:
+                      enabled:
+                        default: false
+                        description: Whether there is a tunnel. Default false; true is not supported yet.
+                        type: boolean
+                      mode:
+                        default: tunnel
+                        description: How clients use the tunnel. Default `tunnel`.
+                        enum:
+                        - tunnel
+                        - proxy
+                        type: string
+                      serverAddress:
+                        description: "Address at which controllers reach the server of the tunnel. Default: that of a node of the management cluster."
+                        type: string
+                      serverNodePort:
+                        default: 31700
+                        description: Node port to which controllers connect. Default 31700.
+                        format: int32
+                        type: integer
+                        x-kubernetes-validations:
+                        - message: serverNodePort must be between 0 and 65535
+                          rule: self >= 0 && self <= 65535
+                      tunnelingNodePort:
+                        default: 31443
+                        description: Node port at which the API server is reached through the tunnel. Default 31443.
+                        format: int32
+                        type: integer
+                        x-kubernetes-validations:
+                        - message: tunnelingNodePort must be between 0 and 65535
+                          rule: self >= 0 && self <= 65535
+                    type: object
+                  useSystemHostname:
+                    default: false
+                    description: >-
+                      Whether the Node gets the name of the host instead of the name of the Machine.
+                      Default false.
+                    type: boolean
+                  workingDir:
+                    description: >-
+                      Directory on the host for the configuration `k0s.yaml` and the join token
+                      `k0s.token`. Default `/etc`.
+                    type: string
+                    x-kubernetes-validations:
+                    - message: workingDir must be an absolute path without a line break
+                      rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+                type: object
+                x-kubernetes-validations:
+                - message: provisioner.type ignition requires the field ignition
+                  optionalOldSelf: true
+                  rule: >-
+                    (oldSelf.hasValue() && (has(oldSelf.value().provisioner) &&
+                    has(oldSelf.value().provisioner.type) && oldSelf.value().provisioner.type == 'ignition' &&
+                    !has(oldSelf.value().ignition))) || !(has(self.provisioner) && has(self.provisioner.type)
+                    && self.provisioner.type == 'ignition' && !has(self.ignition))
+              kubeconfigSecretMetadata:
+                description: Labels and annotations of the Secret with the kubeconfig.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: Annotations to set.
+                    type: object
+                  labels:
+                    additionalProperties:
+                      type: string
+                    description: Labels to set.
+                    type: object
+                type: object
+              machineNaming:
+                description: How the Machines are named.
+                properties:
+                  template:
+                    description: |-
+                      Template of the names of new Machines. It must contain `{{ .random }}`, which becomes five characters, and may
+                      contain `{{ .cluster.name }}` and `{{ .k0sControlPlane.name }}`. A name of more than 63 characters is cut and ends
+                      with the random ones. Default `{{ .k0sControlPlane.name }}-{{ .random }}`.
+                    maxLength: 256
+                    type: string
+                    x-kubernetes-validations:
+                    - message: template must contain {{ .random }}, so that each Machine gets a name of its own
+                      rule: self == '' || self.matches('[{][{] *[.]random *[}][}]')
+                type: object
+              machineTemplate:
+                description: What the Machines are created from.
+                properties:
+                  infrastructureRef:
+                    description: >-
+                      The template of the infrastructure machines, unless `spec.infrastructureRef` is
+                      set.
+                    properties:
+                      apiGroup:
+                        description: "Its API group. Default: the group in `apiVersion`."
+                        type: string
+                      apiVersion:
+                        description: >-
+                          Its API group and a version. The version that is used is the one that fulfils
+                          the contract of Cluster API.
+                        type: string
+                      fieldPath:
+                        description: Has no effect.
+                        type: string
+                      kind:
+                        description: Its kind, e.g. `RemoteMachineTemplate`.
+                        type: string
+                      name:
+                        description: Its name.
+                        type: string
+                      namespace:
+                        description: "Has no effect: the template is in the namespace of the control plane."
+                        type: string
+                      resourceVersion:
+                        description: Has no effect.
+                        type: string
+                      uid:
+                        description: Has no effect.
+                        type: string
+                    type: object
+                    x-kubernetes-map-type: atomic
+                  metadata:
+                    description: >-
+                      Labels and annotations of the Machines, their infrastructure machines and their
+                      K0sControllerConfigs.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: Annotations to set.
+                        type: object
+                      labels:
+                        additionalProperties:
+                          type: string
+                        description: Labels to set.
+                        type: object
+                    type: object
+                  nodeDeletionTimeout:
+                    description: >-
+                      How long the deletion of the Node object is tried, unless
+                      `spec.deletion.nodeDeletionTimeoutSeconds` is set.
+                    type: string
+                    x-kubernetes-validations:
+                    - message: nodeDeletionTimeout must be a duration such as 90s or 10m; 0s means no limit
+                      rule: >-
+                        self == '' || self == '0' ||
+                        self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                  nodeDrainTimeout:
+                    description: >-
+                      How long the Node is drained, e.g. `10m`, unless
+                      `spec.deletion.nodeDrainTimeoutSeconds` is set.
+                    type: string
+                    x-kubernetes-validations:
+                    - message: nodeDrainTimeout must be a duration such as 90s or 10m; 0s means no limit
+                      rule: >-
+                        self == '' || self == '0' ||
+                        self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                  nodeVolumeDetachTimeout:
+                    description: >-
+                      How long its volumes may take to detach, unless
+                      `spec.deletion.nodeVolumeDetachTimeoutSeconds` is set.
+                    type: string
+                    x-kubernetes-validations:
+                    - message: nodeVolumeDetachTimeout must be a duration such as 90s or 10m; 0s means no limit
+                      rule: >-
+                        self == '' || self == '0' ||
+                        self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                  readinessGates:
+                    description: Further conditions that count for the condition `Ready` of a Machine.
+                    items:
+                      description: A condition of a Machine that counts for its condition `Ready`.
+                      properties:
+                        conditionType:
+                          description: The type of the condition.
+                          maxLength: 316
+                          minLength: 1
+                          type: string
+                        polarity:
+                          description: >-
+                            Whether the condition must be true (`Positive`, the default) or false
+                            (`Negative`).
+                          enum:
+                          - Positive
+                          - Negative
+                          type: string
+                      required:
+                      - conditionType
+                      type: object
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - conditionType
+                    x-kubernetes-list-type: map
+                  spec:
+                    description: The spec of the Machines.
+                    properties:
+                      deletion:
+                        description: Time limits for the deletion of a Machine, in seconds.
+                        properties:
+                          nodeDeletionTimeoutSeconds:
+                            description: For deleting the Node object.
+                            format: int32
+                            minimum: 0.0
+                            type: integer
+                          nodeDrainTimeoutSeconds:
+                            description: For draining the Node.
+                            format: int32
+                            minimum: 0.0
+                            type: integer
+                          nodeVolumeDetachTimeoutSeconds:
+                            description: For detaching its volumes.
+                            format: int32
+                            minimum: 0.0
+                            type: integer
+                        type: object
+                      infrastructureRef:
+                        description: The template of the infrastructure machines.
+                        properties:
+                          apiGroup:
+                            description: Its API group, e.g. `infrastructure.cluster.x-k8s.io`.
+                            type: string
+                          kind:
+                            description: Its kind, e.g. `RemoteMachineTemplate`.
+                            type: string
+                          name:
+                            description: Its name.
+                            type: string
+                        required:
+                        - apiGroup
+                        - kind
+                        - name
+                        type: object
+                    type: object
+                  taints:
+                    description: >-
+                      Taints of the Nodes. They require the feature gate `MachineTaintPropagation` of
+                      Cluster API.
+                    items:
+                      description: A taint that Cluster API puts on the Node of a Machine.
+                      properties:
+                        effect:
+                          description: Its effect on pods that do not tolerate it.
+                          enum:
+                          - NoSchedule
+                          - PreferNoSchedule
+                          - NoExecute
+                          type: string
+                        key:
+                          description: The key of the taint.
+                          maxLength: 317
+                          minLength: 1
+                          type: string
+                        propagation:
+                          description: >-
+                            Whether the taint is kept on the Node (`Always`) or added only once
+                            (`OnInitialization`).
+                          enum:
+                          - Always
+                          - OnInitialization
+                          type: string
+                        value:
+                          description: Its value.
+                          maxLength: 63
+                          minLength: 1
+                          type: string
+                      required:
+                      - key
+                      - effect
+                      - propagation
+                      type: object
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - key
+                    - effect
+                    x-kubernetes-list-type: map
+                type: object
+                x-kubernetes-validations:
+                - message: >-
+                    machineTemplate.spec.infrastructureRef is required; name a template of
+                    infrastructure machines, such as a RemoteMachineTemplate
+                  rule: >-
+                    has(self.infrastructureRef) || (has(self.spec) &&
+                    has(self.spec.infrastructureRef))
+              remediation:
+                description: Limits for the replacement of unhealthy Machines.
+                properties:
+                  lostNodeTimeoutSeconds:
+                    description: |-
+                      Seconds after which a controller whose lease has expired is replaced without a MachineHealthCheck. If it is set,
+                      so is one that has not joined a running cluster within 20 minutes. Default: never.
+                    format: int32
+                    minimum: 30.0
+                    type: integer
+                  maxRetry:
+                    description: "How often a replacement that fails is replaced in turn. Default: no limit."
+                    format: int32
+                    minimum: 0.0
+                    type: integer
+                  minHealthyPeriodSeconds:
+                    description: >-
+                      Seconds after which the failure of a replacement no longer counts as a retry.
+                      Default 3600.
+                    format: int32
+                    minimum: 0.0
+                    type: integer
+                  retryPeriodSeconds:
+                    description: Seconds between such retries. Default 0.
+                    format: int32
+                    minimum: 0.0
+                    type: integer
+                type: object
+              replicas:
+                default: 1
+                description: |-
+                  Number of controllers. Default 1. With etcd, use an odd number: an even one survives no more failures than the
+                  odd one below it.
+                format: int32
+                type: integer
+                x-kubernetes-validations:
+                - message: replicas must be at least 1; to remove the control plane, delete the Cluster
+                  rule: self >= 1
+              restore:
+                description: A backup from which the first controller starts. Not supported yet.
+                properties:
+                  snapshot:
+                    description: The snapshot that is restored.
+                    type: string
+                type: object
+              rollout:
+                description: Further causes for replacing Machines.
+                properties:
+                  after:
+                    description: Machines that are older than this time are replaced once it has passed.
+                    format: date-time
+                    type: string
+                  before:
+                    description: Machines are replaced before something expires.
+                    properties:
+                      certificatesExpiryDays:
+                        description: |-
+                          So many days before their certificates expire. That is their lifetime after the creation of the Machine, unless
+                          it has the annotation `machine.cluster.x-k8s.io/certificates-expiry`.
+                        format: int32
+                        minimum: 7.0
+                        type: integer
+                    type: object
+                  includeNodeLocalConfig:
+                    description: |-
+                      Whether a change of the part of the k0s configuration that k0s reads at its start replaces Machines. Default
+                      false.
+                    type: boolean
+                  includeReferencedContent:
+                    description: |-
+                      Whether a change of a Secret or ConfigMap in `contentFrom` replaces Machines. Default false; true is not supported
+                      yet.
+                    type: boolean
+                type: object
+              updateStrategy:
+                default: InPlace
+                description: |-
+                  How existing controllers are updated. Default `InPlace`, which changes only the version on the same hosts and
+                  otherwise acts like `Recreate`. So does `RecreateDeleteFirst` with fewer than three replicas.
+                enum:
+                - InPlace
+                - Recreate
+                - RecreateDeleteFirst
+                type: string
+              version:
+                description: >-
+                  Version of k0s, e.g. `v1.36.3+k0s.0`. Required. Without a suffix, `+k0s.0` is
+                  used.
+                type: string
+                x-kubernetes-validations:
+                - message: version must look like v1.34.1+k0s.0
+                  rule: >-
+                    self.matches('^v?[0-9]+\\.[0-9]+\\.[0-9]+(-[0-9A-Za-z.]+)?([-+]k0s(\\.[0-9]+)?)?$')
+            required:
+            - k0sConfigSpec
+            - machineTemplate
+            type: object
+            x-kubernetes-validations:
+            - message: version is required; set it to a version of k0s such as v1.34.1+k0s.0
+              optionalOldSelf: true
+              rule: >-
+                (oldSelf.hasValue() && (!has(oldSelf.value().version))) ||
+                (!(!has(self.version)))
+            - message: >-
+                replicas must be 1 with --single, because no other controller can join; use
+                --enable-worker --no-taints instead
+              optionalOldSelf: true
+              rule: >-
+                (oldSelf.hasValue() && (oldSelf.value().replicas > 1 &&
+                has(self.k0sConfigSpec.args) && has(oldSelf.value().k0sConfigSpec.args) && self.k0sConfigSpec.args ==
+                oldSelf.value().k0sConfigSpec.args)) || (!(self.replicas > 1 &&
+                has(self.k0sConfigSpec.args) && '--single' in self.k0sConfigSpec.args))
+            - message: >-
+                UpdateStrategy Recreate strategy is not allowed when the cluster is running in
+                single mode; updateStrategy must be InPlace with --single, because no other
+                controller can take over the data
+              optionalOldSelf: true
+              rule: >-
+                (oldSelf.hasValue() && (oldSelf.value().updateStrategy != 'InPlace' &&
+                has(self.k0sConfigSpec.args) && has(oldSelf.value().k0sConfigSpec.args) &&
+                self.k0sConfigSpec.args == oldSelf.value().k0sConfigSpec.args)) || (!(self.updateStrategy !=
+                'InPlace' && has(self.k0sConfigSpec.args) && '--single' in self.k0sConfigSpec.args))
+            - message: >-
+                k0sConfigSpec.provisioner.platform must not be windows, where k0s runs only as
+                a worker; use linux
+              optionalOldSelf: true
+              rule: >-
+                (oldSelf.hasValue() && (has(oldSelf.value().k0sConfigSpec.provisioner) &&
+                has(oldSelf.value().k0sConfigSpec.provisioner.platform) &&
+                oldSelf.value().k0sConfigSpec.provisioner.platform == 'windows')) || (!(has(self.k0sConfigSpec.provisioner)
+                && has(self.k0sConfigSpec.provisioner.platform) &&
+                self.k0sConfigSpec.provisioner.platform == 'windows'))
+          status:
+            default:
+              initialization:
+                controlPlaneInitialized: false
+              version: ""
+              initialized: false
+              ready: false
+            description: Observed state of a K0sControlPlane.
+            properties:
+              availableReplicas:
+                description: Number of Machines that are Available.
+                format: int32
+                type: integer
+              conditions:
+                description: Conditions of the control plane.
+                items:
+                  description: >-
+                    Condition contains details for one aspect of the current state of this API
+                    Resource.
+                  properties:
+                    lastTransitionTime:
+                      format: date-time
+                      type: string
+                    message:
+                      maxLength: 32768
+                      type: string
+                    observedGeneration:
+                      format: int64
+                      minimum: 0.0
+                      type: integer
+                    reason:
+                      maxLength: 1024
+                      minLength: 1
+                      pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
+                      type: string
+                    status:
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
+                      type: string
+                    type:
+                      maxLength: 316
+                      pattern: >-
+                        ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                type: array
+              dynamicConfig:
+                description: The part of the k0s configuration that was applied in the running cluster.
+                properties:
+                  childUID:
+                    description: UID of the namespace `kube-system` of the cluster in which it was applied.
+                    type: string
+                  digest:
+                    description: Digest of the configuration that was applied.
+                    type: string
+                required:
+                - digest
+                type: object
+              externalManagedControlPlane:
+                description: >-
+                  Whether the controllers run without a kubelet, so that their Machines have no
+                  Nodes.
+                type: boolean
+              initialization:
+                description: Steps of the initial provisioning that are complete.
+                properties:
+                  controlPlaneInitialized:
+                    description: The API has answered and its endpoint is known. Stays true from then on.
+                    type: boolean
+                type: object
+              initialized:
+                description: The same as `initialization.controlPlaneInitialized`.
+                type: boolean
+              lastRemediation:
+                description: The latest replacement of an unhealthy Machine, as long as its successor exists.
+                properties:
+                  machine:
+                    default: ""
+                    description: The name of the unhealthy Machine.
+                    type: string
+                  retryCount:
+                    default: 0
+                    description: How many replacements had failed in a row by then.
+                    format: int32
+                    type: integer
+                  time:
+                    description: When it was deleted.
+                    format: date-time
+                    type: string
+                type: object
+              observedGeneration:
+                description: The `metadata.generation` of the spec that this status is based on.
+                format: int64
+                type: integer
+              ready:
+                description: Whether a replica is ready.
+                type: boolean
+              readyReplicas:
+                description: Number of Machines that are Ready.
+                format: int32
+                type: integer
+              replicas:
+                description: Number of Machines, including those that are being deleted.
+                format: int32
+                type: integer
+              selector:
+                description: Label selector of the Machines, as a string.
+                type: string
+              unavailableReplicas:
+                description: Number of replicas that are not available.
+                format: int32
+                type: integer
+              updatedReplicas:
+                description: Number of Machines that match the spec.
+                format: int32
+                type: integer
+              version:
+                description: Lowest version of the Machines, in the notation of `spec.version`.
+                type: string
+              versions:
+                description: Versions of the Machines, oldest first.
+                items:
+                  description: A version of Kubernetes, and how many replicas run it.
+                  properties:
+                    replicas:
+                      description: How many replicas run it.
+                      format: int32
+                      type: integer
+                    version:
+                      description: The version, in the notation of `spec.version`.
+                      type: string
+                  required:
+                  - version
+                  - replicas
+                  type: object
+                type: array
+            type: object
+        type: object
+    served: true
+    storage: false
+    subresources:
+      scale:
+        labelSelectorPath: .status.selector
+        specReplicasPath: .spec.replicas
+        statusReplicasPath: .status.replicas
+      status: {}
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   labels:
     cluster.x-k8s.io/provider: k0sproject-k0smotron
+    cluster.x-k8s.io/v1beta1: v1beta1
     cluster.x-k8s.io/v1beta2: v1beta2
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
@@ -884,6 +1732,17 @@ metadata:
     app.kubernetes.io/version: "3.0.0"
   name: k0scontrolplanetemplates.controlplane.cluster.x-k8s.io
 spec:
+  conversion:
+    strategy: Webhook
+    webhook:
+      clientConfig:
+        service:
+          name: k0smotron-webhook-service-control-plane
+          namespace: k0smotron
+          path: /convert
+      conversionReviewVersions:
+      - v1
+      - v1beta1
   group: controlplane.cluster.x-k8s.io
   names:
     categories:
@@ -1448,12 +2307,574 @@ spec:
     storage: true
     subresources:
       status: {}
+  - additionalPrinterColumns:
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    deprecated: true
+    deprecationWarning: >-
+      controlplane.cluster.x-k8s.io/v1beta1 K0sControlPlaneTemplate is deprecated;
+      use v1beta2
+    name: v1beta1
+    schema:
+      openAPIV3Schema:
+        description: Template for the K0sControlPlanes of a ClusterClass.
+        properties:
+          apiVersion:
+            description: The version of the schema of this object.
+            type: string
+          kind:
+            description: The kind of this object.
+            type: string
+          metadata:
+            type: object
+          spec:
+            description: Spec of a template.
+            properties:
+              template:
+                description: Template for each K0sControlPlane.
+                properties:
+                  metadata:
+                    description: Labels and annotations of the K0sControlPlanes.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: Annotations of the objects.
+                        type: object
+                      finalizers:
+                        description: Finalizers of the objects.
+                        items:
+                          type: string
+                        type: array
+                      labels:
+                        additionalProperties:
+                          type: string
+                        description: Labels of the objects.
+                        type: object
+                      name:
+                        description: Has no effect, because Cluster API chooses the name.
+                        type: string
+                      namespace:
+                        description: "Has no effect: the objects are in the namespace of their Cluster."
+                        type: string
+                    type: object
+                  spec:
+                    description: Their spec.
+                    properties:
+                      k0sConfigSpec:
+                        description: How k0s is installed and configured on each host.
+                        properties:
+                          args:
+                            description: Additional arguments of `k0s install controller`, e.g. `--enable-worker`.
+                            items:
+                              type: string
+                            type: array
+                          customUserDataRef:
+                            description: >-
+                              Secret or ConfigMap with your own user data. It is merged with the generated
+                              one.
+                            properties:
+                              configMapRef:
+                                description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
+                                properties:
+                                  key:
+                                    description: Key in its data.
+                                    type: string
+                                  name:
+                                    description: Name of the object.
+                                    type: string
+                                required:
+                                - name
+                                - key
+                                type: object
+                              secretRef:
+                                description: A key of a Secret in the namespace of the Cluster.
+                                properties:
+                                  key:
+                                    description: Key in its data.
+                                    type: string
+                                  name:
+                                    description: Name of the object.
+                                    type: string
+                                required:
+                                - name
+                                - key
+                                type: object
+                            type: object
+                          downloadSHA256:
+                            additionalProperties:
+                              type: string
+                            description: |-
+                              SHA-256 of the binary for each architecture (`amd64`, `arm64`, `arm`). If any is given, new hosts and updates in
+                              place install only a binary that has the checksum for its architecture.
+                            type: object
+                          downloadURL:
+                            description: |-
+                              URL from which the binary is downloaded (`https`, `http` or `oci`). In the first two, `{version}` stands for the
+                              version and `{arch}` for `amd64`, `arm64` or `arm`. Default: the script at `https://get.k0s.sh` downloads it.
+                            type: string
+                            x-kubernetes-validations:
+                            - message: downloadURL must begin with https://, http:// or oci://
+                              rule: self == '' || self.matches('^(https?|oci)://[^\\s]+$')
+                          failOnCommandError:
+                            description: |-
+                              Whether the bootstrap stops if one of `preStartCommands` and `postStartCommands` fails. Default: true for
+                              RemoteMachines, which show the failure in a condition; false for other hosts.
+                            type: boolean
+                          files:
+                            description: Files that are written to the host before k0s is installed.
+                            items:
+                              description: A file that is written to the host before k0s starts.
+                              properties:
+                                content:
+                                  description: Content of the file. Exactly one of `content` and `contentFrom` must be set.
+                                  type: string
+                                contentFrom:
+                                  description: >-
+                                    Secret or ConfigMap with the content. It is read when the bootstrap data is
+                                    created.
+                                  properties:
+                                    configMapRef:
+                                      description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
+                                      properties:
+                                        key:
+                                          description: Key in its data.
+                                          type: string
+                                        name:
+                                          description: Name of the object.
+                                          type: string
+                                      required:
+                                      - name
+                                      - key
+                                      type: object
+                                    secretRef:
+                                      description: A key of a Secret in the namespace of the Cluster.
+                                      properties:
+                                        key:
+                                          description: Key in its data.
+                                          type: string
+                                        name:
+                                          description: Name of the object.
+                                          type: string
+                                      required:
+                                      - name
+                                      - key
+                                      type: object
+                                  type: object
+                                path:
+                                  description: Absolute path of the file on the host. Each path can be used once.
+                                  type: string
+                                permissions:
+                                  description: Permissions as an octal number in quotes, e.g. `"0600"`. Default `"0644"`.
+                                  type: string
+                                rendering:
+                                  description: |-
+                                    Whether expressions in `{{ }}` are left unchanged (`Literal`) or replaced by cloud-init (`Jinja`). Default
+                                    `Auto`: as the feature gate `CloudInitVars` says.
+                                  enum:
+                                  - Auto
+                                  - Literal
+                                  - Jinja
+                                  type: string
+                              type: object
+                              x-kubernetes-validations:
+                              - message: exactly one of content and contentFrom must be given
+                                rule: "has(self.contentFrom) ? (!has(self.content) || self.content == '') : has(self.content)"
+                            type: array
+                          ignition:
+                            description: Settings for type `ignition`.
+                            properties:
+                              additionalConfig:
+                                description: A complete Butane document in YAML. It is merged with the generated one.
+                                type: string
+                              variant:
+                                description: "Butane variant: the operating system of the host."
+                                enum:
+                                - fcos
+                                - flatcar
+                                - openshift
+                                - r4e
+                                - fiot
+                                type: string
+                              version:
+                                description: Butane version, e.g. `1.1.0`.
+                                type: string
+                            required:
+                            - variant
+                            - version
+                            type: object
+                          k0s:
+                            description: "Configuration of k0s: a ClusterConfig, in which `apiVersion` and `kind` may be left out."
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          k0sInstallDir:
+                            default: /usr/local/bin
+                            description: |-
+                              Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
+                              `/usr/local/bin`.
+                            type: string
+                            x-kubernetes-validations:
+                            - message: k0sInstallDir must be an absolute path without a line break
+                              rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+                          postStartCommands:
+                            description: >-
+                              Commands that run after k0s has been started, in the same way as
+                              `preStartCommands`.
+                            items:
+                              type: string
+                            type: array
+                          preInstalledK0s:
+                            description: "Whether the binary `k0s` is already on the host. Default false: it is downloaded."
+                            type: boolean
+                          preStartCommands:
+                            description: |-
+                              Commands that run before k0s is downloaded. Each runs in its own shell, which starts with the working
+                              directory and the exported variables of the previous one.
+                            items:
+                              type: string
+                            type: array
+                          provisioner:
+                            description: "Format of the bootstrap data. Default: cloud-config for Linux."
+                            properties:
+                              platform:
+                                description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                                enum:
+                                - linux
+                                - windows
+                                type: string
+                              type:
+                                description: >-
+                                  Format of the bootstrap data. Default `cloud-config`; the others are not
+                                  supported yet.
+                                enum:
+                                - cloud-config
+                                - ignition
+                                - powershell
+                                - powershell-xml
+                                type: string
+                            type: object
+                            x-kubernetes-validations:
+                            - message: >-
+                                provisioner.type powershell and powershell-xml require provisioner.platform
+                                windows
+                              rule: "!has(self.type) || !self.type.startsWith('powershell') || (has(self.platform) && self.platform == 'windows')"
+                          secretMetadata:
+                            description: Labels and annotations of the Secret with the bootstrap data.
+                            properties:
+                              annotations:
+                                additionalProperties:
+                                  type: string
+                                description: Annotations to set.
+                                type: object
+                              labels:
+                                additionalProperties:
+                                  type: string
+                                description: Labels to set.
+                                type: object
+                            type: object
+                          tunneling:
+                            description: >-
+                              A tunnel through which the management cluster reaches the API server. Not
+                              supported yet.
+                            properties:
+                              enabled:
+                                default: false
+                                description: Whether there is a tunnel. Default false; true is not supported yet.
+                                type: boolean
+                              mode:
+                                default: tunnel
+                                description: How clients use the tunnel. Default `tunnel`.
+                                enum:
+                                - tunnel
+                                - proxy
+                                type: string
+                              serverAddress:
+                                description: "Address at which controllers reach the server of the tunnel. Default: that of a node of the management cluster."
+                                type: string
+                              serverNodePort:
+                                default: 31700
+                                description: Node port to which controllers connect. Default 31700.
+                                format: int32
+                                type: integer
+                                x-kubernetes-validations:
+                                - message: serverNodePort must be between 0 and 65535
+                                  rule: self >= 0 && self <= 65535
+                              tunnelingNodePort:
+                                default: 31443
+                                description: Node port at which the API server is reached through the tunnel. Default 31443.
+                                format: int32
+                                type: integer
+                                x-kubernetes-validations:
+                                - message: tunnelingNodePort must be between 0 and 65535
+                                  rule: self >= 0 && self <= 65535
+                            type: object
+                          useSystemHostname:
+                            default: false
+                            description: >-
+                              Whether the Node gets the name of the host instead of the name of the Machine.
+                              Default false.
+                            type: boolean
+                          workingDir:
+                            description: >-
+                              Directory on the host for the configuration `k0s.yaml` and the join token
+                              `k0s.token`. Default `/etc`.
+                            type: string
+                            x-kubernetes-validations:
+                            - message: workingDir must be an absolute path without a line break
+                              rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+                        type: object
+                        x-kubernetes-validations:
+                        - message: provisioner.type ignition requires the field ignition
+                          optionalOldSelf: true
+                          rule: >-
+                            (oldSelf.hasValue() && (has(oldSelf.value().provisioner) &&
+                            has(oldSelf.value().provisioner.type) && oldSelf.value().provisioner.type == 'ignition' &&
+                            !has(oldSelf.value().ignition))) || !(has(self.provisioner) && has(self.provisioner.type)
+                            && self.provisioner.type == 'ignition' && !has(self.ignition))
+                      machineNaming:
+                        description: How the Machines are named.
+                        properties:
+                          template:
+                            description: |-
+                              Template of the names of new Machines. It must contain `{{ .random }}`, which becomes five characters, and may
+                              contain `{{ .cluster.name }}` and `{{ .k0sControlPlane.name }}`. A name of more than 63 characters is cut and ends
+                              with the random ones. Default `{{ .k0sControlPlane.name }}-{{ .random }}`.
+                            maxLength: 256
+                            type: string
+                            x-kubernetes-validations:
+                            - message: template must contain {{ .random }}, so that each Machine gets a name of its own
+                              rule: self == '' || self.matches('[{][{] *[.]random *[}][}]')
+                        type: object
+                      machineTemplate:
+                        description: Metadata and settings of the Machines.
+                        properties:
+                          metadata:
+                            description: >-
+                              Labels and annotations of the Machines, their infrastructure machines and their
+                              K0sControllerConfigs.
+                            properties:
+                              annotations:
+                                additionalProperties:
+                                  type: string
+                                description: Annotations to set.
+                                type: object
+                              labels:
+                                additionalProperties:
+                                  type: string
+                                description: Labels to set.
+                                type: object
+                            type: object
+                          nodeDeletionTimeout:
+                            description: >-
+                              How long the deletion of the Node object is tried, unless
+                              `spec.deletion.nodeDeletionTimeoutSeconds` is set.
+                            type: string
+                            x-kubernetes-validations:
+                            - message: nodeDeletionTimeout must be a duration such as 90s or 10m; 0s means no limit
+                              rule: >-
+                                self == '' || self == '0' ||
+                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                          nodeDrainTimeout:
+                            description: >-
+                              How long the Node is drained, e.g. `10m`, unless
+                              `spec.deletion.nodeDrainTimeoutSeconds` is set.
+                            type: string
+                            x-kubernetes-validations:
+                            - message: nodeDrainTimeout must be a duration such as 90s or 10m; 0s means no limit
+                              rule: >-
+                                self == '' || self == '0' ||
+                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                          nodeVolumeDetachTimeout:
+                            description: >-
+                              How long its volumes may take to detach, unless
+                              `spec.deletion.nodeVolumeDetachTimeoutSeconds` is set.
+                            type: string
+                            x-kubernetes-validations:
+                            - message: nodeVolumeDetachTimeout must be a duration such as 90s or 10m; 0s means no limit
+                              rule: >-
+                                self == '' || self == '0' ||
+                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                          readinessGates:
+                            description: Further conditions that count for the condition `Ready` of a Machine.
+                            items:
+                              description: A condition of a Machine that counts for its condition `Ready`.
+                              properties:
+                                conditionType:
+                                  description: The type of the condition.
+                                  maxLength: 316
+                                  minLength: 1
+                                  type: string
+                                polarity:
+                                  description: >-
+                                    Whether the condition must be true (`Positive`, the default) or false
+                                    (`Negative`).
+                                  enum:
+                                  - Positive
+                                  - Negative
+                                  type: string
+                              required:
+                              - conditionType
+                              type: object
+                            maxItems: 32
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - conditionType
+                            x-kubernetes-list-type: map
+                          spec:
+                            description: The spec of the Machines.
+                            properties:
+                              deletion:
+                                description: Time limits for the deletion of a Machine, in seconds.
+                                properties:
+                                  nodeDeletionTimeoutSeconds:
+                                    description: For deleting the Node object.
+                                    format: int32
+                                    minimum: 0.0
+                                    type: integer
+                                  nodeDrainTimeoutSeconds:
+                                    description: For draining the Node.
+                                    format: int32
+                                    minimum: 0.0
+                                    type: integer
+                                  nodeVolumeDetachTimeoutSeconds:
+                                    description: For detaching its volumes.
+                                    format: int32
+                                    minimum: 0.0
+                                    type: integer
+                                type: object
+                            type: object
+                          taints:
+                            description: >-
+                              Taints of the Nodes. They require the feature gate `MachineTaintPropagation` of
+                              Cluster API.
+                            items:
+                              description: A taint that Cluster API puts on the Node of a Machine.
+                              properties:
+                                effect:
+                                  description: Its effect on pods that do not tolerate it.
+                                  enum:
+                                  - NoSchedule
+                                  - PreferNoSchedule
+                                  - NoExecute
+                                  type: string
+                                key:
+                                  description: The key of the taint.
+                                  maxLength: 317
+                                  minLength: 1
+                                  type: string
+                                propagation:
+                                  description: >-
+                                    Whether the taint is kept on the Node (`Always`) or added only once
+                                    (`OnInitialization`).
+                                  enum:
+                                  - Always
+                                  - OnInitialization
+                                  type: string
+                                value:
+                                  description: Its value.
+                                  maxLength: 63
+                                  minLength: 1
+                                  type: string
+                              required:
+                              - key
+                              - effect
+                              - propagation
+                              type: object
+                            maxItems: 64
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - key
+                            - effect
+                            x-kubernetes-list-type: map
+                        type: object
+                      remediation:
+                        description: Limits for the replacement of unhealthy Machines.
+                        properties:
+                          lostNodeTimeoutSeconds:
+                            description: |-
+                              Seconds after which a controller whose lease has expired is replaced without a MachineHealthCheck. If it is set,
+                              so is one that has not joined a running cluster within 20 minutes. Default: never.
+                            format: int32
+                            minimum: 30.0
+                            type: integer
+                          maxRetry:
+                            description: "How often a replacement that fails is replaced in turn. Default: no limit."
+                            format: int32
+                            minimum: 0.0
+                            type: integer
+                          minHealthyPeriodSeconds:
+                            description: >-
+                              Seconds after which the failure of a replacement no longer counts as a retry.
+                              Default 3600.
+                            format: int32
+                            minimum: 0.0
+                            type: integer
+                          retryPeriodSeconds:
+                            description: Seconds between such retries. Default 0.
+                            format: int32
+                            minimum: 0.0
+                            type: integer
+                        type: object
+                      rollout:
+                        description: Further causes for replacing Machines.
+                        properties:
+                          after:
+                            description: Machines that are older than this time are replaced once it has passed.
+                            format: date-time
+                            type: string
+                          before:
+                            description: Machines are replaced before something expires.
+                            properties:
+                              certificatesExpiryDays:
+                                description: |-
+                                  So many days before their certificates expire. That is their lifetime after the creation of the Machine, unless
+                                  it has the annotation `machine.cluster.x-k8s.io/certificates-expiry`.
+                                format: int32
+                                minimum: 7.0
+                                type: integer
+                            type: object
+                          includeNodeLocalConfig:
+                            description: |-
+                              Whether a change of the part of the k0s configuration that k0s reads at its start replaces Machines. Default
+                              false.
+                            type: boolean
+                          includeReferencedContent:
+                            description: |-
+                              Whether a change of a Secret or ConfigMap in `contentFrom` replaces Machines. Default false; true is not supported
+                              yet.
+                            type: boolean
+                        type: object
+                      updateStrategy:
+                        default: InPlace
+                        description: |-
+                          How existing controllers are updated. Default `InPlace`, which changes only the version on the same hosts and
+                          otherwise acts like `Recreate`. So does `RecreateDeleteFirst` with fewer than three replicas.
+                        enum:
+                        - InPlace
+                        - Recreate
+                        - RecreateDeleteFirst
+                        type: string
+                      version:
+                        description: "Has no effect: `spec.topology.version` of the Cluster replaces it."
+                        type: string
+                    required:
+                    - k0sConfigSpec
+                    type: object
+                type: object
+            type: object
+        type: object
+    served: true
+    storage: false
+    subresources:
+      status: {}
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   labels:
     cluster.x-k8s.io/provider: k0sproject-k0smotron
+    cluster.x-k8s.io/v1beta1: v1beta1
     cluster.x-k8s.io/v1beta2: v1beta2
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
@@ -1464,6 +2885,17 @@ metadata:
     app.kubernetes.io/version: "3.0.0"
   name: k0smotroncontrolplanes.controlplane.cluster.x-k8s.io
 spec:
+  conversion:
+    strategy: Webhook
+    webhook:
+      clientConfig:
+        service:
+          name: k0smotron-webhook-service-control-plane
+          namespace: k0smotron
+          path: /convert
+      conversionReviewVersions:
+      - v1
+      - v1beta1
   group: controlplane.cluster.x-k8s.io
   names:
     categories:
@@ -4820,7 +6252,6 @@ spec:
                     description: >-
                       Class of the load balancer, for type `LoadBalancer`. It cannot be changed once
                       the Service exists.
-                    minLength: 1
                     type: string
                   loadBalancerSourceRanges:
                     description: "Address ranges from which the load balancer accepts connections, for type `LoadBalancer`. Default: all."
@@ -5152,7 +6583,8 @@ spec:
             x-kubernetes-validations:
             - message: >-
                 storage.type cannot be changed, because the data is not migrated; create a new
-                cluster
+                cluster, or restore the type and storage.kine.dataSourceSecretName or
+                storage.kine.dataSourceURL
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : 'etcd') == (has(oldSelf.storage) && has(oldSelf.storage.type) ? oldSelf.storage.type : 'etcd')"
             - message: >-
                 storage.kine cannot switch between sqlite and a data source, because the data
@@ -5301,12 +6733,3048 @@ spec:
         specReplicasPath: .spec.replicas
         statusReplicasPath: .status.replicas
       status: {}
+  - additionalPrinterColumns:
+    - jsonPath: .metadata.labels['cluster\.x-k8s\.io/cluster-name']
+      name: Cluster
+      type: string
+    - jsonPath: .status.ready
+      name: API Server Available
+      type: boolean
+    - jsonPath: .spec.replicas
+      name: Desired
+      priority: 10
+      type: integer
+    - jsonPath: .status.replicas
+      name: Replicas
+      type: integer
+    - jsonPath: .status.readyReplicas
+      name: Ready
+      type: integer
+    - jsonPath: .status.updatedReplicas
+      name: Updated
+      type: integer
+    - jsonPath: .status.unavailableReplicas
+      name: Unavailable
+      type: integer
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    - jsonPath: .spec.version
+      name: Version
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='Paused')].status
+      name: Paused
+      priority: 10
+      type: string
+    deprecated: true
+    deprecationWarning: >-
+      controlplane.cluster.x-k8s.io/v1beta1 K0smotronControlPlane is deprecated; use
+      v1beta2
+    name: v1beta1
+    schema:
+      openAPIV3Schema:
+        description: "The hosted control plane of a Cluster API Cluster: a k0s control plane that runs in pods."
+        properties:
+          apiVersion:
+            description: The version of the schema of this object.
+            type: string
+          kind:
+            description: The kind of this object.
+            type: string
+          metadata:
+            type: object
+          spec:
+            description: Desired state of a hosted control plane.
+            properties:
+              certificateRefs:
+                description: Secrets with your own CAs. CAs that are not listed here are generated.
+                items:
+                  description: A Secret with your own CA or certificate.
+                  properties:
+                    name:
+                      description: >-
+                        Name of the Secret (keys `tls.crt` and `tls.key`) in the same namespace.
+                        Default `<name>-<type>`.
+                      type: string
+                    type:
+                      description: Purpose of the CA or certificate.
+                      enum:
+                      - ca
+                      - sa
+                      - proxy
+                      - etcd
+                      - apiserver-etcd-client
+                      - etcd-peer
+                      - etcd-server
+                      type: string
+                  required:
+                  - type
+                  type: object
+                type: array
+              controllerPlaneFlags:
+                description: |-
+                  Additional flags of `k0s controller`. Each item is split into words as a shell does it, but nothing is
+                  expanded.
+                items:
+                  type: string
+                type: array
+              etcd:
+                default:
+                  image: quay.io/k0sproject/etcd:v3.7.1
+                  persistence: {}
+                description: Settings of etcd.
+                properties:
+                  args:
+                    description: Additional arguments of etcd.
+                    items:
+                      type: string
+                    type: array
+                  autoDeletePVCs:
+                    default: false
+                    description: "Whether the PVCs are deleted together with this object. Default false: they stay."
+                    type: boolean
+                  defragJob:
+                    description: Defragments the members regularly. Not supported yet.
+                    properties:
+                      enabled:
+                        default: false
+                        description: Whether it is enabled. Default false.
+                        type: boolean
+                      image:
+                        default: ghcr.io/ahrtr/etcd-defrag:v0.16.0
+                        description: Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+                        type: string
+                      rule:
+                        default: dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024
+                        description: A member is defragmented if this expression is true for it.
+                        type: string
+                      schedule:
+                        default: 0 12 * * *
+                        description: When it runs, in cron notation. Default `0 12 * * *`.
+                        type: string
+                    type: object
+                  image:
+                    default: quay.io/k0sproject/etcd:v3.7.1
+                    description: |-
+                      Image of etcd, with a tag. It must contain `sh`, `etcd` and `etcdctl`. A change restarts the members one at a
+                      time. Default `quay.io/k0sproject/etcd:v3.7.1`.
+                    type: string
+                  persistence:
+                    description: The volume of each member.
+                    properties:
+                      size:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        default: 1Gi
+                        description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                        pattern: >-
+                          ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
+                      storageClass:
+                        description: "Storage class. Default: the default class of the cluster."
+                        type: string
+                    type: object
+                  podTemplate:
+                    description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                    properties:
+                      metadata:
+                        description: Labels and annotations of the pods.
+                        properties:
+                          annotations:
+                            additionalProperties:
+                              type: string
+                            description: Annotations to set.
+                            type: object
+                          labels:
+                            additionalProperties:
+                              type: string
+                            description: Labels to set.
+                            type: object
+                        type: object
+                      spec:
+                        description: |-
+                          A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
+                          appended.
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                    type: object
+                  replicas:
+                    description: |-
+                      Number of members: 1, 3, 5 or 7. Default: 1 for one control plane replica, otherwise the number of replicas,
+                      rounded up to an odd number.
+                    format: int32
+                    maximum: 7.0
+                    minimum: 1.0
+                    type: integer
+                    x-kubernetes-validations:
+                    - message: etcd.replicas must be 1, 3, 5 or 7
+                      rule: self in [1, 3, 5, 7]
+                  resources:
+                    description: Resources of the container `etcd`.
+                    properties:
+                      claims:
+                        items:
+                          description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                          properties:
+                            name:
+                              type: string
+                            request:
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - name
+                        x-kubernetes-list-type: map
+                      limits:
+                        additionalProperties:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: >-
+                            ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                        type: object
+                      requests:
+                        additionalProperties:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: >-
+                            ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                        type: object
+                    type: object
+                  scaleDownDelaySeconds:
+                    description: >-
+                      Seconds for which a smaller number of members must have been wanted before a
+                      member is removed. Default 300.
+                    format: int32
+                    minimum: 0.0
+                    type: integer
+                type: object
+              externalAddress:
+                description: >-
+                  Host name or IP address at which workers and users reach the API. If empty, it
+                  is determined from the Service.
+                type: string
+              gateway:
+                description: >-
+                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with
+                  `ingress`. Not supported yet.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: Annotations of the routes.
+                    type: object
+                  apiHost:
+                    description: Host name of the API.
+                    type: string
+                  konnectivityHost:
+                    description: Host name of konnectivity.
+                    type: string
+                  labels:
+                    additionalProperties:
+                      type: string
+                    description: Labels of the routes.
+                    type: object
+                  parentRefs:
+                    description: Gateways to which the routes are attached.
+                    items:
+                      description: A Gateway to which a route is attached.
+                      properties:
+                        group:
+                          description: Its API group. Default `gateway.networking.k8s.io`.
+                          type: string
+                        kind:
+                          description: Its kind. Default `Gateway`.
+                          type: string
+                        name:
+                          description: Its name.
+                          minLength: 1
+                          type: string
+                        namespace:
+                          description: "Its namespace. Default: the namespace of this object."
+                          type: string
+                        port:
+                          description: "The port of one of its listeners. Default: all listeners that fit."
+                          format: int32
+                          maximum: 65535.0
+                          minimum: 1.0
+                          type: integer
+                        sectionName:
+                          description: "The name of one of its listeners. Default: all listeners that fit."
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    maxItems: 32
+                    minItems: 1
+                    type: array
+                  port:
+                    description: Port on which the Gateway listens. Default 443.
+                    format: int64
+                    maximum: 65535.0
+                    minimum: 1.0
+                    type: integer
+                required:
+                - parentRefs
+                - apiHost
+                - konnectivityHost
+                type: object
+              hibernate:
+                description: Scales all pods to zero and keeps the data. Default false. Not supported yet.
+                type: boolean
+              image:
+                default: quay.io/k0sproject/k0s
+                description: >-
+                  Image of k0s without a tag; the tag is made from `version`. Default
+                  `quay.io/k0sproject/k0s`.
+                type: string
+              ingress:
+                description: |-
+                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
+                  yet.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: >-
+                      Annotations of the Ingress; they must tell your ingress controller to pass TLS
+                      through.
+                    type: object
+                  apiHost:
+                    description: Host name of the API.
+                    type: string
+                  className:
+                    description: Class of the Ingress.
+                    type: string
+                  deploy:
+                    description: >-
+                      Whether the Ingress object is created. Default true; with false you create it
+                      yourself.
+                    type: boolean
+                  konnectivityHost:
+                    description: Host name of konnectivity.
+                    type: string
+                  port:
+                    default: 443
+                    description: Port on which the ingress controller listens. Default 443.
+                    format: int64
+                    type: integer
+                  proxy:
+                    description: The proxy on worker nodes through which pods reach the API.
+                    properties:
+                      image:
+                        description: Its image. Default `haproxy:2.8`.
+                        type: string
+                      resources:
+                        description: Its resources.
+                        properties:
+                          claims:
+                            items:
+                              description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                              properties:
+                                name:
+                                  type: string
+                                request:
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
+                          limits:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                          requests:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                        type: object
+                      tolerations:
+                        description: "Its tolerations. Default: every taint."
+                        items:
+                          description: >-
+                            The pod this Toleration is attached to tolerates any taint that matches the
+                            triple <key,value,effect> using the matching operator <operator>.
+                          properties:
+                            effect:
+                              type: string
+                            key:
+                              type: string
+                            operator:
+                              type: string
+                            tolerationSeconds:
+                              format: int64
+                              type: integer
+                            value:
+                              type: string
+                          type: object
+                        type: array
+                    type: object
+                required:
+                - apiHost
+                - konnectivityHost
+                type: object
+              joinTokenRequests:
+                description: "Which JoinTokenRequests of other namespaces get a token for this cluster. Default: none."
+                properties:
+                  allowedNamespaces:
+                    description: |-
+                      Namespaces whose JoinTokenRequests get a token; `*` means all. The namespace of this object need not be
+                      listed.
+                    items:
+                      type: string
+                    type: array
+                type: object
+              k0sConfig:
+                description: |-
+                  A k0s ClusterConfig, or part of one. It is merged with generated values (addresses, storage, ports). Changes
+                  of what k0s reads only at startup (`api`, `storage`, `konnectivity`, parts of `network`) restart the pods;
+                  other changes are applied in the running cluster.
+                type: object
+                x-kubernetes-preserve-unknown-fields: true
+              kineDataSourceSecretName:
+                description: >-
+                  Secret in the same namespace whose key `K0SMOTRON_KINE_DATASOURCE_URL` contains
+                  the address of the database.
+                type: string
+              kineDataSourceURL:
+                description: |-
+                  Address of the database, with user and password. `dataSourceSecretName` is safer, because everybody who may
+                  read this object can read the password.
+                type: string
+              kubeconfig:
+                description: The user in the generated kubeconfig.
+                properties:
+                  groups:
+                    description: Groups in the client certificate. Default `system:masters`.
+                    items:
+                      type: string
+                    type: array
+                  user:
+                    description: User name in the client certificate. Default `kubernetes-admin`.
+                    maxLength: 64
+                    minLength: 1
+                    type: string
+                  validityDays:
+                    description: >-
+                      Days for which the client certificate is valid. It is renewed when half of this
+                      time has passed. Default 365.
+                    format: int32
+                    maximum: 3650.0
+                    minimum: 1.0
+                    type: integer
+                type: object
+              kubeconfigRef:
+                description: The Secret with the kubeconfig of that cluster.
+                properties:
+                  key:
+                    default: value
+                    description: Key in the Secret. Default `value`.
+                    type: string
+                  name:
+                    description: Name of the Secret.
+                    type: string
+                  namespace:
+                    description: |-
+                      Namespace of the Secret. If it is not the namespace of this object, the Secret must allow the use by the
+                      annotation `k0smotron.io/allow-use-from`.
+                    type: string
+                required:
+                - name
+                - namespace
+                type: object
+              kubeconfigSecretMetadata:
+                description: Labels and annotations of the Secret `<name>-kubeconfig`.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: Annotations to set.
+                    type: object
+                  labels:
+                    additionalProperties:
+                      type: string
+                    description: Labels to set.
+                    type: object
+                type: object
+              manifests:
+                description: >-
+                  Volumes with manifests that k0s applies in the cluster. They are mounted at
+                  `/var/lib/k0s/manifests/<name>`.
+                items:
+                  description: >-
+                    Volume represents a named volume in a pod that may be accessed by any container
+                    in the pod.
+                  properties:
+                    awsElasticBlockStore:
+                      properties:
+                        fsType:
+                          type: string
+                        partition:
+                          format: int32
+                          type: integer
+                        readOnly:
+                          type: boolean
+                        volumeID:
+                          type: string
+                      required:
+                      - volumeID
+                      type: object
+                    azureDisk:
+                      properties:
+                        cachingMode:
+                          type: string
+                        diskName:
+                          type: string
+                        diskURI:
+                          type: string
+                        fsType:
+                          default: ext4
+                          type: string
+                        kind:
+                          type: string
+                        readOnly:
+                          default: false
+                          type: boolean
+                      required:
+                      - diskName
+                      - diskURI
+                      type: object
+                    azureFile:
+                      properties:
+                        readOnly:
+                          type: boolean
+                        secretName:
+                          type: string
+                        shareName:
+                          type: string
+                      required:
+                      - secretName
+                      - shareName
+                      type: object
+                    cephfs:
+                      properties:
+                        monitors:
+                          items:
+                            type: string
+                          type: array
+                        path:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretFile:
+                          type: string
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        user:
+                          type: string
+                      required:
+                      - monitors
+                      type: object
+                    cinder:
+                      properties:
+                        fsType:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        volumeID:
+                          type: string
+                      required:
+                      - volumeID
+                      type: object
+                    configMap:
+                      properties:
+                        defaultMode:
+                          format: int32
+                          type: integer
+                        items:
+                          items:
+                            description: Maps a string key to a path within a volume.
+                            properties:
+                              key:
+                                type: string
+                              mode:
+                                format: int32
+                                type: integer
+                              path:
+                                type: string
+                            required:
+                            - key
+                            - path
+                            type: object
+                          type: array
+                        name:
+                          default: ""
+                          type: string
+                        optional:
+                          type: boolean
+                      type: object
+                      x-kubernetes-map-type: atomic
+                    csi:
+                      properties:
+                        driver:
+                          type: string
+                        fsType:
+                          type: string
+                        nodePublishSecretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        readOnly:
+                          type: boolean
+                        volumeAttributes:
+                          additionalProperties:
+                            type: string
+                          type: object
+                      required:
+                      - driver
+                      type: object
+                    downwardAPI:
+                      properties:
+                        defaultMode:
+                          format: int32
+                          type: integer
+                        items:
+                          items:
+                            description: >-
+                              DownwardAPIVolumeFile represents information to create the file containing the
+                              pod field
+                            properties:
+                              fieldRef:
+                                properties:
+                                  apiVersion:
+                                    type: string
+                                  fieldPath:
+                                    type: string
+                                required:
+                                - fieldPath
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              mode:
+                                format: int32
+                                type: integer
+                              path:
+                                type: string
+                              resourceFieldRef:
+                                properties:
+                                  containerName:
+                                    type: string
+                                  divisor:
+                                    anyOf:
+                                    - type: integer
+                                    - type: string
+                                    pattern: >-
+                                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                    x-kubernetes-int-or-string: true
+                                  resource:
+                                    type: string
+                                required:
+                                - resource
+                                type: object
+                                x-kubernetes-map-type: atomic
+                            required:
+                            - path
+                            type: object
+                          type: array
+                      type: object
+                    emptyDir:
+                      properties:
+                        medium:
+                          type: string
+                        sizeLimit:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: >-
+                            ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                      type: object
+                    ephemeral:
+                      properties:
+                        volumeClaimTemplate:
+                          properties:
+                            metadata:
+                              properties:
+                                annotations:
+                                  additionalProperties:
+                                    type: string
+                                  type: object
+                                finalizers:
+                                  items:
+                                    type: string
+                                  type: array
+                                labels:
+                                  additionalProperties:
+                                    type: string
+                                  type: object
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                              type: object
+                            spec:
+                              properties:
+                                accessModes:
+                                  items:
+                                    type: string
+                                  type: array
+                                dataSource:
+                                  properties:
+                                    apiGroup:
+                                      type: string
+                                    kind:
+                                      type: string
+                                    name:
+                                      type: string
+                                  required:
+                                  - kind
+                                  - name
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                dataSourceRef:
+                                  properties:
+                                    apiGroup:
+                                      type: string
+                                    kind:
+                                      type: string
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                  required:
+                                  - kind
+                                  - name
+                                  type: object
+                                resources:
+                                  properties:
+                                    limits:
+                                      additionalProperties:
+                                        anyOf:
+                                        - type: integer
+                                        - type: string
+                                        pattern: >-
+                                          ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                        x-kubernetes-int-or-string: true
+                                      type: object
+                                    requests:
+                                      additionalProperties:
+                                        anyOf:
+                                        - type: integer
+                                        - type: string
+                                        pattern: >-
+                                          ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                        x-kubernetes-int-or-string: true
+                                      type: object
+                                  type: object
+                                selector:
+                                  properties:
+                                    matchExpressions:
+                                      items:
+                                        description: >-
+                                          A label selector requirement is a selector that contains values, a key, and an
+                                          operator that relates the key and values.
+                                        properties:
+                                          key:
+                                            type: string
+                                          operator:
+                                            type: string
+                                          values:
+                                            items:
+                                              type: string
+                                            type: array
+                                        required:
+                                        - key
+                                        - operator
+                                        type: object
+                                      type: array
+                                    matchLabels:
+                                      additionalProperties:
+                                        type: string
+                                      type: object
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                storageClassName:
+                                  type: string
+                                volumeAttributesClassName:
+                                  type: string
+                                volumeMode:
+                                  type: string
+                                volumeName:
+                                  type: string
+                              type: object
+                          required:
+                          - spec
+                          type: object
+                      type: object
+                    fc:
+                      properties:
+                        fsType:
+                          type: string
+                        lun:
+                          format: int32
+                          type: integer
+                        readOnly:
+                          type: boolean
+                        targetWWNs:
+                          items:
+                            type: string
+                          type: array
+                        wwids:
+                          items:
+                            type: string
+                          type: array
+                      type: object
+                    flexVolume:
+                      properties:
+                        driver:
+                          type: string
+                        fsType:
+                          type: string
+                        options:
+                          additionalProperties:
+                            type: string
+                          type: object
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                      required:
+                      - driver
+                      type: object
+                    flocker:
+                      properties:
+                        datasetName:
+                          type: string
+                        datasetUUID:
+                          type: string
+                      type: object
+                    gcePersistentDisk:
+                      properties:
+                        fsType:
+                          type: string
+                        partition:
+                          format: int32
+                          type: integer
+                        pdName:
+                          type: string
+                        readOnly:
+                          type: boolean
+                      required:
+                      - pdName
+                      type: object
+                    gitRepo:
+                      properties:
+                        directory:
+                          type: string
+                        repository:
+                          type: string
+                        revision:
+                          type: string
+                      required:
+                      - repository
+                      type: object
+                    glusterfs:
+                      properties:
+                        endpoints:
+                          type: string
+                        path:
+                          type: string
+                        readOnly:
+                          type: boolean
+                      required:
+                      - endpoints
+                      - path
+                      type: object
+                    hostPath:
+                      properties:
+                        path:
+                          type: string
+                        type:
+                          type: string
+                      required:
+                      - path
+                      type: object
+                    image:
+                      properties:
+                        pullPolicy:
+                          type: string
+                        reference:
+                          type: string
+                      type: object
+                    iscsi:
+                      properties:
+                        chapAuthDiscovery:
+                          type: boolean
+                        chapAuthSession:
+                          type: boolean
+                        fsType:
+                          type: string
+                        initiatorName:
+                          type: string
+                        iqn:
+                          type: string
+                        iscsiInterface:
+                          default: default
+                          type: string
+                        lun:
+                          format: int32
+                          type: integer
+                        portals:
+                          items:
+                            type: string
+                          type: array
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        targetPortal:
+                          type: string
+                      required:
+                      - iqn
+                      - lun
+                      - targetPortal
+                      type: object
+                    name:
+                      type: string
+                    nfs:
+                      properties:
+                        path:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        server:
+                          type: string
+                      required:
+                      - path
+                      - server
+                      type: object
+                    persistentVolumeClaim:
+                      properties:
+                        claimName:
+                          type: string
+                        readOnly:
+                          type: boolean
+                      required:
+                      - claimName
+                      type: object
+                    photonPersistentDisk:
+                      properties:
+                        fsType:
+                          type: string
+                        pdID:
+                          type: string
+                      required:
+                      - pdID
+                      type: object
+                    portworxVolume:
+                      properties:
+                        fsType:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        volumeID:
+                          type: string
+                      required:
+                      - volumeID
+                      type: object
+                    projected:
+                      properties:
+                        defaultMode:
+                          format: int32
+                          type: integer
+                        sources:
+                          items:
+                            description: Projection that may be projected along with other supported volume types.
+                            properties:
+                              clusterTrustBundle:
+                                properties:
+                                  labelSelector:
+                                    properties:
+                                      matchExpressions:
+                                        items:
+                                          description: >-
+                                            A label selector requirement is a selector that contains values, a key, and an
+                                            operator that relates the key and values.
+                                          properties:
+                                            key:
+                                              type: string
+                                            operator:
+                                              type: string
+                                            values:
+                                              items:
+                                                type: string
+                                              type: array
+                                          required:
+                                          - key
+                                          - operator
+                                          type: object
+                                        type: array
+                                      matchLabels:
+                                        additionalProperties:
+                                          type: string
+                                        type: object
+                                    type: object
+                                    x-kubernetes-map-type: atomic
+                                  name:
+                                    type: string
+                                  optional:
+                                    type: boolean
+                                  path:
+                                    type: string
+                                  signerName:
+                                    type: string
+                                required:
+                                - path
+                                type: object
+                              configMap:
+                                properties:
+                                  items:
+                                    items:
+                                      description: Maps a string key to a path within a volume.
+                                      properties:
+                                        key:
+                                          type: string
+                                        mode:
+                                          format: int32
+                                          type: integer
+                                        path:
+                                          type: string
+                                      required:
+                                      - key
+                                      - path
+                                      type: object
+                                    type: array
+                                  name:
+                                    default: ""
+                                    type: string
+                                  optional:
+                                    type: boolean
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              downwardAPI:
+                                properties:
+                                  items:
+                                    items:
+                                      description: >-
+                                        DownwardAPIVolumeFile represents information to create the file containing the
+                                        pod field
+                                      properties:
+                                        fieldRef:
+                                          properties:
+                                            apiVersion:
+                                              type: string
+                                            fieldPath:
+                                              type: string
+                                          required:
+                                          - fieldPath
+                                          type: object
+                                          x-kubernetes-map-type: atomic
+                                        mode:
+                                          format: int32
+                                          type: integer
+                                        path:
+                                          type: string
+                                        resourceFieldRef:
+                                          properties:
+                                            containerName:
+                                              type: string
+                                            divisor:
+                                              anyOf:
+                                              - type: integer
+                                              - type: string
+                                              pattern: >-
+                                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                              x-kubernetes-int-or-string: true
+                                            resource:
+                                              type: string
+                                          required:
+                                          - resource
+                                          type: object
+                                          x-kubernetes-map-type: atomic
+                                      required:
+                                      - path
+                                      type: object
+                                    type: array
+                                type: object
+                              podCertificate:
+                                properties:
+                                  certificateChainPath:
+                                    type: string
+                                  credentialBundlePath:
+                                    type: string
+                                  keyPath:
+                                    type: string
+                                  keyType:
+                                    type: string
+                                  maxExpirationSeconds:
+                                    format: int32
+                                    type: integer
+                                  signerName:
+                                    type: string
+                                  userAnnotations:
+                                    additionalProperties:
+                                      type: string
+                                    type: object
+                                required:
+                                - keyType
+                                - signerName
+                                type: object
+                              secret:
+                                properties:
+                                  items:
+                                    items:
+                                      description: Maps a string key to a path within a volume.
+                                      properties:
+                                        key:
+                                          type: string
+                                        mode:
+                                          format: int32
+                                          type: integer
+                                        path:
+                                          type: string
+                                      required:
+                                      - key
+                                      - path
+                                      type: object
+                                    type: array
+                                  name:
+                                    default: ""
+                                    type: string
+                                  optional:
+                                    type: boolean
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              serviceAccountToken:
+                                properties:
+                                  audience:
+                                    type: string
+                                  expirationSeconds:
+                                    format: int64
+                                    type: integer
+                                  path:
+                                    type: string
+                                required:
+                                - path
+                                type: object
+                            type: object
+                          type: array
+                      type: object
+                    quobyte:
+                      properties:
+                        group:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        registry:
+                          type: string
+                        tenant:
+                          type: string
+                        user:
+                          type: string
+                        volume:
+                          type: string
+                      required:
+                      - registry
+                      - volume
+                      type: object
+                    rbd:
+                      properties:
+                        fsType:
+                          type: string
+                        image:
+                          type: string
+                        keyring:
+                          default: /etc/ceph/keyring
+                          type: string
+                        monitors:
+                          items:
+                            type: string
+                          type: array
+                        pool:
+                          default: rbd
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        user:
+                          default: admin
+                          type: string
+                      required:
+                      - image
+                      - monitors
+                      type: object
+                    scaleIO:
+                      properties:
+                        fsType:
+                          default: xfs
+                          type: string
+                        gateway:
+                          type: string
+                        protectionDomain:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        sslEnabled:
+                          type: boolean
+                        storageMode:
+                          default: ThinProvisioned
+                          type: string
+                        storagePool:
+                          type: string
+                        system:
+                          type: string
+                        volumeName:
+                          type: string
+                      required:
+                      - gateway
+                      - secretRef
+                      - system
+                      type: object
+                    secret:
+                      properties:
+                        defaultMode:
+                          format: int32
+                          type: integer
+                        items:
+                          items:
+                            description: Maps a string key to a path within a volume.
+                            properties:
+                              key:
+                                type: string
+                              mode:
+                                format: int32
+                                type: integer
+                              path:
+                                type: string
+                            required:
+                            - key
+                            - path
+                            type: object
+                          type: array
+                        optional:
+                          type: boolean
+                        secretName:
+                          type: string
+                      type: object
+                    storageos:
+                      properties:
+                        fsType:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        volumeName:
+                          type: string
+                        volumeNamespace:
+                          type: string
+                      type: object
+                    vsphereVolume:
+                      properties:
+                        fsType:
+                          type: string
+                        storagePolicyID:
+                          type: string
+                        storagePolicyName:
+                          type: string
+                        volumePath:
+                          type: string
+                      required:
+                      - volumePath
+                      type: object
+                  required:
+                  - name
+                  type: object
+                type: array
+              monitoring:
+                description: Collects metrics of the control plane in a sidecar. Not supported yet.
+                properties:
+                  enabled:
+                    description: Whether the sidecars run.
+                    type: boolean
+                  prometheusImage:
+                    default: quay.io/k0sproject/prometheus:v2.44.0
+                    description: Image of Prometheus. Default `quay.io/k0sproject/prometheus:v2.44.0`.
+                    type: string
+                  proxyImage:
+                    default: nginx:1.19.10
+                    description: Image of the proxy in front of it. Default `nginx:1.19.10`.
+                    type: string
+                required:
+                - enabled
+                type: object
+              mounts:
+                description: Additional volumes of the control plane pods.
+                items:
+                  description: A volume that is mounted into the control plane pods.
+                  properties:
+                    awsElasticBlockStore:
+                      description: "awsElasticBlockStore represents an AWS Disk resource that is attached to a kubelet's host machine and then exposed to the pod. Deprecated: AWSElasticBlockStore is deprecated. All operations for the in-tree awsElasticBlockStore type are redirected to the ebs.csi.aws.com CSI driver. More info: https://kubernetes.io/docs/concepts/storage/volumes#awselasticblockstore"
+                      properties:
+                        fsType:
+                          type: string
+                        partition:
+                          format: int32
+                          type: integer
+                        readOnly:
+                          type: boolean
+                        volumeID:
+                          type: string
+                      required:
+                      - volumeID
+                      type: object
+                    azureDisk:
+                      description: "azureDisk represents an Azure Data Disk mount on the host and bind mount to the pod. Deprecated: AzureDisk is deprecated. All operations for the in-tree azureDisk type are redirected to the disk.csi.azure.com CSI driver."
+                      properties:
+                        cachingMode:
+                          type: string
+                        diskName:
+                          type: string
+                        diskURI:
+                          type: string
+                        fsType:
+                          default: ext4
+                          type: string
+                        kind:
+                          type: string
+                        readOnly:
+                          default: false
+                          type: boolean
+                      required:
+                      - diskName
+                      - diskURI
+                      type: object
+                    azureFile:
+                      description: "azureFile represents an Azure File Service mount on the host and bind mount to the pod. Deprecated: AzureFile is deprecated. All operations for the in-tree azureFile type are redirected to the file.csi.azure.com CSI driver."
+                      properties:
+                        readOnly:
+                          type: boolean
+                        secretName:
+                          type: string
+                        shareName:
+                          type: string
+                      required:
+                      - secretName
+                      - shareName
+                      type: object
+                    cephfs:
+                      description: "cephFS represents a Ceph FS mount on the host that shares a pod's lifetime. Deprecated: CephFS is deprecated and the in-tree cephfs type is no longer supported."
+                      properties:
+                        monitors:
+                          items:
+                            type: string
+                          type: array
+                        path:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretFile:
+                          type: string
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        user:
+                          type: string
+                      required:
+                      - monitors
+                      type: object
+                    cinder:
+                      description: "cinder represents a cinder volume attached and mounted on kubelets host machine. Deprecated: Cinder is deprecated. All operations for the in-tree cinder type are redirected to the cinder.csi.openstack.org CSI driver. More info: https://examples.k8s.io/mysql-cinder-pd/README.md"
+                      properties:
+                        fsType:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        volumeID:
+                          type: string
+                      required:
+                      - volumeID
+                      type: object
+                    configMap:
+                      description: configMap represents a configMap that should populate this volume
+                      properties:
+                        defaultMode:
+                          format: int32
+                          type: integer
+                        items:
+                          items:
+                            description: Maps a string key to a path within a volume.
+                            properties:
+                              key:
+                                type: string
+                              mode:
+                                format: int32
+                                type: integer
+                              path:
+                                type: string
+                            required:
+                            - key
+                            - path
+                            type: object
+                          type: array
+                        name:
+                          default: ""
+                          type: string
+                        optional:
+                          type: boolean
+                      type: object
+                      x-kubernetes-map-type: atomic
+                    csi:
+                      description: >-
+                        csi (Container Storage Interface) represents ephemeral storage that is handled
+                        by certain external CSI drivers.
+                      properties:
+                        driver:
+                          type: string
+                        fsType:
+                          type: string
+                        nodePublishSecretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        readOnly:
+                          type: boolean
+                        volumeAttributes:
+                          additionalProperties:
+                            type: string
+                          type: object
+                      required:
+                      - driver
+                      type: object
+                    downwardAPI:
+                      description: >-
+                        downwardAPI represents downward API about the pod that should populate this
+                        volume
+                      properties:
+                        defaultMode:
+                          format: int32
+                          type: integer
+                        items:
+                          items:
+                            description: >-
+                              DownwardAPIVolumeFile represents information to create the file containing the
+                              pod field
+                            properties:
+                              fieldRef:
+                                properties:
+                                  apiVersion:
+                                    type: string
+                                  fieldPath:
+                                    type: string
+                                required:
+                                - fieldPath
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              mode:
+                                format: int32
+                                type: integer
+                              path:
+                                type: string
+                              resourceFieldRef:
+                                properties:
+                                  containerName:
+                                    type: string
+                                  divisor:
+                                    anyOf:
+                                    - type: integer
+                                    - type: string
+                                    pattern: >-
+                                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                    x-kubernetes-int-or-string: true
+                                  resource:
+                                    type: string
+                                required:
+                                - resource
+                                type: object
+                                x-kubernetes-map-type: atomic
+                            required:
+                            - path
+                            type: object
+                          type: array
+                      type: object
+                    emptyDir:
+                      description: "emptyDir represents a temporary directory that shares a pod's lifetime. More info: https://kubernetes.io/docs/concepts/storage/volumes#emptydir"
+                      properties:
+                        medium:
+                          type: string
+                        sizeLimit:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: >-
+                            ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                      type: object
+                    ephemeral:
+                      description: |-
+                        ephemeral represents a volume that is handled by a cluster storage driver. The volume's lifecycle is tied to the pod that defines it - it will be created before the pod starts, and deleted when the pod is removed.
+                        
+                        Use this if: a) the volume is only needed while the pod runs, b) features of normal volumes like restoring from snapshot or capacity
+                           tracking are needed,
+                        c) the storage driver is specified through a storage class, and d) the storage driver supports dynamic volume provisioning through
+                           a PersistentVolumeClaim (see EphemeralVolumeSource for more
+                           information on the connection between this volume type
+                           and PersistentVolumeClaim).
+                        
+                        Use PersistentVolumeClaim or one of the vendor-specific APIs for volumes that persist for longer than the lifecycle of an individual pod.
+                        
+                        Use CSI for light-weight local ephemeral volumes if the CSI driver is meant to be used that way - see the documentation of the driver for more information.
+                        
+                        A pod can use both types of ephemeral volumes and persistent volumes at the same time.
+                      properties:
+                        volumeClaimTemplate:
+                          properties:
+                            metadata:
+                              properties:
+                                annotations:
+                                  additionalProperties:
+                                    type: string
+                                  type: object
+                                finalizers:
+                                  items:
+                                    type: string
+                                  type: array
+                                labels:
+                                  additionalProperties:
+                                    type: string
+                                  type: object
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                              type: object
+                            spec:
+                              properties:
+                                accessModes:
+                                  items:
+                                    type: string
+                                  type: array
+                                dataSource:
+                                  properties:
+                                    apiGroup:
+                                      type: string
+                                    kind:
+                                      type: string
+                                    name:
+                                      type: string
+                                  required:
+                                  - kind
+                                  - name
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                dataSourceRef:
+                                  properties:
+                                    apiGroup:
+                                      type: string
+                                    kind:
+                                      type: string
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                  required:
+                                  - kind
+                                  - name
+                                  type: object
+                                resources:
+                                  properties:
+                                    limits:
+                                      additionalProperties:
+                                        anyOf:
+                                        - type: integer
+                                        - type: string
+                                        pattern: >-
+                                          ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                        x-kubernetes-int-or-string: true
+                                      type: object
+                                    requests:
+                                      additionalProperties:
+                                        anyOf:
+                                        - type: integer
+                                        - type: string
+                                        pattern: >-
+                                          ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                        x-kubernetes-int-or-string: true
+                                      type: object
+                                  type: object
+                                selector:
+                                  properties:
+                                    matchExpressions:
+                                      items:
+                                        description: >-
+                                          A label selector requirement is a selector that contains values, a key, and an
+                                          operator that relates the key and values.
+                                        properties:
+                                          key:
+                                            type: string
+                                          operator:
+                                            type: string
+                                          values:
+                                            items:
+                                              type: string
+                                            type: array
+                                        required:
+                                        - key
+                                        - operator
+                                        type: object
+                                      type: array
+                                    matchLabels:
+                                      additionalProperties:
+                                        type: string
+                                      type: object
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                storageClassName:
+                                  type: string
+                                volumeAttributesClassName:
+                                  type: string
+                                volumeMode:
+                                  type: string
+                                volumeName:
+                                  type: string
+                              type: object
+                          required:
+                          - spec
+                          type: object
+                      type: object
+                    fc:
+                      description: >-
+                        fc represents a Fibre Channel resource that is attached to a kubelet's host
+                        machine and then exposed to the pod.
+                      properties:
+                        fsType:
+                          type: string
+                        lun:
+                          format: int32
+                          type: integer
+                        readOnly:
+                          type: boolean
+                        targetWWNs:
+                          items:
+                            type: string
+                          type: array
+                        wwids:
+                          items:
+                            type: string
+                          type: array
+                      type: object
+                    flexVolume:
+                      description: "flexVolume represents a generic volume resource that is provisioned/attached using an exec based plugin. Deprecated: FlexVolume is deprecated. Consider using a CSIDriver instead."
+                      properties:
+                        driver:
+                          type: string
+                        fsType:
+                          type: string
+                        options:
+                          additionalProperties:
+                            type: string
+                          type: object
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                      required:
+                      - driver
+                      type: object
+                    flocker:
+                      description: "flocker represents a Flocker volume attached to a kubelet's host machine. This depends on the Flocker control service being running. Deprecated: Flocker is deprecated and the in-tree flocker type is no longer supported."
+                      properties:
+                        datasetName:
+                          type: string
+                        datasetUUID:
+                          type: string
+                      type: object
+                    gcePersistentDisk:
+                      description: "gcePersistentDisk represents a GCE Disk resource that is attached to a kubelet's host machine and then exposed to the pod. Deprecated: GCEPersistentDisk is deprecated. All operations for the in-tree gcePersistentDisk type are redirected to the pd.csi.storage.gke.io CSI driver. More info: https://kubernetes.io/docs/concepts/storage/volumes#gcepersistentdisk"
+                      properties:
+                        fsType:
+                          type: string
+                        partition:
+                          format: int32
+                          type: integer
+                        pdName:
+                          type: string
+                        readOnly:
+                          type: boolean
+                      required:
+                      - pdName
+                      type: object
+                    gitRepo:
+                      description: "gitRepo represents a git repository at a particular revision. Deprecated: GitRepo is deprecated. To provision a container with a git repo, mount an EmptyDir into an InitContainer that clones the repo using git, then mount the EmptyDir into the Pod's container."
+                      properties:
+                        directory:
+                          type: string
+                        repository:
+                          type: string
+                        revision:
+                          type: string
+                      required:
+                      - repository
+                      type: object
+                    glusterfs:
+                      description: "glusterfs represents a Glusterfs mount on the host that shares a pod's lifetime. Deprecated: Glusterfs is deprecated and the in-tree glusterfs type is no longer supported."
+                      properties:
+                        endpoints:
+                          type: string
+                        path:
+                          type: string
+                        readOnly:
+                          type: boolean
+                      required:
+                      - endpoints
+                      - path
+                      type: object
+                    hostPath:
+                      description: "hostPath represents a pre-existing file or directory on the host machine that is directly exposed to the container. This is generally used for system agents or other privileged things that are allowed to see the host machine. Most containers will NOT need this. More info: https://kubernetes.io/docs/concepts/storage/volumes#hostpath"
+                      properties:
+                        path:
+                          type: string
+                        type:
+                          type: string
+                      required:
+                      - path
+                      type: object
+                    image:
+                      description: |-
+                        image represents an OCI object (a container image or artifact) pulled and mounted on the kubelet's host machine. The volume is resolved at pod startup depending on which PullPolicy value is provided:
+                        
+                        - Always: the kubelet always attempts to pull the reference. Container creation will fail If the pull fails. - Never: the kubelet never pulls the reference and only uses a local image or artifact. Container creation will fail if the reference isn't present. - IfNotPresent: the kubelet pulls if the reference isn't already present on disk. Container creation will fail if the reference isn't present and the pull fails.
+                        
+                        The volume gets re-resolved if the pod gets deleted and recreated, which means that new remote content will become available on pod recreation. A failure to resolve or pull the image during pod startup will block containers from starting and may add significant latency. Failures will be retried using normal volume backoff and will be reported on the pod reason and message. The types of objects that may be mounted by this volume are defined by the container runtime implementation on a host machine and at minimum must include all valid types supported by the container image field. The OCI object gets mounted in a single directory (spec.containers[*].volumeMounts.mountPath) by merging the manifest layers in the same way as for container images. The volume will be mounted read-only (ro) and non-executable files (noexec). Sub path mounts for containers are not supported (spec.containers[*].volumeMounts.subpath) before 1.33. The field spec.securityContext.fsGroupChangePolicy has no effect on this volume type.
+                      properties:
+                        pullPolicy:
+                          type: string
+                        reference:
+                          type: string
+                      type: object
+                    iscsi:
+                      description: "iscsi represents an ISCSI Disk resource that is attached to a kubelet's host machine and then exposed to the pod. More info: https://kubernetes.io/docs/concepts/storage/volumes/#iscsi"
+                      properties:
+                        chapAuthDiscovery:
+                          type: boolean
+                        chapAuthSession:
+                          type: boolean
+                        fsType:
+                          type: string
+                        initiatorName:
+                          type: string
+                        iqn:
+                          type: string
+                        iscsiInterface:
+                          default: default
+                          type: string
+                        lun:
+                          format: int32
+                          type: integer
+                        portals:
+                          items:
+                            type: string
+                          type: array
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        targetPortal:
+                          type: string
+                      required:
+                      - iqn
+                      - lun
+                      - targetPortal
+                      type: object
+                    nfs:
+                      description: "nfs represents an NFS mount on the host that shares a pod's lifetime More info: https://kubernetes.io/docs/concepts/storage/volumes#nfs"
+                      properties:
+                        path:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        server:
+                          type: string
+                      required:
+                      - path
+                      - server
+                      type: object
+                    path:
+                      description: Where the volume is mounted.
+                      type: string
+                    persistentVolumeClaim:
+                      description: "persistentVolumeClaimVolumeSource represents a reference to a PersistentVolumeClaim in the same namespace. More info: https://kubernetes.io/docs/concepts/storage/persistent-volumes#persistentvolumeclaims"
+                      properties:
+                        claimName:
+                          type: string
+                        readOnly:
+                          type: boolean
+                      required:
+                      - claimName
+                      type: object
+                    photonPersistentDisk:
+                      description: "photonPersistentDisk represents a PhotonController persistent disk attached and mounted on kubelets host machine. Deprecated: PhotonPersistentDisk is deprecated and the in-tree photonPersistentDisk type is no longer supported."
+                      properties:
+                        fsType:
+                          type: string
+                        pdID:
+                          type: string
+                      required:
+                      - pdID
+                      type: object
+                    portworxVolume:
+                      description: "portworxVolume represents a portworx volume attached and mounted on kubelets host machine. Deprecated: PortworxVolume is deprecated. All operations for the in-tree portworxVolume type are redirected to the pxd.portworx.com CSI driver when the CSIMigrationPortworx feature-gate is on."
+                      properties:
+                        fsType:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        volumeID:
+                          type: string
+                      required:
+                      - volumeID
+                      type: object
+                    projected:
+                      description: projected items for all in one resources secrets, configmaps, and downward API
+                      properties:
+                        defaultMode:
+                          format: int32
+                          type: integer
+                        sources:
+                          items:
+                            description: Projection that may be projected along with other supported volume types.
+                            properties:
+                              clusterTrustBundle:
+                                properties:
+                                  labelSelector:
+                                    properties:
+                                      matchExpressions:
+                                        items:
+                                          description: >-
+                                            A label selector requirement is a selector that contains values, a key, and an
+                                            operator that relates the key and values.
+                                          properties:
+                                            key:
+                                              type: string
+                                            operator:
+                                              type: string
+                                            values:
+                                              items:
+                                                type: string
+                                              type: array
+                                          required:
+                                          - key
+                                          - operator
+                                          type: object
+                                        type: array
+                                      matchLabels:
+                                        additionalProperties:
+                                          type: string
+                                        type: object
+                                    type: object
+                                    x-kubernetes-map-type: atomic
+                                  name:
+                                    type: string
+                                  optional:
+                                    type: boolean
+                                  path:
+                                    type: string
+                                  signerName:
+                                    type: string
+                                required:
+                                - path
+                                type: object
+                              configMap:
+                                properties:
+                                  items:
+                                    items:
+                                      description: Maps a string key to a path within a volume.
+                                      properties:
+                                        key:
+                                          type: string
+                                        mode:
+                                          format: int32
+                                          type: integer
+                                        path:
+                                          type: string
+                                      required:
+                                      - key
+                                      - path
+                                      type: object
+                                    type: array
+                                  name:
+                                    default: ""
+                                    type: string
+                                  optional:
+                                    type: boolean
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              downwardAPI:
+                                properties:
+                                  items:
+                                    items:
+                                      description: >-
+                                        DownwardAPIVolumeFile represents information to create the file containing the
+                                        pod field
+                                      properties:
+                                        fieldRef:
+                                          properties:
+                                            apiVersion:
+                                              type: string
+                                            fieldPath:
+                                              type: string
+                                          required:
+                                          - fieldPath
+                                          type: object
+                                          x-kubernetes-map-type: atomic
+                                        mode:
+                                          format: int32
+                                          type: integer
+                                        path:
+                                          type: string
+                                        resourceFieldRef:
+                                          properties:
+                                            containerName:
+                                              type: string
+                                            divisor:
+                                              anyOf:
+                                              - type: integer
+                                              - type: string
+                                              pattern: >-
+                                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                              x-kubernetes-int-or-string: true
+                                            resource:
+                                              type: string
+                                          required:
+                                          - resource
+                                          type: object
+                                          x-kubernetes-map-type: atomic
+                                      required:
+                                      - path
+                                      type: object
+                                    type: array
+                                type: object
+                              podCertificate:
+                                properties:
+                                  certificateChainPath:
+                                    type: string
+                                  credentialBundlePath:
+                                    type: string
+                                  keyPath:
+                                    type: string
+                                  keyType:
+                                    type: string
+                                  maxExpirationSeconds:
+                                    format: int32
+                                    type: integer
+                                  signerName:
+                                    type: string
+                                  userAnnotations:
+                                    additionalProperties:
+                                      type: string
+                                    type: object
+                                required:
+                                - keyType
+                                - signerName
+                                type: object
+                              secret:
+                                properties:
+                                  items:
+                                    items:
+                                      description: Maps a string key to a path within a volume.
+                                      properties:
+                                        key:
+                                          type: string
+                                        mode:
+                                          format: int32
+                                          type: integer
+                                        path:
+                                          type: string
+                                      required:
+                                      - key
+                                      - path
+                                      type: object
+                                    type: array
+                                  name:
+                                    default: ""
+                                    type: string
+                                  optional:
+                                    type: boolean
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              serviceAccountToken:
+                                properties:
+                                  audience:
+                                    type: string
+                                  expirationSeconds:
+                                    format: int64
+                                    type: integer
+                                  path:
+                                    type: string
+                                required:
+                                - path
+                                type: object
+                            type: object
+                          type: array
+                      type: object
+                    quobyte:
+                      description: "quobyte represents a Quobyte mount on the host that shares a pod's lifetime. Deprecated: Quobyte is deprecated and the in-tree quobyte type is no longer supported."
+                      properties:
+                        group:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        registry:
+                          type: string
+                        tenant:
+                          type: string
+                        user:
+                          type: string
+                        volume:
+                          type: string
+                      required:
+                      - registry
+                      - volume
+                      type: object
+                    rbd:
+                      description: "rbd represents a Rados Block Device mount on the host that shares a pod's lifetime. Deprecated: RBD is deprecated and the in-tree rbd type is no longer supported."
+                      properties:
+                        fsType:
+                          type: string
+                        image:
+                          type: string
+                        keyring:
+                          default: /etc/ceph/keyring
+                          type: string
+                        monitors:
+                          items:
+                            type: string
+                          type: array
+                        pool:
+                          default: rbd
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        user:
+                          default: admin
+                          type: string
+                      required:
+                      - image
+                      - monitors
+                      type: object
+                    readOnly:
+                      description: >-
+                        Whether the volume is mounted read-only. ConfigMaps and Secrets always are.
+                        Default false.
+                      type: boolean
+                    scaleIO:
+                      description: "scaleIO represents a ScaleIO persistent volume attached and mounted on Kubernetes nodes. Deprecated: ScaleIO is deprecated and the in-tree scaleIO type is no longer supported."
+                      properties:
+                        fsType:
+                          default: xfs
+                          type: string
+                        gateway:
+                          type: string
+                        protectionDomain:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        sslEnabled:
+                          type: boolean
+                        storageMode:
+                          default: ThinProvisioned
+                          type: string
+                        storagePool:
+                          type: string
+                        system:
+                          type: string
+                        volumeName:
+                          type: string
+                      required:
+                      - gateway
+                      - secretRef
+                      - system
+                      type: object
+                    secret:
+                      description: "secret represents a secret that should populate this volume. More info: https://kubernetes.io/docs/concepts/storage/volumes#secret"
+                      properties:
+                        defaultMode:
+                          format: int32
+                          type: integer
+                        items:
+                          items:
+                            description: Maps a string key to a path within a volume.
+                            properties:
+                              key:
+                                type: string
+                              mode:
+                                format: int32
+                                type: integer
+                              path:
+                                type: string
+                            required:
+                            - key
+                            - path
+                            type: object
+                          type: array
+                        optional:
+                          type: boolean
+                        secretName:
+                          type: string
+                      type: object
+                    storageos:
+                      description: "storageOS represents a StorageOS volume attached and mounted on Kubernetes nodes. Deprecated: StorageOS is deprecated and the in-tree storageos type is no longer supported."
+                      properties:
+                        fsType:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        volumeName:
+                          type: string
+                        volumeNamespace:
+                          type: string
+                      type: object
+                    vsphereVolume:
+                      description: "vsphereVolume represents a vSphere volume attached and mounted on kubelets host machine. Deprecated: VsphereVolume is deprecated. All operations for the in-tree vsphereVolume type are redirected to the csi.vsphere.vmware.com CSI driver."
+                      properties:
+                        fsType:
+                          type: string
+                        storagePolicyID:
+                          type: string
+                        storagePolicyName:
+                          type: string
+                        volumePath:
+                          type: string
+                      required:
+                      - volumePath
+                      type: object
+                  required:
+                  - path
+                  type: object
+                type: array
+              networkPolicy:
+                description: NetworkPolicies for control plane and etcd pods. Not supported yet.
+                properties:
+                  apiFrom:
+                    description: "Peers that may connect to the API. Default: all."
+                    items:
+                      description: NetworkPolicyPeer describes a peer to allow traffic to/from.
+                      properties:
+                        ipBlock:
+                          properties:
+                            cidr:
+                              type: string
+                            except:
+                              items:
+                                type: string
+                              type: array
+                          required:
+                          - cidr
+                          type: object
+                        namespaceSelector:
+                          properties:
+                            matchExpressions:
+                              items:
+                                description: >-
+                                  A label selector requirement is a selector that contains values, a key, and an
+                                  operator that relates the key and values.
+                                properties:
+                                  key:
+                                    type: string
+                                  operator:
+                                    type: string
+                                  values:
+                                    items:
+                                      type: string
+                                    type: array
+                                required:
+                                - key
+                                - operator
+                                type: object
+                              type: array
+                            matchLabels:
+                              additionalProperties:
+                                type: string
+                              type: object
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        podSelector:
+                          properties:
+                            matchExpressions:
+                              items:
+                                description: >-
+                                  A label selector requirement is a selector that contains values, a key, and an
+                                  operator that relates the key and values.
+                                properties:
+                                  key:
+                                    type: string
+                                  operator:
+                                    type: string
+                                  values:
+                                    items:
+                                      type: string
+                                    type: array
+                                required:
+                                - key
+                                - operator
+                                type: object
+                              type: array
+                            matchLabels:
+                              additionalProperties:
+                                type: string
+                              type: object
+                          type: object
+                          x-kubernetes-map-type: atomic
+                      type: object
+                    type: array
+                  enabled:
+                    description: Whether they are created. Default false.
+                    type: boolean
+                type: object
+              patches:
+                description: >-
+                  Patches for generated objects. They are applied last, in this order. Not
+                  supported yet.
+                items:
+                  description: A patch for generated objects.
+                  properties:
+                    patch:
+                      description: The patch.
+                      properties:
+                        content:
+                          description: The patch, in YAML or JSON.
+                          type: string
+                        type:
+                          description: "`json` (RFC 6902), `merge` (RFC 7386) or `strategic`."
+                          enum:
+                          - json
+                          - strategic
+                          - merge
+                          type: string
+                      required:
+                      - type
+                      - content
+                      type: object
+                    target:
+                      description: The objects to patch.
+                      properties:
+                        component:
+                          description: >-
+                            Value of its label `app.kubernetes.io/component`, e.g. `control-plane` or
+                            `etcd`.
+                          type: string
+                        kind:
+                          description: Kind of the object, e.g. `StatefulSet`.
+                          type: string
+                      required:
+                      - kind
+                      - component
+                      type: object
+                  required:
+                  - target
+                  - patch
+                  type: object
+                type: array
+              persistence:
+                default:
+                  type: emptyDir
+                description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                properties:
+                  autoDeletePVCs:
+                    default: false
+                    description: "Whether the PVCs are deleted together with this object. Default false: they stay."
+                    type: boolean
+                  hostPath:
+                    description: Directory of the node, for type `hostPath`.
+                    type: string
+                  persistentVolumeClaim:
+                    description: >-
+                      Template for the PVC of each pod, for type `pvc`. Its name defaults to
+                      `kmc-<name>`.
+                    properties:
+                      apiVersion:
+                        type: string
+                      kind:
+                        type: string
+                      metadata:
+                        properties:
+                          annotations:
+                            additionalProperties:
+                              type: string
+                            type: object
+                          finalizers:
+                            items:
+                              type: string
+                            type: array
+                          labels:
+                            additionalProperties:
+                              type: string
+                            type: object
+                          name:
+                            type: string
+                          namespace:
+                            type: string
+                        type: object
+                      spec:
+                        properties:
+                          accessModes:
+                            items:
+                              type: string
+                            type: array
+                          dataSource:
+                            properties:
+                              apiGroup:
+                                type: string
+                              kind:
+                                type: string
+                              name:
+                                type: string
+                            required:
+                            - kind
+                            - name
+                            type: object
+                            x-kubernetes-map-type: atomic
+                          dataSourceRef:
+                            properties:
+                              apiGroup:
+                                type: string
+                              kind:
+                                type: string
+                              name:
+                                type: string
+                              namespace:
+                                type: string
+                            required:
+                            - kind
+                            - name
+                            type: object
+                          resources:
+                            properties:
+                              limits:
+                                additionalProperties:
+                                  anyOf:
+                                  - type: integer
+                                  - type: string
+                                  pattern: >-
+                                    ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                  x-kubernetes-int-or-string: true
+                                type: object
+                              requests:
+                                additionalProperties:
+                                  anyOf:
+                                  - type: integer
+                                  - type: string
+                                  pattern: >-
+                                    ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                  x-kubernetes-int-or-string: true
+                                type: object
+                            type: object
+                          selector:
+                            properties:
+                              matchExpressions:
+                                items:
+                                  description: >-
+                                    A label selector requirement is a selector that contains values, a key, and an
+                                    operator that relates the key and values.
+                                  properties:
+                                    key:
+                                      type: string
+                                    operator:
+                                      type: string
+                                    values:
+                                      items:
+                                        type: string
+                                      type: array
+                                  required:
+                                  - key
+                                  - operator
+                                  type: object
+                                type: array
+                              matchLabels:
+                                additionalProperties:
+                                  type: string
+                                type: object
+                            type: object
+                            x-kubernetes-map-type: atomic
+                          storageClassName:
+                            type: string
+                          volumeAttributesClassName:
+                            type: string
+                          volumeMode:
+                            type: string
+                          volumeName:
+                            type: string
+                        type: object
+                      status:
+                        properties:
+                          accessModes:
+                            items:
+                              type: string
+                            type: array
+                          allocatedResourceStatuses:
+                            additionalProperties:
+                              type: string
+                            type: object
+                          allocatedResources:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                          capacity:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                          conditions:
+                            items:
+                              description: PersistentVolumeClaimCondition contains details about state of pvc
+                              properties:
+                                lastProbeTime:
+                                  format: date-time
+                                  type: string
+                                lastTransitionTime:
+                                  format: date-time
+                                  type: string
+                                message:
+                                  type: string
+                                reason:
+                                  type: string
+                                status:
+                                  type: string
+                                type:
+                                  type: string
+                              required:
+                              - status
+                              - type
+                              type: object
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - type
+                            x-kubernetes-list-type: map
+                          currentVolumeAttributesClassName:
+                            type: string
+                          modifyVolumeStatus:
+                            properties:
+                              status:
+                                type: string
+                              targetVolumeAttributesClassName:
+                                type: string
+                            required:
+                            - status
+                            type: object
+                          phase:
+                            type: string
+                        type: object
+                    type: object
+                  type:
+                    default: emptyDir
+                    description: |-
+                      `emptyDir` (default): the data is lost when the pod is deleted. `hostPath`: a directory of the node. `pvc`: a
+                      PVC for each pod, created from `persistentVolumeClaim`.
+                    type: string
+                    x-kubernetes-validations:
+                    - message: persistence.type must be emptyDir, hostPath or pvc
+                      rule: self in ['', 'emptyDir', 'hostPath', 'pvc']
+                type: object
+                x-kubernetes-validations:
+                - message: persistence.type pvc requires persistence.persistentVolumeClaim
+                  rule: "!has(self.type) || self.type != 'pvc' || has(self.persistentVolumeClaim)"
+                - message: persistence.type hostPath requires an absolute path in persistence.hostPath
+                  rule: "!has(self.type) || self.type != 'hostPath' || (has(self.hostPath) && self.hostPath.startsWith('/'))"
+              podDisruptionBudget:
+                description: PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+                properties:
+                  enabled:
+                    description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                    type: boolean
+                type: object
+              podTemplate:
+                description: |-
+                  Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
+                  selector, security context, pull secrets, sidecars. Not supported yet.
+                properties:
+                  metadata:
+                    description: Labels and annotations of the pods.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: Annotations to set.
+                        type: object
+                      labels:
+                        additionalProperties:
+                          type: string
+                        description: Labels to set.
+                        type: object
+                    type: object
+                  spec:
+                    description: |-
+                      A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
+                      appended.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                type: object
+              remoteHostCluster:
+                description: Runs the pods in another cluster. Not supported yet.
+                properties: {}
+                type: object
+              replicas:
+                default: 1
+                description: |-
+                  Number of control plane pods. Default 1. With storage `kine` more than 1 requires a data source, because each
+                  pod would otherwise have its own database. For the number of etcd members see `etcd.replicas`.
+                format: int32
+                type: integer
+                x-kubernetes-validations:
+                - message: replicas must not be negative
+                  rule: self >= 0
+              resources:
+                description: Resources of the container `controller`.
+                properties:
+                  claims:
+                    items:
+                      description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                      properties:
+                        name:
+                          type: string
+                        request:
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  limits:
+                    additionalProperties:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      pattern: >-
+                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                      x-kubernetes-int-or-string: true
+                    type: object
+                  requests:
+                    additionalProperties:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      pattern: >-
+                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                      x-kubernetes-int-or-string: true
+                    type: object
+                type: object
+              rollout:
+                description: How changes reach the pods.
+                properties:
+                  progressDeadlineSeconds:
+                    description: >-
+                      Seconds that a pod of a new revision has to become Ready. After that the
+                      rollout stops. Default 600.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                  surge:
+                    description: |-
+                      Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
+                      Not supported yet.
+                    type: boolean
+                  window:
+                    description: "When pods may be restarted for other reasons than repair. Default: always. Not supported yet."
+                    properties:
+                      durationMinutes:
+                        description: Minutes for which the window stays open.
+                        format: int32
+                        minimum: 1.0
+                        type: integer
+                      schedule:
+                        description: When the window opens, in cron notation (UTC).
+                        minLength: 1
+                        type: string
+                    required:
+                    - schedule
+                    - durationMinutes
+                    type: object
+                type: object
+              service:
+                default:
+                  apiPort: 30443
+                  konnectivityPort: 30132
+                  type: ClusterIP
+                description: "The Service in front of the control plane pods. Default: type `ClusterIP` with the ports 30443 and 30132."
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: Annotations of the Service, e.g. to configure a load balancer.
+                    type: object
+                  apiPort:
+                    default: 30443
+                    description: Port of the API. With type `NodePort` it is the node port, too. Default 30443.
+                    type: integer
+                    x-kubernetes-validations:
+                    - message: apiPort must be between 1 and 65535
+                      rule: self >= 0 && self <= 65535
+                  externalTrafficPolicy:
+                    description: |-
+                      `Local` keeps the client's address and sends traffic only to nodes that run a control plane pod. Default:
+                      `Cluster`, the default of Kubernetes.
+                    enum:
+                    - Cluster
+                    - Local
+                    type: string
+                  ipFamilies:
+                    description: "Address families of the Service. Default: chosen by Kubernetes."
+                    items:
+                      description: An address family.
+                      enum:
+                      - IPv4
+                      - IPv6
+                      type: string
+                    maxItems: 2
+                    type: array
+                  ipFamilyPolicy:
+                    description: "Whether the Service has one or two address families. Default: chosen by Kubernetes."
+                    enum:
+                    - SingleStack
+                    - PreferDualStack
+                    - RequireDualStack
+                    type: string
+                  konnectivityPort:
+                    default: 30132
+                    description: |-
+                      Port of konnectivity, through which the control plane reaches nodes and pods. With type `NodePort` it is the
+                      node port, too. Default 30132.
+                    type: integer
+                    x-kubernetes-validations:
+                    - message: konnectivityPort must be between 1 and 65535
+                      rule: self >= 0 && self <= 65535
+                  labels:
+                    additionalProperties:
+                      type: string
+                    description: Labels of the Service.
+                    type: object
+                  loadBalancerClass:
+                    description: >-
+                      Class of the load balancer, for type `LoadBalancer`. It cannot be changed once
+                      the Service exists.
+                    type: string
+                  loadBalancerSourceRanges:
+                    description: "Address ranges from which the load balancer accepts connections, for type `LoadBalancer`. Default: all."
+                    items:
+                      type: string
+                    type: array
+                  portAllocation:
+                    description: |-
+                      `Fixed` (default): the node ports are `apiPort` and `konnectivityPort`. `Auto`, for type `NodePort`:
+                      Kubernetes chooses free ports.
+                    enum:
+                    - Fixed
+                    - Auto
+                    type: string
+                  type:
+                    default: ClusterIP
+                    description: "Type of the Service. Default `ClusterIP`: the API can be reached from within this cluster only."
+                    enum:
+                    - ClusterIP
+                    - NodePort
+                    - LoadBalancer
+                    type: string
+                type: object
+                x-kubernetes-validations:
+                - message: apiPort and konnectivityPort must differ
+                  rule: "!has(self.apiPort) || !has(self.konnectivityPort) || self.apiPort == 0 || self.apiPort != self.konnectivityPort"
+                - message: portAllocation Auto requires type NodePort
+                  rule: "!has(self.portAllocation) || self.portAllocation != 'Auto' || (has(self.type) && self.type == 'NodePort')"
+              serviceAccount:
+                description: >-
+                  ServiceAccount of the control plane and etcd pods, in the same namespace. Its
+                  token is not mounted.
+                type: string
+              storage:
+                description: "Where the state of the cluster is stored. Default: etcd in separate pods. The type cannot be changed later."
+                properties:
+                  kine:
+                    description: >-
+                      Settings of kine. Without a data source it uses sqlite on the data volume,
+                      which allows one replica only.
+                    properties: {}
+                    type: object
+                  nats:
+                    description: Settings of NATS.
+                    properties:
+                      persistence:
+                        description: The volume of each replica.
+                        properties:
+                          size:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            default: 1Gi
+                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                          storageClass:
+                            description: "Storage class. Default: the default class of the cluster."
+                            type: string
+                        type: object
+                    type: object
+                  type:
+                    description: "`etcd`, `kine` or `nats`. Default: `kine` if a data source is set, otherwise `etcd`. Needed only for sqlite (`kine` without a data source) and NATS. Cannot be changed later."
+                    enum:
+                    - etcd
+                    - kine
+                    - nats
+                    type: string
+                type: object
+              topologySpreadConstraints:
+                description: |-
+                  Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
+                  if possible.
+                items:
+                  description: >-
+                    TopologySpreadConstraint specifies how to spread matching pods among the given
+                    topology.
+                  properties:
+                    labelSelector:
+                      properties:
+                        matchExpressions:
+                          items:
+                            description: >-
+                              A label selector requirement is a selector that contains values, a key, and an
+                              operator that relates the key and values.
+                            properties:
+                              key:
+                                type: string
+                              operator:
+                                type: string
+                              values:
+                                items:
+                                  type: string
+                                type: array
+                            required:
+                            - key
+                            - operator
+                            type: object
+                          type: array
+                        matchLabels:
+                          additionalProperties:
+                            type: string
+                          type: object
+                      type: object
+                      x-kubernetes-map-type: atomic
+                    matchLabelKeys:
+                      items:
+                        type: string
+                      type: array
+                    maxSkew:
+                      format: int32
+                      type: integer
+                    minDomains:
+                      format: int32
+                      type: integer
+                    nodeAffinityPolicy:
+                      type: string
+                    nodeTaintsPolicy:
+                      type: string
+                    topologyKey:
+                      type: string
+                    whenUnsatisfiable:
+                      type: string
+                  required:
+                  - maxSkew
+                  - topologyKey
+                  - whenUnsatisfiable
+                  type: object
+                type: array
+              version:
+                description: |-
+                  Version of k0s, e.g. `v1.34.1+k0s.0` or `v1.34.1-k0s.0`. If empty, a running control plane keeps its version,
+                  and a new one gets the newest version that this release was tested with. A change restarts the pods one at a
+                  time. Upgrades must not skip a minor version, and downgrades are not supported.
+                type: string
+                x-kubernetes-validations:
+                - message: version must look like v1.34.1+k0s.0 or v1.34.1-k0s.0
+                  rule: >-
+                    self == '' ||
+                    self.matches('^v?[0-9]+\\.[0-9]+\\.[0-9]+(-[0-9A-Za-z.]+)?([-+]k0s(\\.[0-9]+)?)?$')
+                - message: version cannot be changed to another major version
+                  rule: "!self.matches('^v?[0-9]+\\\\.[0-9]+\\\\.') || !oldSelf.matches('^v?[0-9]+\\\\.[0-9]+\\\\.') || self.split('.')[0].replace('v', '') == oldSelf.split('.')[0].replace('v', '')"
+                - message: >-
+                    upgrading more than one minor version at a time is not allowed by the
+                    Kubernetes skew policy
+                  rule: "!self.matches('^v?[0-9]+\\\\.[0-9]+\\\\.') || !oldSelf.matches('^v?[0-9]+\\\\.[0-9]+\\\\.') || int(self.split('.')[1]) <= int(oldSelf.split('.')[1]) + 1"
+            type: object
+            x-kubernetes-validations:
+            - message: >-
+                storage.type cannot be changed, because the data is not migrated; create a new
+                cluster, or restore the type and kineDataSourceSecretName or kineDataSourceURL
+              rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') == (has(oldSelf.storage) && has(oldSelf.storage.type) ? oldSelf.storage.type : (has(oldSelf.kineDataSourceSecretName) && oldSelf.kineDataSourceSecretName != '') || (has(oldSelf.kineDataSourceURL) && oldSelf.kineDataSourceURL != '') ? 'kine' : 'etcd')"
+            - message: >-
+                storage.kine cannot switch between sqlite and a data source, because the data
+                is not migrated; create a new cluster
+              rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') != 'kine' || ((has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '' && self.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')) == ((has(oldSelf.kineDataSourceSecretName) && oldSelf.kineDataSourceSecretName != '') || (has(oldSelf.kineDataSourceURL) && oldSelf.kineDataSourceURL != '' && oldSelf.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__'))"
+            - message: replicas cannot be changed with storage nats; create a new cluster
+              rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') != 'nats' || (has(self.replicas) ? self.replicas : 1) == (has(oldSelf.replicas) ? oldSelf.replicas : 1)"
+            - message: >-
+                replicas must be 1 with storage kine and no data source, because each pod would
+                have its own database; set kineDataSourceSecretName
+              optionalOldSelf: true
+              rule: "(oldSelf.hasValue() && ((has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') == (has(oldSelf.value().storage) && has(oldSelf.value().storage.type) ? oldSelf.value().storage.type : (has(oldSelf.value().kineDataSourceSecretName) && oldSelf.value().kineDataSourceSecretName != '') || (has(oldSelf.value().kineDataSourceURL) && oldSelf.value().kineDataSourceURL != '') ? 'kine' : 'etcd') && (has(self.replicas) ? self.replicas : 1) == (has(oldSelf.value().replicas) ? oldSelf.value().replicas : 1) && ((has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '' && self.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')) == ((has(oldSelf.value().kineDataSourceSecretName) && oldSelf.value().kineDataSourceSecretName != '') || (has(oldSelf.value().kineDataSourceURL) && oldSelf.value().kineDataSourceURL != '' && oldSelf.value().kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')))) || ((has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') != 'kine' || ((has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '' && self.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')) || (has(self.replicas) ? self.replicas : 1) <= 1)"
+            - message: ingress and gateway cannot both be set; remove one of them
+              optionalOldSelf: true
+              rule: >-
+                (oldSelf.hasValue() && (has(self.ingress) == has(oldSelf.value().ingress) &&
+                has(self.gateway) == has(oldSelf.value().gateway))) || (!has(self.ingress) ||
+                !has(self.gateway))
+          status:
+            default:
+              conditions:
+              - lastTransitionTime: "1970-01-01T00:00:00Z"
+                message: Waiting for cluster topology to be reconciled
+                reason: ControlPlaneDoesNotExist
+                status: Unknown
+                type: ControlPlaneReady
+              initialization:
+                controlPlaneInitialized: false
+              version: ""
+              initialized: false
+              ready: false
+            description: Observed state of a K0smotronControlPlane.
+            properties:
+              availableReplicas:
+                description: Number of control plane pods that serve requests.
+                format: int32
+                type: integer
+              conditions:
+                description: Conditions of the control plane.
+                items:
+                  description: >-
+                    Condition contains details for one aspect of the current state of this API
+                    Resource.
+                  properties:
+                    lastTransitionTime:
+                      format: date-time
+                      type: string
+                    message:
+                      maxLength: 32768
+                      type: string
+                    observedGeneration:
+                      format: int64
+                      minimum: 0.0
+                      type: integer
+                    reason:
+                      maxLength: 1024
+                      minLength: 1
+                      pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
+                      type: string
+                    status:
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
+                      type: string
+                    type:
+                      maxLength: 316
+                      pattern: >-
+                        ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                type: array
+              externalManagedControlPlane:
+                description: "Always true: this control plane has no Machines."
+                type: boolean
+              initialization:
+                description: Steps of the initial provisioning that are complete.
+                properties:
+                  controlPlaneInitialized:
+                    description: The API has answered and its endpoint is known. Stays true from then on.
+                    type: boolean
+                type: object
+              initialized:
+                description: The same as `initialization.controlPlaneInitialized`.
+                type: boolean
+              observedGeneration:
+                description: The `metadata.generation` of the spec that this status is based on.
+                format: int64
+                type: integer
+              ready:
+                description: Whether a replica is ready.
+                type: boolean
+              readyReplicas:
+                description: Number of control plane pods that are Ready.
+                format: int32
+                type: integer
+              replicas:
+                description: Number of control plane pods.
+                format: int32
+                type: integer
+              selector:
+                description: Label selector of the control plane pods, as a string.
+                type: string
+              unavailableReplicas:
+                description: Number of replicas that are not available.
+                format: int32
+                type: integer
+              updatedReplicas:
+                description: Number of control plane pods that run the latest revision.
+                format: int32
+                type: integer
+              version:
+                description: Lowest version that runs, in the notation of `spec.version`.
+                type: string
+              versions:
+                description: Versions that run, oldest first.
+                items:
+                  description: A version of Kubernetes, and how many replicas run it.
+                  properties:
+                    replicas:
+                      description: How many replicas run it.
+                      format: int32
+                      type: integer
+                    version:
+                      description: The version, in the notation of `spec.version`.
+                      type: string
+                  required:
+                  - version
+                  - replicas
+                  type: object
+                type: array
+            type: object
+        type: object
+    served: true
+    storage: false
+    subresources:
+      scale:
+        labelSelectorPath: .status.selector
+        specReplicasPath: .spec.replicas
+        statusReplicasPath: .status.replicas
+      status: {}
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
 metadata:
   labels:
     cluster.x-k8s.io/provider: k0sproject-k0smotron
+    cluster.x-k8s.io/v1beta1: v1beta1
     cluster.x-k8s.io/v1beta2: v1beta2
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
@@ -5317,6 +9785,17 @@ metadata:
     app.kubernetes.io/version: "3.0.0"
   name: k0smotroncontrolplanetemplates.controlplane.cluster.x-k8s.io
 spec:
+  conversion:
+    strategy: Webhook
+    webhook:
+      clientConfig:
+        service:
+          name: k0smotron-webhook-service-control-plane
+          namespace: k0smotron
+          path: /convert
+      conversionReviewVersions:
+      - v1
+      - v1beta1
   group: controlplane.cluster.x-k8s.io
   names:
     categories:
@@ -8678,7 +13157,6 @@ spec:
                             description: >-
                               Class of the load balancer, for type `LoadBalancer`. It cannot be changed once
                               the Service exists.
-                            minLength: 1
                             type: string
                           loadBalancerSourceRanges:
                             description: "Address ranges from which the load balancer accepts connections, for type `LoadBalancer`. Default: all."
@@ -9020,6 +13498,2905 @@ spec:
     storage: true
     subresources:
       status: {}
+  - additionalPrinterColumns:
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    deprecated: true
+    deprecationWarning: >-
+      controlplane.cluster.x-k8s.io/v1beta1 K0smotronControlPlaneTemplate is
+      deprecated; use v1beta2
+    name: v1beta1
+    schema:
+      openAPIV3Schema:
+        description: Template for the K0smotronControlPlanes of a ClusterClass.
+        properties:
+          apiVersion:
+            description: The version of the schema of this object.
+            type: string
+          kind:
+            description: The kind of this object.
+            type: string
+          metadata:
+            type: object
+          spec:
+            description: Spec of a template.
+            properties:
+              template:
+                description: Template for each K0smotronControlPlane.
+                properties:
+                  metadata:
+                    description: Labels and annotations of the K0smotronControlPlanes.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: Annotations of the objects.
+                        type: object
+                      finalizers:
+                        description: Finalizers of the objects.
+                        items:
+                          type: string
+                        type: array
+                      labels:
+                        additionalProperties:
+                          type: string
+                        description: Labels of the objects.
+                        type: object
+                      name:
+                        description: Has no effect, because Cluster API chooses the name.
+                        type: string
+                      namespace:
+                        description: "Has no effect: the objects are in the namespace of their Cluster."
+                        type: string
+                    type: object
+                  spec:
+                    description: Their spec.
+                    properties:
+                      certificateRefs:
+                        description: Secrets with your own CAs. CAs that are not listed here are generated.
+                        items:
+                          description: A Secret with your own CA or certificate.
+                          properties:
+                            name:
+                              description: >-
+                                Name of the Secret (keys `tls.crt` and `tls.key`) in the same namespace.
+                                Default `<name>-<type>`.
+                              type: string
+                            type:
+                              description: Purpose of the CA or certificate.
+                              enum:
+                              - ca
+                              - sa
+                              - proxy
+                              - etcd
+                              - apiserver-etcd-client
+                              - etcd-peer
+                              - etcd-server
+                              type: string
+                          required:
+                          - type
+                          type: object
+                        type: array
+                      controllerPlaneFlags:
+                        description: |-
+                          Additional flags of `k0s controller`. Each item is split into words as a shell does it, but nothing is
+                          expanded.
+                        items:
+                          type: string
+                        type: array
+                      etcd:
+                        default:
+                          image: quay.io/k0sproject/etcd:v3.7.1
+                          persistence: {}
+                        description: Settings of etcd.
+                        properties:
+                          args:
+                            description: Additional arguments of etcd.
+                            items:
+                              type: string
+                            type: array
+                          autoDeletePVCs:
+                            default: false
+                            description: "Whether the PVCs are deleted together with this object. Default false: they stay."
+                            type: boolean
+                          defragJob:
+                            description: Defragments the members regularly. Not supported yet.
+                            properties:
+                              enabled:
+                                default: false
+                                description: Whether it is enabled. Default false.
+                                type: boolean
+                              image:
+                                default: ghcr.io/ahrtr/etcd-defrag:v0.16.0
+                                description: Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+                                type: string
+                              rule:
+                                default: dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024
+                                description: A member is defragmented if this expression is true for it.
+                                type: string
+                              schedule:
+                                default: 0 12 * * *
+                                description: When it runs, in cron notation. Default `0 12 * * *`.
+                                type: string
+                            type: object
+                          image:
+                            default: quay.io/k0sproject/etcd:v3.7.1
+                            description: |-
+                              Image of etcd, with a tag. It must contain `sh`, `etcd` and `etcdctl`. A change restarts the members one at a
+                              time. Default `quay.io/k0sproject/etcd:v3.7.1`.
+                            type: string
+                          persistence:
+                            description: The volume of each member.
+                            properties:
+                              size:
+                                anyOf:
+                                - type: integer
+                                - type: string
+                                default: 1Gi
+                                description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                                pattern: >-
+                                  ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                x-kubernetes-int-or-string: true
+                              storageClass:
+                                description: "Storage class. Default: the default class of the cluster."
+                                type: string
+                            type: object
+                          podTemplate:
+                            description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                            properties:
+                              metadata:
+                                description: Labels and annotations of the pods.
+                                properties:
+                                  annotations:
+                                    additionalProperties:
+                                      type: string
+                                    description: Annotations to set.
+                                    type: object
+                                  labels:
+                                    additionalProperties:
+                                      type: string
+                                    description: Labels to set.
+                                    type: object
+                                type: object
+                              spec:
+                                description: |-
+                                  A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
+                                  appended.
+                                type: object
+                                x-kubernetes-preserve-unknown-fields: true
+                            type: object
+                          replicas:
+                            description: |-
+                              Number of members: 1, 3, 5 or 7. Default: 1 for one control plane replica, otherwise the number of replicas,
+                              rounded up to an odd number.
+                            format: int32
+                            maximum: 7.0
+                            minimum: 1.0
+                            type: integer
+                            x-kubernetes-validations:
+                            - message: etcd.replicas must be 1, 3, 5 or 7
+                              rule: self in [1, 3, 5, 7]
+                          resources:
+                            description: Resources of the container `etcd`.
+                            properties:
+                              claims:
+                                items:
+                                  description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                                  properties:
+                                    name:
+                                      type: string
+                                    request:
+                                      type: string
+                                  required:
+                                  - name
+                                  type: object
+                                type: array
+                                x-kubernetes-list-map-keys:
+                                - name
+                                x-kubernetes-list-type: map
+                              limits:
+                                additionalProperties:
+                                  anyOf:
+                                  - type: integer
+                                  - type: string
+                                  pattern: >-
+                                    ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                  x-kubernetes-int-or-string: true
+                                type: object
+                              requests:
+                                additionalProperties:
+                                  anyOf:
+                                  - type: integer
+                                  - type: string
+                                  pattern: >-
+                                    ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                  x-kubernetes-int-or-string: true
+                                type: object
+                            type: object
+                          scaleDownDelaySeconds:
+                            description: >-
+                              Seconds for which a smaller number of members must have been wanted before a
+                              member is removed. Default 300.
+                            format: int32
+                            minimum: 0.0
+                            type: integer
+                        type: object
+                      externalAddress:
+                        description: >-
+                          Host name or IP address at which workers and users reach the API. If empty, it
+                          is determined from the Service.
+                        type: string
+                      gateway:
+                        description: >-
+                          Access to the API through TLSRoutes of the Gateway API. Cannot be combined with
+                          `ingress`. Not supported yet.
+                        properties:
+                          annotations:
+                            additionalProperties:
+                              type: string
+                            description: Annotations of the routes.
+                            type: object
+                          apiHost:
+                            description: Host name of the API.
+                            type: string
+                          konnectivityHost:
+                            description: Host name of konnectivity.
+                            type: string
+                          labels:
+                            additionalProperties:
+                              type: string
+                            description: Labels of the routes.
+                            type: object
+                          parentRefs:
+                            description: Gateways to which the routes are attached.
+                            items:
+                              description: A Gateway to which a route is attached.
+                              properties:
+                                group:
+                                  description: Its API group. Default `gateway.networking.k8s.io`.
+                                  type: string
+                                kind:
+                                  description: Its kind. Default `Gateway`.
+                                  type: string
+                                name:
+                                  description: Its name.
+                                  minLength: 1
+                                  type: string
+                                namespace:
+                                  description: "Its namespace. Default: the namespace of this object."
+                                  type: string
+                                port:
+                                  description: "The port of one of its listeners. Default: all listeners that fit."
+                                  format: int32
+                                  maximum: 65535.0
+                                  minimum: 1.0
+                                  type: integer
+                                sectionName:
+                                  description: "The name of one of its listeners. Default: all listeners that fit."
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            maxItems: 32
+                            minItems: 1
+                            type: array
+                          port:
+                            description: Port on which the Gateway listens. Default 443.
+                            format: int64
+                            maximum: 65535.0
+                            minimum: 1.0
+                            type: integer
+                        required:
+                        - parentRefs
+                        - apiHost
+                        - konnectivityHost
+                        type: object
+                      hibernate:
+                        description: Scales all pods to zero and keeps the data. Default false. Not supported yet.
+                        type: boolean
+                      image:
+                        default: quay.io/k0sproject/k0s
+                        description: >-
+                          Image of k0s without a tag; the tag is made from `version`. Default
+                          `quay.io/k0sproject/k0s`.
+                        type: string
+                      ingress:
+                        description: |-
+                          Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
+                          yet.
+                        properties:
+                          annotations:
+                            additionalProperties:
+                              type: string
+                            description: >-
+                              Annotations of the Ingress; they must tell your ingress controller to pass TLS
+                              through.
+                            type: object
+                          apiHost:
+                            description: Host name of the API.
+                            type: string
+                          className:
+                            description: Class of the Ingress.
+                            type: string
+                          deploy:
+                            description: >-
+                              Whether the Ingress object is created. Default true; with false you create it
+                              yourself.
+                            type: boolean
+                          konnectivityHost:
+                            description: Host name of konnectivity.
+                            type: string
+                          port:
+                            default: 443
+                            description: Port on which the ingress controller listens. Default 443.
+                            format: int64
+                            type: integer
+                          proxy:
+                            description: The proxy on worker nodes through which pods reach the API.
+                            properties:
+                              image:
+                                description: Its image. Default `haproxy:2.8`.
+                                type: string
+                              resources:
+                                description: Its resources.
+                                properties:
+                                  claims:
+                                    items:
+                                      description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                                      properties:
+                                        name:
+                                          type: string
+                                        request:
+                                          type: string
+                                      required:
+                                      - name
+                                      type: object
+                                    type: array
+                                    x-kubernetes-list-map-keys:
+                                    - name
+                                    x-kubernetes-list-type: map
+                                  limits:
+                                    additionalProperties:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      pattern: >-
+                                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                      x-kubernetes-int-or-string: true
+                                    type: object
+                                  requests:
+                                    additionalProperties:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      pattern: >-
+                                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                      x-kubernetes-int-or-string: true
+                                    type: object
+                                type: object
+                              tolerations:
+                                description: "Its tolerations. Default: every taint."
+                                items:
+                                  description: >-
+                                    The pod this Toleration is attached to tolerates any taint that matches the
+                                    triple <key,value,effect> using the matching operator <operator>.
+                                  properties:
+                                    effect:
+                                      type: string
+                                    key:
+                                      type: string
+                                    operator:
+                                      type: string
+                                    tolerationSeconds:
+                                      format: int64
+                                      type: integer
+                                    value:
+                                      type: string
+                                  type: object
+                                type: array
+                            type: object
+                        required:
+                        - apiHost
+                        - konnectivityHost
+                        type: object
+                      joinTokenRequests:
+                        description: "Which JoinTokenRequests of other namespaces get a token for this cluster. Default: none."
+                        properties:
+                          allowedNamespaces:
+                            description: |-
+                              Namespaces whose JoinTokenRequests get a token; `*` means all. The namespace of this object need not be
+                              listed.
+                            items:
+                              type: string
+                            type: array
+                        type: object
+                      k0sConfig:
+                        description: |-
+                          A k0s ClusterConfig, or part of one. It is merged with generated values (addresses, storage, ports). Changes
+                          of what k0s reads only at startup (`api`, `storage`, `konnectivity`, parts of `network`) restart the pods;
+                          other changes are applied in the running cluster.
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                      kineDataSourceSecretName:
+                        description: >-
+                          Secret in the same namespace whose key `K0SMOTRON_KINE_DATASOURCE_URL` contains
+                          the address of the database.
+                        type: string
+                      kineDataSourceURL:
+                        description: |-
+                          Address of the database, with user and password. `dataSourceSecretName` is safer, because everybody who may
+                          read this object can read the password.
+                        type: string
+                      kubeconfig:
+                        description: The user in the generated kubeconfig.
+                        properties:
+                          groups:
+                            description: Groups in the client certificate. Default `system:masters`.
+                            items:
+                              type: string
+                            type: array
+                          user:
+                            description: User name in the client certificate. Default `kubernetes-admin`.
+                            maxLength: 64
+                            minLength: 1
+                            type: string
+                          validityDays:
+                            description: >-
+                              Days for which the client certificate is valid. It is renewed when half of this
+                              time has passed. Default 365.
+                            format: int32
+                            maximum: 3650.0
+                            minimum: 1.0
+                            type: integer
+                        type: object
+                      kubeconfigRef:
+                        description: The Secret with the kubeconfig of that cluster.
+                        properties:
+                          key:
+                            default: value
+                            description: Key in the Secret. Default `value`.
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            type: string
+                          namespace:
+                            description: |-
+                              Namespace of the Secret. If it is not the namespace of this object, the Secret must allow the use by the
+                              annotation `k0smotron.io/allow-use-from`.
+                            type: string
+                        required:
+                        - name
+                        - namespace
+                        type: object
+                      kubeconfigSecretMetadata:
+                        description: Labels and annotations of the Secret `<name>-kubeconfig`.
+                        properties:
+                          annotations:
+                            additionalProperties:
+                              type: string
+                            description: Annotations to set.
+                            type: object
+                          labels:
+                            additionalProperties:
+                              type: string
+                            description: Labels to set.
+                            type: object
+                        type: object
+                      manifests:
+                        description: >-
+                          Volumes with manifests that k0s applies in the cluster. They are mounted at
+                          `/var/lib/k0s/manifests/<name>`.
+                        items:
+                          description: >-
+                            Volume represents a named volume in a pod that may be accessed by any container
+                            in the pod.
+                          properties:
+                            awsElasticBlockStore:
+                              properties:
+                                fsType:
+                                  type: string
+                                partition:
+                                  format: int32
+                                  type: integer
+                                readOnly:
+                                  type: boolean
+                                volumeID:
+                                  type: string
+                              required:
+                              - volumeID
+                              type: object
+                            azureDisk:
+                              properties:
+                                cachingMode:
+                                  type: string
+                                diskName:
+                                  type: string
+                                diskURI:
+                                  type: string
+                                fsType:
+                                  default: ext4
+                                  type: string
+                                kind:
+                                  type: string
+                                readOnly:
+                                  default: false
+                                  type: boolean
+                              required:
+                              - diskName
+                              - diskURI
+                              type: object
+                            azureFile:
+                              properties:
+                                readOnly:
+                                  type: boolean
+                                secretName:
+                                  type: string
+                                shareName:
+                                  type: string
+                              required:
+                              - secretName
+                              - shareName
+                              type: object
+                            cephfs:
+                              properties:
+                                monitors:
+                                  items:
+                                    type: string
+                                  type: array
+                                path:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                                secretFile:
+                                  type: string
+                                secretRef:
+                                  properties:
+                                    name:
+                                      default: ""
+                                      type: string
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                user:
+                                  type: string
+                              required:
+                              - monitors
+                              type: object
+                            cinder:
+                              properties:
+                                fsType:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                                secretRef:
+                                  properties:
+                                    name:
+                                      default: ""
+                                      type: string
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                volumeID:
+                                  type: string
+                              required:
+                              - volumeID
+                              type: object
+                            configMap:
+                              properties:
+                                defaultMode:
+                                  format: int32
+                                  type: integer
+                                items:
+                                  items:
+                                    description: Maps a string key to a path within a volume.
+                                    properties:
+                                      key:
+                                        type: string
+                                      mode:
+                                        format: int32
+                                        type: integer
+                                      path:
+                                        type: string
+                                    required:
+                                    - key
+                                    - path
+                                    type: object
+                                  type: array
+                                name:
+                                  default: ""
+                                  type: string
+                                optional:
+                                  type: boolean
+                              type: object
+                              x-kubernetes-map-type: atomic
+                            csi:
+                              properties:
+                                driver:
+                                  type: string
+                                fsType:
+                                  type: string
+                                nodePublishSecretRef:
+                                  properties:
+                                    name:
+                                      default: ""
+                                      type: string
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                readOnly:
+                                  type: boolean
+                                volumeAttributes:
+                                  additionalProperties:
+                                    type: string
+                                  type: object
+                              required:
+                              - driver
+                              type: object
+                            downwardAPI:
+                              properties:
+                                defaultMode:
+                                  format: int32
+                                  type: integer
+                                items:
+                                  items:
+                                    description: >-
+                                      DownwardAPIVolumeFile represents information to create the file containing the
+                                      pod field
+                                    properties:
+                                      fieldRef:
+                                        properties:
+                                          apiVersion:
+                                            type: string
+                                          fieldPath:
+                                            type: string
+                                        required:
+                                        - fieldPath
+                                        type: object
+                                        x-kubernetes-map-type: atomic
+                                      mode:
+                                        format: int32
+                                        type: integer
+                                      path:
+                                        type: string
+                                      resourceFieldRef:
+                                        properties:
+                                          containerName:
+                                            type: string
+                                          divisor:
+                                            anyOf:
+                                            - type: integer
+                                            - type: string
+                                            pattern: >-
+                                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                            x-kubernetes-int-or-string: true
+                                          resource:
+                                            type: string
+                                        required:
+                                        - resource
+                                        type: object
+                                        x-kubernetes-map-type: atomic
+                                    required:
+                                    - path
+                                    type: object
+                                  type: array
+                              type: object
+                            emptyDir:
+                              properties:
+                                medium:
+                                  type: string
+                                sizeLimit:
+                                  anyOf:
+                                  - type: integer
+                                  - type: string
+                                  pattern: >-
+                                    ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                  x-kubernetes-int-or-string: true
+                              type: object
+                            ephemeral:
+                              properties:
+                                volumeClaimTemplate:
+                                  properties:
+                                    metadata:
+                                      properties:
+                                        annotations:
+                                          additionalProperties:
+                                            type: string
+                                          type: object
+                                        finalizers:
+                                          items:
+                                            type: string
+                                          type: array
+                                        labels:
+                                          additionalProperties:
+                                            type: string
+                                          type: object
+                                        name:
+                                          type: string
+                                        namespace:
+                                          type: string
+                                      type: object
+                                    spec:
+                                      properties:
+                                        accessModes:
+                                          items:
+                                            type: string
+                                          type: array
+                                        dataSource:
+                                          properties:
+                                            apiGroup:
+                                              type: string
+                                            kind:
+                                              type: string
+                                            name:
+                                              type: string
+                                          required:
+                                          - kind
+                                          - name
+                                          type: object
+                                          x-kubernetes-map-type: atomic
+                                        dataSourceRef:
+                                          properties:
+                                            apiGroup:
+                                              type: string
+                                            kind:
+                                              type: string
+                                            name:
+                                              type: string
+                                            namespace:
+                                              type: string
+                                          required:
+                                          - kind
+                                          - name
+                                          type: object
+                                        resources:
+                                          properties:
+                                            limits:
+                                              additionalProperties:
+                                                anyOf:
+                                                - type: integer
+                                                - type: string
+                                                pattern: >-
+                                                  ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                                x-kubernetes-int-or-string: true
+                                              type: object
+                                            requests:
+                                              additionalProperties:
+                                                anyOf:
+                                                - type: integer
+                                                - type: string
+                                                pattern: >-
+                                                  ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                                x-kubernetes-int-or-string: true
+                                              type: object
+                                          type: object
+                                        selector:
+                                          properties:
+                                            matchExpressions:
+                                              items:
+                                                description: >-
+                                                  A label selector requirement is a selector that contains values, a key, and an
+                                                  operator that relates the key and values.
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  operator:
+                                                    type: string
+                                                  values:
+                                                    items:
+                                                      type: string
+                                                    type: array
+                                                required:
+                                                - key
+                                                - operator
+                                                type: object
+                                              type: array
+                                            matchLabels:
+                                              additionalProperties:
+                                                type: string
+                                              type: object
+                                          type: object
+                                          x-kubernetes-map-type: atomic
+                                        storageClassName:
+                                          type: string
+                                        volumeAttributesClassName:
+                                          type: string
+                                        volumeMode:
+                                          type: string
+                                        volumeName:
+                                          type: string
+                                      type: object
+                                  required:
+                                  - spec
+                                  type: object
+                              type: object
+                            fc:
+                              properties:
+                                fsType:
+                                  type: string
+                                lun:
+                                  format: int32
+                                  type: integer
+                                readOnly:
+                                  type: boolean
+                                targetWWNs:
+                                  items:
+                                    type: string
+                                  type: array
+                                wwids:
+                                  items:
+                                    type: string
+                                  type: array
+                              type: object
+                            flexVolume:
+                              properties:
+                                driver:
+                                  type: string
+                                fsType:
+                                  type: string
+                                options:
+                                  additionalProperties:
+                                    type: string
+                                  type: object
+                                readOnly:
+                                  type: boolean
+                                secretRef:
+                                  properties:
+                                    name:
+                                      default: ""
+                                      type: string
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                              required:
+                              - driver
+                              type: object
+                            flocker:
+                              properties:
+                                datasetName:
+                                  type: string
+                                datasetUUID:
+                                  type: string
+                              type: object
+                            gcePersistentDisk:
+                              properties:
+                                fsType:
+                                  type: string
+                                partition:
+                                  format: int32
+                                  type: integer
+                                pdName:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                              required:
+                              - pdName
+                              type: object
+                            gitRepo:
+                              properties:
+                                directory:
+                                  type: string
+                                repository:
+                                  type: string
+                                revision:
+                                  type: string
+                              required:
+                              - repository
+                              type: object
+                            glusterfs:
+                              properties:
+                                endpoints:
+                                  type: string
+                                path:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                              required:
+                              - endpoints
+                              - path
+                              type: object
+                            hostPath:
+                              properties:
+                                path:
+                                  type: string
+                                type:
+                                  type: string
+                              required:
+                              - path
+                              type: object
+                            image:
+                              properties:
+                                pullPolicy:
+                                  type: string
+                                reference:
+                                  type: string
+                              type: object
+                            iscsi:
+                              properties:
+                                chapAuthDiscovery:
+                                  type: boolean
+                                chapAuthSession:
+                                  type: boolean
+                                fsType:
+                                  type: string
+                                initiatorName:
+                                  type: string
+                                iqn:
+                                  type: string
+                                iscsiInterface:
+                                  default: default
+                                  type: string
+                                lun:
+                                  format: int32
+                                  type: integer
+                                portals:
+                                  items:
+                                    type: string
+                                  type: array
+                                readOnly:
+                                  type: boolean
+                                secretRef:
+                                  properties:
+                                    name:
+                                      default: ""
+                                      type: string
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                targetPortal:
+                                  type: string
+                              required:
+                              - iqn
+                              - lun
+                              - targetPortal
+                              type: object
+                            name:
+                              type: string
+                            nfs:
+                              properties:
+                                path:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                                server:
+                                  type: string
+                              required:
+                              - path
+                              - server
+                              type: object
+                            persistentVolumeClaim:
+                              properties:
+                                claimName:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                              required:
+                              - claimName
+                              type: object
+                            photonPersistentDisk:
+                              properties:
+                                fsType:
+                                  type: string
+                                pdID:
+                                  type: string
+                              required:
+                              - pdID
+                              type: object
+                            portworxVolume:
+                              properties:
+                                fsType:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                                volumeID:
+                                  type: string
+                              required:
+                              - volumeID
+                              type: object
+                            projected:
+                              properties:
+                                defaultMode:
+                                  format: int32
+                                  type: integer
+                                sources:
+                                  items:
+                                    description: Projection that may be projected along with other supported volume types.
+                                    properties:
+                                      clusterTrustBundle:
+                                        properties:
+                                          labelSelector:
+                                            properties:
+                                              matchExpressions:
+                                                items:
+                                                  description: >-
+                                                    A label selector requirement is a selector that contains values, a key, and an
+                                                    operator that relates the key and values.
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                    operator:
+                                                      type: string
+                                                    values:
+                                                      items:
+                                                        type: string
+                                                      type: array
+                                                  required:
+                                                  - key
+                                                  - operator
+                                                  type: object
+                                                type: array
+                                              matchLabels:
+                                                additionalProperties:
+                                                  type: string
+                                                type: object
+                                            type: object
+                                            x-kubernetes-map-type: atomic
+                                          name:
+                                            type: string
+                                          optional:
+                                            type: boolean
+                                          path:
+                                            type: string
+                                          signerName:
+                                            type: string
+                                        required:
+                                        - path
+                                        type: object
+                                      configMap:
+                                        properties:
+                                          items:
+                                            items:
+                                              description: Maps a string key to a path within a volume.
+                                              properties:
+                                                key:
+                                                  type: string
+                                                mode:
+                                                  format: int32
+                                                  type: integer
+                                                path:
+                                                  type: string
+                                              required:
+                                              - key
+                                              - path
+                                              type: object
+                                            type: array
+                                          name:
+                                            default: ""
+                                            type: string
+                                          optional:
+                                            type: boolean
+                                        type: object
+                                        x-kubernetes-map-type: atomic
+                                      downwardAPI:
+                                        properties:
+                                          items:
+                                            items:
+                                              description: >-
+                                                DownwardAPIVolumeFile represents information to create the file containing the
+                                                pod field
+                                              properties:
+                                                fieldRef:
+                                                  properties:
+                                                    apiVersion:
+                                                      type: string
+                                                    fieldPath:
+                                                      type: string
+                                                  required:
+                                                  - fieldPath
+                                                  type: object
+                                                  x-kubernetes-map-type: atomic
+                                                mode:
+                                                  format: int32
+                                                  type: integer
+                                                path:
+                                                  type: string
+                                                resourceFieldRef:
+                                                  properties:
+                                                    containerName:
+                                                      type: string
+                                                    divisor:
+                                                      anyOf:
+                                                      - type: integer
+                                                      - type: string
+                                                      pattern: >-
+                                                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                                      x-kubernetes-int-or-string: true
+                                                    resource:
+                                                      type: string
+                                                  required:
+                                                  - resource
+                                                  type: object
+                                                  x-kubernetes-map-type: atomic
+                                              required:
+                                              - path
+                                              type: object
+                                            type: array
+                                        type: object
+                                      podCertificate:
+                                        properties:
+                                          certificateChainPath:
+                                            type: string
+                                          credentialBundlePath:
+                                            type: string
+                                          keyPath:
+                                            type: string
+                                          keyType:
+                                            type: string
+                                          maxExpirationSeconds:
+                                            format: int32
+                                            type: integer
+                                          signerName:
+                                            type: string
+                                          userAnnotations:
+                                            additionalProperties:
+                                              type: string
+                                            type: object
+                                        required:
+                                        - keyType
+                                        - signerName
+                                        type: object
+                                      secret:
+                                        properties:
+                                          items:
+                                            items:
+                                              description: Maps a string key to a path within a volume.
+                                              properties:
+                                                key:
+                                                  type: string
+                                                mode:
+                                                  format: int32
+                                                  type: integer
+                                                path:
+                                                  type: string
+                                              required:
+                                              - key
+                                              - path
+                                              type: object
+                                            type: array
+                                          name:
+                                            default: ""
+                                            type: string
+                                          optional:
+                                            type: boolean
+                                        type: object
+                                        x-kubernetes-map-type: atomic
+                                      serviceAccountToken:
+                                        properties:
+                                          audience:
+                                            type: string
+                                          expirationSeconds:
+                                            format: int64
+                                            type: integer
+                                          path:
+                                            type: string
+                                        required:
+                                        - path
+                                        type: object
+                                    type: object
+                                  type: array
+                              type: object
+                            quobyte:
+                              properties:
+                                group:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                                registry:
+                                  type: string
+                                tenant:
+                                  type: string
+                                user:
+                                  type: string
+                                volume:
+                                  type: string
+                              required:
+                              - registry
+                              - volume
+                              type: object
+                            rbd:
+                              properties:
+                                fsType:
+                                  type: string
+                                image:
+                                  type: string
+                                keyring:
+                                  default: /etc/ceph/keyring
+                                  type: string
+                                monitors:
+                                  items:
+                                    type: string
+                                  type: array
+                                pool:
+                                  default: rbd
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                                secretRef:
+                                  properties:
+                                    name:
+                                      default: ""
+                                      type: string
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                user:
+                                  default: admin
+                                  type: string
+                              required:
+                              - image
+                              - monitors
+                              type: object
+                            scaleIO:
+                              properties:
+                                fsType:
+                                  default: xfs
+                                  type: string
+                                gateway:
+                                  type: string
+                                protectionDomain:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                                secretRef:
+                                  properties:
+                                    name:
+                                      default: ""
+                                      type: string
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                sslEnabled:
+                                  type: boolean
+                                storageMode:
+                                  default: ThinProvisioned
+                                  type: string
+                                storagePool:
+                                  type: string
+                                system:
+                                  type: string
+                                volumeName:
+                                  type: string
+                              required:
+                              - gateway
+                              - secretRef
+                              - system
+                              type: object
+                            secret:
+                              properties:
+                                defaultMode:
+                                  format: int32
+                                  type: integer
+                                items:
+                                  items:
+                                    description: Maps a string key to a path within a volume.
+                                    properties:
+                                      key:
+                                        type: string
+                                      mode:
+                                        format: int32
+                                        type: integer
+                                      path:
+                                        type: string
+                                    required:
+                                    - key
+                                    - path
+                                    type: object
+                                  type: array
+                                optional:
+                                  type: boolean
+                                secretName:
+                                  type: string
+                              type: object
+                            storageos:
+                              properties:
+                                fsType:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                                secretRef:
+                                  properties:
+                                    name:
+                                      default: ""
+                                      type: string
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                volumeName:
+                                  type: string
+                                volumeNamespace:
+                                  type: string
+                              type: object
+                            vsphereVolume:
+                              properties:
+                                fsType:
+                                  type: string
+                                storagePolicyID:
+                                  type: string
+                                storagePolicyName:
+                                  type: string
+                                volumePath:
+                                  type: string
+                              required:
+                              - volumePath
+                              type: object
+                          required:
+                          - name
+                          type: object
+                        type: array
+                      monitoring:
+                        description: Collects metrics of the control plane in a sidecar. Not supported yet.
+                        properties:
+                          enabled:
+                            description: Whether the sidecars run.
+                            type: boolean
+                          prometheusImage:
+                            default: quay.io/k0sproject/prometheus:v2.44.0
+                            description: Image of Prometheus. Default `quay.io/k0sproject/prometheus:v2.44.0`.
+                            type: string
+                          proxyImage:
+                            default: nginx:1.19.10
+                            description: Image of the proxy in front of it. Default `nginx:1.19.10`.
+                            type: string
+                        required:
+                        - enabled
+                        type: object
+                      mounts:
+                        description: Additional volumes of the control plane pods.
+                        items:
+                          description: A volume that is mounted into the control plane pods.
+                          properties:
+                            awsElasticBlockStore:
+                              description: "awsElasticBlockStore represents an AWS Disk resource that is attached to a kubelet's host machine and then exposed to the pod. Deprecated: AWSElasticBlockStore is deprecated. All operations for the in-tree awsElasticBlockStore type are redirected to the ebs.csi.aws.com CSI driver. More info: https://kubernetes.io/docs/concepts/storage/volumes#awselasticblockstore"
+                              properties:
+                                fsType:
+                                  type: string
+                                partition:
+                                  format: int32
+                                  type: integer
+                                readOnly:
+                                  type: boolean
+                                volumeID:
+                                  type: string
+                              required:
+                              - volumeID
+                              type: object
+                            azureDisk:
+                              description: "azureDisk represents an Azure Data Disk mount on the host and bind mount to the pod. Deprecated: AzureDisk is deprecated. All operations for the in-tree azureDisk type are redirected to the disk.csi.azure.com CSI driver."
+                              properties:
+                                cachingMode:
+                                  type: string
+                                diskName:
+                                  type: string
+                                diskURI:
+                                  type: string
+                                fsType:
+                                  default: ext4
+                                  type: string
+                                kind:
+                                  type: string
+                                readOnly:
+                                  default: false
+                                  type: boolean
+                              required:
+                              - diskName
+                              - diskURI
+                              type: object
+                            azureFile:
+                              description: "azureFile represents an Azure File Service mount on the host and bind mount to the pod. Deprecated: AzureFile is deprecated. All operations for the in-tree azureFile type are redirected to the file.csi.azure.com CSI driver."
+                              properties:
+                                readOnly:
+                                  type: boolean
+                                secretName:
+                                  type: string
+                                shareName:
+                                  type: string
+                              required:
+                              - secretName
+                              - shareName
+                              type: object
+                            cephfs:
+                              description: "cephFS represents a Ceph FS mount on the host that shares a pod's lifetime. Deprecated: CephFS is deprecated and the in-tree cephfs type is no longer supported."
+                              properties:
+                                monitors:
+                                  items:
+                                    type: string
+                                  type: array
+                                path:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                                secretFile:
+                                  type: string
+                                secretRef:
+                                  properties:
+                                    name:
+                                      default: ""
+                                      type: string
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                user:
+                                  type: string
+                              required:
+                              - monitors
+                              type: object
+                            cinder:
+                              description: "cinder represents a cinder volume attached and mounted on kubelets host machine. Deprecated: Cinder is deprecated. All operations for the in-tree cinder type are redirected to the cinder.csi.openstack.org CSI driver. More info: https://examples.k8s.io/mysql-cinder-pd/README.md"
+                              properties:
+                                fsType:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                                secretRef:
+                                  properties:
+                                    name:
+                                      default: ""
+                                      type: string
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                volumeID:
+                                  type: string
+                              required:
+                              - volumeID
+                              type: object
+                            configMap:
+                              description: configMap represents a configMap that should populate this volume
+                              properties:
+                                defaultMode:
+                                  format: int32
+                                  type: integer
+                                items:
+                                  items:
+                                    description: Maps a string key to a path within a volume.
+                                    properties:
+                                      key:
+                                        type: string
+                                      mode:
+                                        format: int32
+                                        type: integer
+                                      path:
+                                        type: string
+                                    required:
+                                    - key
+                                    - path
+                                    type: object
+                                  type: array
+                                name:
+                                  default: ""
+                                  type: string
+                                optional:
+                                  type: boolean
+                              type: object
+                              x-kubernetes-map-type: atomic
+                            csi:
+                              description: >-
+                                csi (Container Storage Interface) represents ephemeral storage that is handled
+                                by certain external CSI drivers.
+                              properties:
+                                driver:
+                                  type: string
+                                fsType:
+                                  type: string
+                                nodePublishSecretRef:
+                                  properties:
+                                    name:
+                                      default: ""
+                                      type: string
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                readOnly:
+                                  type: boolean
+                                volumeAttributes:
+                                  additionalProperties:
+                                    type: string
+                                  type: object
+                              required:
+                              - driver
+                              type: object
+                            downwardAPI:
+                              description: >-
+                                downwardAPI represents downward API about the pod that should populate this
+                                volume
+                              properties:
+                                defaultMode:
+                                  format: int32
+                                  type: integer
+                                items:
+                                  items:
+                                    description: >-
+                                      DownwardAPIVolumeFile represents information to create the file containing the
+                                      pod field
+                                    properties:
+                                      fieldRef:
+                                        properties:
+                                          apiVersion:
+                                            type: string
+                                          fieldPath:
+                                            type: string
+                                        required:
+                                        - fieldPath
+                                        type: object
+                                        x-kubernetes-map-type: atomic
+                                      mode:
+                                        format: int32
+                                        type: integer
+                                      path:
+                                        type: string
+                                      resourceFieldRef:
+                                        properties:
+                                          containerName:
+                                            type: string
+                                          divisor:
+                                            anyOf:
+                                            - type: integer
+                                            - type: string
+                                            pattern: >-
+                                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                            x-kubernetes-int-or-string: true
+                                          resource:
+                                            type: string
+                                        required:
+                                        - resource
+                                        type: object
+                                        x-kubernetes-map-type: atomic
+                                    required:
+                                    - path
+                                    type: object
+                                  type: array
+                              type: object
+                            emptyDir:
+                              description: "emptyDir represents a temporary directory that shares a pod's lifetime. More info: https://kubernetes.io/docs/concepts/storage/volumes#emptydir"
+                              properties:
+                                medium:
+                                  type: string
+                                sizeLimit:
+                                  anyOf:
+                                  - type: integer
+                                  - type: string
+                                  pattern: >-
+                                    ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                  x-kubernetes-int-or-string: true
+                              type: object
+                            ephemeral:
+                              description: |-
+                                ephemeral represents a volume that is handled by a cluster storage driver. The volume's lifecycle is tied to the pod that defines it - it will be created before the pod starts, and deleted when the pod is removed.
+                                
+                                Use this if: a) the volume is only needed while the pod runs, b) features of normal volumes like restoring from snapshot or capacity
+                                   tracking are needed,
+                                c) the storage driver is specified through a storage class, and d) the storage driver supports dynamic volume provisioning through
+                                   a PersistentVolumeClaim (see EphemeralVolumeSource for more
+                                   information on the connection between this volume type
+                                   and PersistentVolumeClaim).
+                                
+                                Use PersistentVolumeClaim or one of the vendor-specific APIs for volumes that persist for longer than the lifecycle of an individual pod.
+                                
+                                Use CSI for light-weight local ephemeral volumes if the CSI driver is meant to be used that way - see the documentation of the driver for more information.
+                                
+                                A pod can use both types of ephemeral volumes and persistent volumes at the same time.
+                              properties:
+                                volumeClaimTemplate:
+                                  properties:
+                                    metadata:
+                                      properties:
+                                        annotations:
+                                          additionalProperties:
+                                            type: string
+                                          type: object
+                                        finalizers:
+                                          items:
+                                            type: string
+                                          type: array
+                                        labels:
+                                          additionalProperties:
+                                            type: string
+                                          type: object
+                                        name:
+                                          type: string
+                                        namespace:
+                                          type: string
+                                      type: object
+                                    spec:
+                                      properties:
+                                        accessModes:
+                                          items:
+                                            type: string
+                                          type: array
+                                        dataSource:
+                                          properties:
+                                            apiGroup:
+                                              type: string
+                                            kind:
+                                              type: string
+                                            name:
+                                              type: string
+                                          required:
+                                          - kind
+                                          - name
+                                          type: object
+                                          x-kubernetes-map-type: atomic
+                                        dataSourceRef:
+                                          properties:
+                                            apiGroup:
+                                              type: string
+                                            kind:
+                                              type: string
+                                            name:
+                                              type: string
+                                            namespace:
+                                              type: string
+                                          required:
+                                          - kind
+                                          - name
+                                          type: object
+                                        resources:
+                                          properties:
+                                            limits:
+                                              additionalProperties:
+                                                anyOf:
+                                                - type: integer
+                                                - type: string
+                                                pattern: >-
+                                                  ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                                x-kubernetes-int-or-string: true
+                                              type: object
+                                            requests:
+                                              additionalProperties:
+                                                anyOf:
+                                                - type: integer
+                                                - type: string
+                                                pattern: >-
+                                                  ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                                x-kubernetes-int-or-string: true
+                                              type: object
+                                          type: object
+                                        selector:
+                                          properties:
+                                            matchExpressions:
+                                              items:
+                                                description: >-
+                                                  A label selector requirement is a selector that contains values, a key, and an
+                                                  operator that relates the key and values.
+                                                properties:
+                                                  key:
+                                                    type: string
+                                                  operator:
+                                                    type: string
+                                                  values:
+                                                    items:
+                                                      type: string
+                                                    type: array
+                                                required:
+                                                - key
+                                                - operator
+                                                type: object
+                                              type: array
+                                            matchLabels:
+                                              additionalProperties:
+                                                type: string
+                                              type: object
+                                          type: object
+                                          x-kubernetes-map-type: atomic
+                                        storageClassName:
+                                          type: string
+                                        volumeAttributesClassName:
+                                          type: string
+                                        volumeMode:
+                                          type: string
+                                        volumeName:
+                                          type: string
+                                      type: object
+                                  required:
+                                  - spec
+                                  type: object
+                              type: object
+                            fc:
+                              description: >-
+                                fc represents a Fibre Channel resource that is attached to a kubelet's host
+                                machine and then exposed to the pod.
+                              properties:
+                                fsType:
+                                  type: string
+                                lun:
+                                  format: int32
+                                  type: integer
+                                readOnly:
+                                  type: boolean
+                                targetWWNs:
+                                  items:
+                                    type: string
+                                  type: array
+                                wwids:
+                                  items:
+                                    type: string
+                                  type: array
+                              type: object
+                            flexVolume:
+                              description: "flexVolume represents a generic volume resource that is provisioned/attached using an exec based plugin. Deprecated: FlexVolume is deprecated. Consider using a CSIDriver instead."
+                              properties:
+                                driver:
+                                  type: string
+                                fsType:
+                                  type: string
+                                options:
+                                  additionalProperties:
+                                    type: string
+                                  type: object
+                                readOnly:
+                                  type: boolean
+                                secretRef:
+                                  properties:
+                                    name:
+                                      default: ""
+                                      type: string
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                              required:
+                              - driver
+                              type: object
+                            flocker:
+                              description: "flocker represents a Flocker volume attached to a kubelet's host machine. This depends on the Flocker control service being running. Deprecated: Flocker is deprecated and the in-tree flocker type is no longer supported."
+                              properties:
+                                datasetName:
+                                  type: string
+                                datasetUUID:
+                                  type: string
+                              type: object
+                            gcePersistentDisk:
+                              description: "gcePersistentDisk represents a GCE Disk resource that is attached to a kubelet's host machine and then exposed to the pod. Deprecated: GCEPersistentDisk is deprecated. All operations for the in-tree gcePersistentDisk type are redirected to the pd.csi.storage.gke.io CSI driver. More info: https://kubernetes.io/docs/concepts/storage/volumes#gcepersistentdisk"
+                              properties:
+                                fsType:
+                                  type: string
+                                partition:
+                                  format: int32
+                                  type: integer
+                                pdName:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                              required:
+                              - pdName
+                              type: object
+                            gitRepo:
+                              description: "gitRepo represents a git repository at a particular revision. Deprecated: GitRepo is deprecated. To provision a container with a git repo, mount an EmptyDir into an InitContainer that clones the repo using git, then mount the EmptyDir into the Pod's container."
+                              properties:
+                                directory:
+                                  type: string
+                                repository:
+                                  type: string
+                                revision:
+                                  type: string
+                              required:
+                              - repository
+                              type: object
+                            glusterfs:
+                              description: "glusterfs represents a Glusterfs mount on the host that shares a pod's lifetime. Deprecated: Glusterfs is deprecated and the in-tree glusterfs type is no longer supported."
+                              properties:
+                                endpoints:
+                                  type: string
+                                path:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                              required:
+                              - endpoints
+                              - path
+                              type: object
+                            hostPath:
+                              description: "hostPath represents a pre-existing file or directory on the host machine that is directly exposed to the container. This is generally used for system agents or other privileged things that are allowed to see the host machine. Most containers will NOT need this. More info: https://kubernetes.io/docs/concepts/storage/volumes#hostpath"
+                              properties:
+                                path:
+                                  type: string
+                                type:
+                                  type: string
+                              required:
+                              - path
+                              type: object
+                            image:
+                              description: |-
+                                image represents an OCI object (a container image or artifact) pulled and mounted on the kubelet's host machine. The volume is resolved at pod startup depending on which PullPolicy value is provided:
+                                
+                                - Always: the kubelet always attempts to pull the reference. Container creation will fail If the pull fails. - Never: the kubelet never pulls the reference and only uses a local image or artifact. Container creation will fail if the reference isn't present. - IfNotPresent: the kubelet pulls if the reference isn't already present on disk. Container creation will fail if the reference isn't present and the pull fails.
+                                
+                                The volume gets re-resolved if the pod gets deleted and recreated, which means that new remote content will become available on pod recreation. A failure to resolve or pull the image during pod startup will block containers from starting and may add significant latency. Failures will be retried using normal volume backoff and will be reported on the pod reason and message. The types of objects that may be mounted by this volume are defined by the container runtime implementation on a host machine and at minimum must include all valid types supported by the container image field. The OCI object gets mounted in a single directory (spec.containers[*].volumeMounts.mountPath) by merging the manifest layers in the same way as for container images. The volume will be mounted read-only (ro) and non-executable files (noexec). Sub path mounts for containers are not supported (spec.containers[*].volumeMounts.subpath) before 1.33. The field spec.securityContext.fsGroupChangePolicy has no effect on this volume type.
+                              properties:
+                                pullPolicy:
+                                  type: string
+                                reference:
+                                  type: string
+                              type: object
+                            iscsi:
+                              description: "iscsi represents an ISCSI Disk resource that is attached to a kubelet's host machine and then exposed to the pod. More info: https://kubernetes.io/docs/concepts/storage/volumes/#iscsi"
+                              properties:
+                                chapAuthDiscovery:
+                                  type: boolean
+                                chapAuthSession:
+                                  type: boolean
+                                fsType:
+                                  type: string
+                                initiatorName:
+                                  type: string
+                                iqn:
+                                  type: string
+                                iscsiInterface:
+                                  default: default
+                                  type: string
+                                lun:
+                                  format: int32
+                                  type: integer
+                                portals:
+                                  items:
+                                    type: string
+                                  type: array
+                                readOnly:
+                                  type: boolean
+                                secretRef:
+                                  properties:
+                                    name:
+                                      default: ""
+                                      type: string
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                targetPortal:
+                                  type: string
+                              required:
+                              - iqn
+                              - lun
+                              - targetPortal
+                              type: object
+                            nfs:
+                              description: "nfs represents an NFS mount on the host that shares a pod's lifetime More info: https://kubernetes.io/docs/concepts/storage/volumes#nfs"
+                              properties:
+                                path:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                                server:
+                                  type: string
+                              required:
+                              - path
+                              - server
+                              type: object
+                            path:
+                              description: Where the volume is mounted.
+                              type: string
+                            persistentVolumeClaim:
+                              description: "persistentVolumeClaimVolumeSource represents a reference to a PersistentVolumeClaim in the same namespace. More info: https://kubernetes.io/docs/concepts/storage/persistent-volumes#persistentvolumeclaims"
+                              properties:
+                                claimName:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                              required:
+                              - claimName
+                              type: object
+                            photonPersistentDisk:
+                              description: "photonPersistentDisk represents a PhotonController persistent disk attached and mounted on kubelets host machine. Deprecated: PhotonPersistentDisk is deprecated and the in-tree photonPersistentDisk type is no longer supported."
+                              properties:
+                                fsType:
+                                  type: string
+                                pdID:
+                                  type: string
+                              required:
+                              - pdID
+                              type: object
+                            portworxVolume:
+                              description: "portworxVolume represents a portworx volume attached and mounted on kubelets host machine. Deprecated: PortworxVolume is deprecated. All operations for the in-tree portworxVolume type are redirected to the pxd.portworx.com CSI driver when the CSIMigrationPortworx feature-gate is on."
+                              properties:
+                                fsType:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                                volumeID:
+                                  type: string
+                              required:
+                              - volumeID
+                              type: object
+                            projected:
+                              description: projected items for all in one resources secrets, configmaps, and downward API
+                              properties:
+                                defaultMode:
+                                  format: int32
+                                  type: integer
+                                sources:
+                                  items:
+                                    description: Projection that may be projected along with other supported volume types.
+                                    properties:
+                                      clusterTrustBundle:
+                                        properties:
+                                          labelSelector:
+                                            properties:
+                                              matchExpressions:
+                                                items:
+                                                  description: >-
+                                                    A label selector requirement is a selector that contains values, a key, and an
+                                                    operator that relates the key and values.
+                                                  properties:
+                                                    key:
+                                                      type: string
+                                                    operator:
+                                                      type: string
+                                                    values:
+                                                      items:
+                                                        type: string
+                                                      type: array
+                                                  required:
+                                                  - key
+                                                  - operator
+                                                  type: object
+                                                type: array
+                                              matchLabels:
+                                                additionalProperties:
+                                                  type: string
+                                                type: object
+                                            type: object
+                                            x-kubernetes-map-type: atomic
+                                          name:
+                                            type: string
+                                          optional:
+                                            type: boolean
+                                          path:
+                                            type: string
+                                          signerName:
+                                            type: string
+                                        required:
+                                        - path
+                                        type: object
+                                      configMap:
+                                        properties:
+                                          items:
+                                            items:
+                                              description: Maps a string key to a path within a volume.
+                                              properties:
+                                                key:
+                                                  type: string
+                                                mode:
+                                                  format: int32
+                                                  type: integer
+                                                path:
+                                                  type: string
+                                              required:
+                                              - key
+                                              - path
+                                              type: object
+                                            type: array
+                                          name:
+                                            default: ""
+                                            type: string
+                                          optional:
+                                            type: boolean
+                                        type: object
+                                        x-kubernetes-map-type: atomic
+                                      downwardAPI:
+                                        properties:
+                                          items:
+                                            items:
+                                              description: >-
+                                                DownwardAPIVolumeFile represents information to create the file containing the
+                                                pod field
+                                              properties:
+                                                fieldRef:
+                                                  properties:
+                                                    apiVersion:
+                                                      type: string
+                                                    fieldPath:
+                                                      type: string
+                                                  required:
+                                                  - fieldPath
+                                                  type: object
+                                                  x-kubernetes-map-type: atomic
+                                                mode:
+                                                  format: int32
+                                                  type: integer
+                                                path:
+                                                  type: string
+                                                resourceFieldRef:
+                                                  properties:
+                                                    containerName:
+                                                      type: string
+                                                    divisor:
+                                                      anyOf:
+                                                      - type: integer
+                                                      - type: string
+                                                      pattern: >-
+                                                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                                      x-kubernetes-int-or-string: true
+                                                    resource:
+                                                      type: string
+                                                  required:
+                                                  - resource
+                                                  type: object
+                                                  x-kubernetes-map-type: atomic
+                                              required:
+                                              - path
+                                              type: object
+                                            type: array
+                                        type: object
+                                      podCertificate:
+                                        properties:
+                                          certificateChainPath:
+                                            type: string
+                                          credentialBundlePath:
+                                            type: string
+                                          keyPath:
+                                            type: string
+                                          keyType:
+                                            type: string
+                                          maxExpirationSeconds:
+                                            format: int32
+                                            type: integer
+                                          signerName:
+                                            type: string
+                                          userAnnotations:
+                                            additionalProperties:
+                                              type: string
+                                            type: object
+                                        required:
+                                        - keyType
+                                        - signerName
+                                        type: object
+                                      secret:
+                                        properties:
+                                          items:
+                                            items:
+                                              description: Maps a string key to a path within a volume.
+                                              properties:
+                                                key:
+                                                  type: string
+                                                mode:
+                                                  format: int32
+                                                  type: integer
+                                                path:
+                                                  type: string
+                                              required:
+                                              - key
+                                              - path
+                                              type: object
+                                            type: array
+                                          name:
+                                            default: ""
+                                            type: string
+                                          optional:
+                                            type: boolean
+                                        type: object
+                                        x-kubernetes-map-type: atomic
+                                      serviceAccountToken:
+                                        properties:
+                                          audience:
+                                            type: string
+                                          expirationSeconds:
+                                            format: int64
+                                            type: integer
+                                          path:
+                                            type: string
+                                        required:
+                                        - path
+                                        type: object
+                                    type: object
+                                  type: array
+                              type: object
+                            quobyte:
+                              description: "quobyte represents a Quobyte mount on the host that shares a pod's lifetime. Deprecated: Quobyte is deprecated and the in-tree quobyte type is no longer supported."
+                              properties:
+                                group:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                                registry:
+                                  type: string
+                                tenant:
+                                  type: string
+                                user:
+                                  type: string
+                                volume:
+                                  type: string
+                              required:
+                              - registry
+                              - volume
+                              type: object
+                            rbd:
+                              description: "rbd represents a Rados Block Device mount on the host that shares a pod's lifetime. Deprecated: RBD is deprecated and the in-tree rbd type is no longer supported."
+                              properties:
+                                fsType:
+                                  type: string
+                                image:
+                                  type: string
+                                keyring:
+                                  default: /etc/ceph/keyring
+                                  type: string
+                                monitors:
+                                  items:
+                                    type: string
+                                  type: array
+                                pool:
+                                  default: rbd
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                                secretRef:
+                                  properties:
+                                    name:
+                                      default: ""
+                                      type: string
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                user:
+                                  default: admin
+                                  type: string
+                              required:
+                              - image
+                              - monitors
+                              type: object
+                            readOnly:
+                              description: >-
+                                Whether the volume is mounted read-only. ConfigMaps and Secrets always are.
+                                Default false.
+                              type: boolean
+                            scaleIO:
+                              description: "scaleIO represents a ScaleIO persistent volume attached and mounted on Kubernetes nodes. Deprecated: ScaleIO is deprecated and the in-tree scaleIO type is no longer supported."
+                              properties:
+                                fsType:
+                                  default: xfs
+                                  type: string
+                                gateway:
+                                  type: string
+                                protectionDomain:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                                secretRef:
+                                  properties:
+                                    name:
+                                      default: ""
+                                      type: string
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                sslEnabled:
+                                  type: boolean
+                                storageMode:
+                                  default: ThinProvisioned
+                                  type: string
+                                storagePool:
+                                  type: string
+                                system:
+                                  type: string
+                                volumeName:
+                                  type: string
+                              required:
+                              - gateway
+                              - secretRef
+                              - system
+                              type: object
+                            secret:
+                              description: "secret represents a secret that should populate this volume. More info: https://kubernetes.io/docs/concepts/storage/volumes#secret"
+                              properties:
+                                defaultMode:
+                                  format: int32
+                                  type: integer
+                                items:
+                                  items:
+                                    description: Maps a string key to a path within a volume.
+                                    properties:
+                                      key:
+                                        type: string
+                                      mode:
+                                        format: int32
+                                        type: integer
+                                      path:
+                                        type: string
+                                    required:
+                                    - key
+                                    - path
+                                    type: object
+                                  type: array
+                                optional:
+                                  type: boolean
+                                secretName:
+                                  type: string
+                              type: object
+                            storageos:
+                              description: "storageOS represents a StorageOS volume attached and mounted on Kubernetes nodes. Deprecated: StorageOS is deprecated and the in-tree storageos type is no longer supported."
+                              properties:
+                                fsType:
+                                  type: string
+                                readOnly:
+                                  type: boolean
+                                secretRef:
+                                  properties:
+                                    name:
+                                      default: ""
+                                      type: string
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                volumeName:
+                                  type: string
+                                volumeNamespace:
+                                  type: string
+                              type: object
+                            vsphereVolume:
+                              description: "vsphereVolume represents a vSphere volume attached and mounted on kubelets host machine. Deprecated: VsphereVolume is deprecated. All operations for the in-tree vsphereVolume type are redirected to the csi.vsphere.vmware.com CSI driver."
+                              properties:
+                                fsType:
+                                  type: string
+                                storagePolicyID:
+                                  type: string
+                                storagePolicyName:
+                                  type: string
+                                volumePath:
+                                  type: string
+                              required:
+                              - volumePath
+                              type: object
+                          required:
+                          - path
+                          type: object
+                        type: array
+                      networkPolicy:
+                        description: NetworkPolicies for control plane and etcd pods. Not supported yet.
+                        properties:
+                          apiFrom:
+                            description: "Peers that may connect to the API. Default: all."
+                            items:
+                              description: NetworkPolicyPeer describes a peer to allow traffic to/from.
+                              properties:
+                                ipBlock:
+                                  properties:
+                                    cidr:
+                                      type: string
+                                    except:
+                                      items:
+                                        type: string
+                                      type: array
+                                  required:
+                                  - cidr
+                                  type: object
+                                namespaceSelector:
+                                  properties:
+                                    matchExpressions:
+                                      items:
+                                        description: >-
+                                          A label selector requirement is a selector that contains values, a key, and an
+                                          operator that relates the key and values.
+                                        properties:
+                                          key:
+                                            type: string
+                                          operator:
+                                            type: string
+                                          values:
+                                            items:
+                                              type: string
+                                            type: array
+                                        required:
+                                        - key
+                                        - operator
+                                        type: object
+                                      type: array
+                                    matchLabels:
+                                      additionalProperties:
+                                        type: string
+                                      type: object
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                podSelector:
+                                  properties:
+                                    matchExpressions:
+                                      items:
+                                        description: >-
+                                          A label selector requirement is a selector that contains values, a key, and an
+                                          operator that relates the key and values.
+                                        properties:
+                                          key:
+                                            type: string
+                                          operator:
+                                            type: string
+                                          values:
+                                            items:
+                                              type: string
+                                            type: array
+                                        required:
+                                        - key
+                                        - operator
+                                        type: object
+                                      type: array
+                                    matchLabels:
+                                      additionalProperties:
+                                        type: string
+                                      type: object
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                              type: object
+                            type: array
+                          enabled:
+                            description: Whether they are created. Default false.
+                            type: boolean
+                        type: object
+                      patches:
+                        description: >-
+                          Patches for generated objects. They are applied last, in this order. Not
+                          supported yet.
+                        items:
+                          description: A patch for generated objects.
+                          properties:
+                            patch:
+                              description: The patch.
+                              properties:
+                                content:
+                                  description: The patch, in YAML or JSON.
+                                  type: string
+                                type:
+                                  description: "`json` (RFC 6902), `merge` (RFC 7386) or `strategic`."
+                                  enum:
+                                  - json
+                                  - strategic
+                                  - merge
+                                  type: string
+                              required:
+                              - type
+                              - content
+                              type: object
+                            target:
+                              description: The objects to patch.
+                              properties:
+                                component:
+                                  description: >-
+                                    Value of its label `app.kubernetes.io/component`, e.g. `control-plane` or
+                                    `etcd`.
+                                  type: string
+                                kind:
+                                  description: Kind of the object, e.g. `StatefulSet`.
+                                  type: string
+                              required:
+                              - kind
+                              - component
+                              type: object
+                          required:
+                          - target
+                          - patch
+                          type: object
+                        type: array
+                      persistence:
+                        default:
+                          type: emptyDir
+                        description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                        properties:
+                          autoDeletePVCs:
+                            default: false
+                            description: "Whether the PVCs are deleted together with this object. Default false: they stay."
+                            type: boolean
+                          hostPath:
+                            description: Directory of the node, for type `hostPath`.
+                            type: string
+                          persistentVolumeClaim:
+                            description: >-
+                              Template for the PVC of each pod, for type `pvc`. Its name defaults to
+                              `kmc-<name>`.
+                            properties:
+                              apiVersion:
+                                type: string
+                              kind:
+                                type: string
+                              metadata:
+                                properties:
+                                  annotations:
+                                    additionalProperties:
+                                      type: string
+                                    type: object
+                                  finalizers:
+                                    items:
+                                      type: string
+                                    type: array
+                                  labels:
+                                    additionalProperties:
+                                      type: string
+                                    type: object
+                                  name:
+                                    type: string
+                                  namespace:
+                                    type: string
+                                type: object
+                              spec:
+                                properties:
+                                  accessModes:
+                                    items:
+                                      type: string
+                                    type: array
+                                  dataSource:
+                                    properties:
+                                      apiGroup:
+                                        type: string
+                                      kind:
+                                        type: string
+                                      name:
+                                        type: string
+                                    required:
+                                    - kind
+                                    - name
+                                    type: object
+                                    x-kubernetes-map-type: atomic
+                                  dataSourceRef:
+                                    properties:
+                                      apiGroup:
+                                        type: string
+                                      kind:
+                                        type: string
+                                      name:
+                                        type: string
+                                      namespace:
+                                        type: string
+                                    required:
+                                    - kind
+                                    - name
+                                    type: object
+                                  resources:
+                                    properties:
+                                      limits:
+                                        additionalProperties:
+                                          anyOf:
+                                          - type: integer
+                                          - type: string
+                                          pattern: >-
+                                            ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                          x-kubernetes-int-or-string: true
+                                        type: object
+                                      requests:
+                                        additionalProperties:
+                                          anyOf:
+                                          - type: integer
+                                          - type: string
+                                          pattern: >-
+                                            ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                          x-kubernetes-int-or-string: true
+                                        type: object
+                                    type: object
+                                  selector:
+                                    properties:
+                                      matchExpressions:
+                                        items:
+                                          description: >-
+                                            A label selector requirement is a selector that contains values, a key, and an
+                                            operator that relates the key and values.
+                                          properties:
+                                            key:
+                                              type: string
+                                            operator:
+                                              type: string
+                                            values:
+                                              items:
+                                                type: string
+                                              type: array
+                                          required:
+                                          - key
+                                          - operator
+                                          type: object
+                                        type: array
+                                      matchLabels:
+                                        additionalProperties:
+                                          type: string
+                                        type: object
+                                    type: object
+                                    x-kubernetes-map-type: atomic
+                                  storageClassName:
+                                    type: string
+                                  volumeAttributesClassName:
+                                    type: string
+                                  volumeMode:
+                                    type: string
+                                  volumeName:
+                                    type: string
+                                type: object
+                              status:
+                                properties:
+                                  accessModes:
+                                    items:
+                                      type: string
+                                    type: array
+                                  allocatedResourceStatuses:
+                                    additionalProperties:
+                                      type: string
+                                    type: object
+                                  allocatedResources:
+                                    additionalProperties:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      pattern: >-
+                                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                      x-kubernetes-int-or-string: true
+                                    type: object
+                                  capacity:
+                                    additionalProperties:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      pattern: >-
+                                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                      x-kubernetes-int-or-string: true
+                                    type: object
+                                  conditions:
+                                    items:
+                                      description: PersistentVolumeClaimCondition contains details about state of pvc
+                                      properties:
+                                        lastProbeTime:
+                                          format: date-time
+                                          type: string
+                                        lastTransitionTime:
+                                          format: date-time
+                                          type: string
+                                        message:
+                                          type: string
+                                        reason:
+                                          type: string
+                                        status:
+                                          type: string
+                                        type:
+                                          type: string
+                                      required:
+                                      - status
+                                      - type
+                                      type: object
+                                    type: array
+                                    x-kubernetes-list-map-keys:
+                                    - type
+                                    x-kubernetes-list-type: map
+                                  currentVolumeAttributesClassName:
+                                    type: string
+                                  modifyVolumeStatus:
+                                    properties:
+                                      status:
+                                        type: string
+                                      targetVolumeAttributesClassName:
+                                        type: string
+                                    required:
+                                    - status
+                                    type: object
+                                  phase:
+                                    type: string
+                                type: object
+                            type: object
+                          type:
+                            default: emptyDir
+                            description: |-
+                              `emptyDir` (default): the data is lost when the pod is deleted. `hostPath`: a directory of the node. `pvc`: a
+                              PVC for each pod, created from `persistentVolumeClaim`.
+                            type: string
+                            x-kubernetes-validations:
+                            - message: persistence.type must be emptyDir, hostPath or pvc
+                              rule: self in ['', 'emptyDir', 'hostPath', 'pvc']
+                        type: object
+                        x-kubernetes-validations:
+                        - message: persistence.type pvc requires persistence.persistentVolumeClaim
+                          rule: "!has(self.type) || self.type != 'pvc' || has(self.persistentVolumeClaim)"
+                        - message: persistence.type hostPath requires an absolute path in persistence.hostPath
+                          rule: "!has(self.type) || self.type != 'hostPath' || (has(self.hostPath) && self.hostPath.startsWith('/'))"
+                      podDisruptionBudget:
+                        description: PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+                        properties:
+                          enabled:
+                            description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                            type: boolean
+                        type: object
+                      podTemplate:
+                        description: |-
+                          Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
+                          selector, security context, pull secrets, sidecars. Not supported yet.
+                        properties:
+                          metadata:
+                            description: Labels and annotations of the pods.
+                            properties:
+                              annotations:
+                                additionalProperties:
+                                  type: string
+                                description: Annotations to set.
+                                type: object
+                              labels:
+                                additionalProperties:
+                                  type: string
+                                description: Labels to set.
+                                type: object
+                            type: object
+                          spec:
+                            description: |-
+                              A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
+                              appended.
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                        type: object
+                      remoteHostCluster:
+                        description: Runs the pods in another cluster. Not supported yet.
+                        properties: {}
+                        type: object
+                      replicas:
+                        default: 1
+                        description: |-
+                          Number of control plane pods. Default 1. With storage `kine` more than 1 requires a data source, because each
+                          pod would otherwise have its own database. For the number of etcd members see `etcd.replicas`.
+                        format: int32
+                        type: integer
+                        x-kubernetes-validations:
+                        - message: replicas must not be negative
+                          rule: self >= 0
+                      resources:
+                        description: Resources of the container `controller`.
+                        properties:
+                          claims:
+                            items:
+                              description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                              properties:
+                                name:
+                                  type: string
+                                request:
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
+                          limits:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                          requests:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                        type: object
+                      rollout:
+                        description: How changes reach the pods.
+                        properties:
+                          progressDeadlineSeconds:
+                            description: >-
+                              Seconds that a pod of a new revision has to become Ready. After that the
+                              rollout stops. Default 600.
+                            format: int32
+                            minimum: 1.0
+                            type: integer
+                          surge:
+                            description: |-
+                              Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
+                              Not supported yet.
+                            type: boolean
+                          window:
+                            description: "When pods may be restarted for other reasons than repair. Default: always. Not supported yet."
+                            properties:
+                              durationMinutes:
+                                description: Minutes for which the window stays open.
+                                format: int32
+                                minimum: 1.0
+                                type: integer
+                              schedule:
+                                description: When the window opens, in cron notation (UTC).
+                                minLength: 1
+                                type: string
+                            required:
+                            - schedule
+                            - durationMinutes
+                            type: object
+                        type: object
+                      service:
+                        default:
+                          apiPort: 30443
+                          konnectivityPort: 30132
+                          type: ClusterIP
+                        description: "The Service in front of the control plane pods. Default: type `ClusterIP` with the ports 30443 and 30132."
+                        properties:
+                          annotations:
+                            additionalProperties:
+                              type: string
+                            description: Annotations of the Service, e.g. to configure a load balancer.
+                            type: object
+                          apiPort:
+                            default: 30443
+                            description: Port of the API. With type `NodePort` it is the node port, too. Default 30443.
+                            type: integer
+                            x-kubernetes-validations:
+                            - message: apiPort must be between 1 and 65535
+                              rule: self >= 0 && self <= 65535
+                          externalTrafficPolicy:
+                            description: |-
+                              `Local` keeps the client's address and sends traffic only to nodes that run a control plane pod. Default:
+                              `Cluster`, the default of Kubernetes.
+                            enum:
+                            - Cluster
+                            - Local
+                            type: string
+                          ipFamilies:
+                            description: "Address families of the Service. Default: chosen by Kubernetes."
+                            items:
+                              description: An address family.
+                              enum:
+                              - IPv4
+                              - IPv6
+                              type: string
+                            maxItems: 2
+                            type: array
+                          ipFamilyPolicy:
+                            description: "Whether the Service has one or two address families. Default: chosen by Kubernetes."
+                            enum:
+                            - SingleStack
+                            - PreferDualStack
+                            - RequireDualStack
+                            type: string
+                          konnectivityPort:
+                            default: 30132
+                            description: |-
+                              Port of konnectivity, through which the control plane reaches nodes and pods. With type `NodePort` it is the
+                              node port, too. Default 30132.
+                            type: integer
+                            x-kubernetes-validations:
+                            - message: konnectivityPort must be between 1 and 65535
+                              rule: self >= 0 && self <= 65535
+                          labels:
+                            additionalProperties:
+                              type: string
+                            description: Labels of the Service.
+                            type: object
+                          loadBalancerClass:
+                            description: >-
+                              Class of the load balancer, for type `LoadBalancer`. It cannot be changed once
+                              the Service exists.
+                            type: string
+                          loadBalancerSourceRanges:
+                            description: "Address ranges from which the load balancer accepts connections, for type `LoadBalancer`. Default: all."
+                            items:
+                              type: string
+                            type: array
+                          portAllocation:
+                            description: |-
+                              `Fixed` (default): the node ports are `apiPort` and `konnectivityPort`. `Auto`, for type `NodePort`:
+                              Kubernetes chooses free ports.
+                            enum:
+                            - Fixed
+                            - Auto
+                            type: string
+                          type:
+                            default: ClusterIP
+                            description: "Type of the Service. Default `ClusterIP`: the API can be reached from within this cluster only."
+                            enum:
+                            - ClusterIP
+                            - NodePort
+                            - LoadBalancer
+                            type: string
+                        type: object
+                        x-kubernetes-validations:
+                        - message: apiPort and konnectivityPort must differ
+                          rule: "!has(self.apiPort) || !has(self.konnectivityPort) || self.apiPort == 0 || self.apiPort != self.konnectivityPort"
+                        - message: portAllocation Auto requires type NodePort
+                          rule: "!has(self.portAllocation) || self.portAllocation != 'Auto' || (has(self.type) && self.type == 'NodePort')"
+                      serviceAccount:
+                        description: >-
+                          ServiceAccount of the control plane and etcd pods, in the same namespace. Its
+                          token is not mounted.
+                        type: string
+                      storage:
+                        description: "Where the state of the cluster is stored. Default: etcd in separate pods. The type cannot be changed later."
+                        properties:
+                          kine:
+                            description: >-
+                              Settings of kine. Without a data source it uses sqlite on the data volume,
+                              which allows one replica only.
+                            properties: {}
+                            type: object
+                          nats:
+                            description: Settings of NATS.
+                            properties:
+                              persistence:
+                                description: The volume of each replica.
+                                properties:
+                                  size:
+                                    anyOf:
+                                    - type: integer
+                                    - type: string
+                                    default: 1Gi
+                                    description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                                    pattern: >-
+                                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                    x-kubernetes-int-or-string: true
+                                  storageClass:
+                                    description: "Storage class. Default: the default class of the cluster."
+                                    type: string
+                                type: object
+                            type: object
+                          type:
+                            description: "`etcd`, `kine` or `nats`. Default: `kine` if a data source is set, otherwise `etcd`. Needed only for sqlite (`kine` without a data source) and NATS. Cannot be changed later."
+                            enum:
+                            - etcd
+                            - kine
+                            - nats
+                            type: string
+                        type: object
+                      topologySpreadConstraints:
+                        description: |-
+                          Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
+                          if possible.
+                        items:
+                          description: >-
+                            TopologySpreadConstraint specifies how to spread matching pods among the given
+                            topology.
+                          properties:
+                            labelSelector:
+                              properties:
+                                matchExpressions:
+                                  items:
+                                    description: >-
+                                      A label selector requirement is a selector that contains values, a key, and an
+                                      operator that relates the key and values.
+                                    properties:
+                                      key:
+                                        type: string
+                                      operator:
+                                        type: string
+                                      values:
+                                        items:
+                                          type: string
+                                        type: array
+                                    required:
+                                    - key
+                                    - operator
+                                    type: object
+                                  type: array
+                                matchLabels:
+                                  additionalProperties:
+                                    type: string
+                                  type: object
+                              type: object
+                              x-kubernetes-map-type: atomic
+                            matchLabelKeys:
+                              items:
+                                type: string
+                              type: array
+                            maxSkew:
+                              format: int32
+                              type: integer
+                            minDomains:
+                              format: int32
+                              type: integer
+                            nodeAffinityPolicy:
+                              type: string
+                            nodeTaintsPolicy:
+                              type: string
+                            topologyKey:
+                              type: string
+                            whenUnsatisfiable:
+                              type: string
+                          required:
+                          - maxSkew
+                          - topologyKey
+                          - whenUnsatisfiable
+                          type: object
+                        type: array
+                      version:
+                        description: |-
+                          Version of k0s, e.g. `v1.34.1+k0s.0` or `v1.34.1-k0s.0`. If empty, a running control plane keeps its version,
+                          and a new one gets the newest version that this release was tested with. A change restarts the pods one at a
+                          time. Upgrades must not skip a minor version, and downgrades are not supported.
+                        type: string
+                        x-kubernetes-validations:
+                        - message: version must look like v1.34.1+k0s.0 or v1.34.1-k0s.0
+                          rule: >-
+                            self == '' ||
+                            self.matches('^v?[0-9]+\\.[0-9]+\\.[0-9]+(-[0-9A-Za-z.]+)?([-+]k0s(\\.[0-9]+)?)?$')
+                    type: object
+                    x-kubernetes-validations:
+                    - message: >-
+                        replicas must be 1 with storage kine and no data source, because each pod would
+                        have its own database; set kineDataSourceSecretName
+                      optionalOldSelf: true
+                      rule: "(oldSelf.hasValue() && ((has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') == (has(oldSelf.value().storage) && has(oldSelf.value().storage.type) ? oldSelf.value().storage.type : (has(oldSelf.value().kineDataSourceSecretName) && oldSelf.value().kineDataSourceSecretName != '') || (has(oldSelf.value().kineDataSourceURL) && oldSelf.value().kineDataSourceURL != '') ? 'kine' : 'etcd') && (has(self.replicas) ? self.replicas : 1) == (has(oldSelf.value().replicas) ? oldSelf.value().replicas : 1) && ((has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '' && self.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')) == ((has(oldSelf.value().kineDataSourceSecretName) && oldSelf.value().kineDataSourceSecretName != '') || (has(oldSelf.value().kineDataSourceURL) && oldSelf.value().kineDataSourceURL != '' && oldSelf.value().kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')))) || ((has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') != 'kine' || ((has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '' && self.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')) || (has(self.replicas) ? self.replicas : 1) <= 1)"
+                    - message: ingress and gateway cannot both be set; remove one of them
+                      optionalOldSelf: true
+                      rule: >-
+                        (oldSelf.hasValue() && (has(self.ingress) == has(oldSelf.value().ingress) &&
+                        has(self.gateway) == has(oldSelf.value().gateway))) || (!has(self.ingress) ||
+                        !has(self.gateway))
+                type: object
+            type: object
+        type: object
+    served: true
+    storage: false
+    subresources:
+      status: {}
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -9035,6 +16412,17 @@ metadata:
     app.kubernetes.io/version: "3.0.0"
   name: clusters.k0smotron.io
 spec:
+  conversion:
+    strategy: Webhook
+    webhook:
+      clientConfig:
+        service:
+          name: k0smotron-webhook-service-control-plane
+          namespace: k0smotron
+          path: /convert
+      conversionReviewVersions:
+      - v1
+      - v1beta1
   group: k0smotron.io
   names:
     categories:
@@ -12384,7 +19772,6 @@ spec:
                     description: >-
                       Class of the load balancer, for type `LoadBalancer`. It cannot be changed once
                       the Service exists.
-                    minLength: 1
                     type: string
                   loadBalancerSourceRanges:
                     description: "Address ranges from which the load balancer accepts connections, for type `LoadBalancer`. Default: all."
@@ -12716,7 +20103,8 @@ spec:
             x-kubernetes-validations:
             - message: >-
                 storage.type cannot be changed, because the data is not migrated; create a new
-                cluster
+                cluster, or restore the type and storage.kine.dataSourceSecretName or
+                storage.kine.dataSourceURL
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : 'etcd') == (has(oldSelf.storage) && has(oldSelf.storage.type) ? oldSelf.storage.type : 'etcd')"
             - message: >-
                 storage.kine cannot switch between sqlite and a data source, because the data
@@ -12963,6 +20351,3115 @@ spec:
         specReplicasPath: .spec.replicas
         statusReplicasPath: .status.replicas
       status: {}
+  - additionalPrinterColumns:
+    - jsonPath: .status.version
+      name: Version
+      type: string
+    - jsonPath: .status.replicas
+      name: Replicas
+      type: integer
+    - jsonPath: .status.readyReplicas
+      name: Ready
+      type: integer
+    - jsonPath: .status.conditions[?(@.type=='Available')].status
+      name: Available
+      type: string
+    - jsonPath: .status.endpoint.host
+      name: Endpoint
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    deprecated: true
+    deprecationWarning: k0smotron.io/v1beta1 Cluster is deprecated; use v1beta2
+    name: v1beta1
+    schema:
+      openAPIV3Schema:
+        description: "A hosted control plane: a k0s control plane that runs in pods."
+        properties:
+          apiVersion:
+            description: The version of the schema of this object.
+            type: string
+          kind:
+            description: The kind of this object.
+            type: string
+          metadata:
+            type: object
+          spec:
+            default:
+              service:
+                type: NodePort
+            description: Desired state of a hosted control plane.
+            properties:
+              certificateRefs:
+                description: Secrets with your own CAs. CAs that are not listed here are generated.
+                items:
+                  description: A Secret with your own CA or certificate.
+                  properties:
+                    name:
+                      description: >-
+                        Name of the Secret (keys `tls.crt` and `tls.key`) in the same namespace.
+                        Default `<name>-<type>`.
+                      type: string
+                    type:
+                      description: Purpose of the CA or certificate.
+                      enum:
+                      - ca
+                      - sa
+                      - proxy
+                      - etcd
+                      - apiserver-etcd-client
+                      - etcd-peer
+                      - etcd-server
+                      type: string
+                  required:
+                  - type
+                  type: object
+                type: array
+              controllerPlaneFlags:
+                description: |-
+                  Additional flags of `k0s controller`. Each item is split into words as a shell does it, but nothing is
+                  expanded.
+                items:
+                  type: string
+                type: array
+              etcd:
+                default:
+                  image: quay.io/k0sproject/etcd:v3.7.1
+                  persistence: {}
+                description: Settings of etcd.
+                properties:
+                  args:
+                    description: Additional arguments of etcd.
+                    items:
+                      type: string
+                    type: array
+                  autoDeletePVCs:
+                    default: false
+                    description: "Whether the PVCs are deleted together with this object. Default false: they stay."
+                    type: boolean
+                  defragJob:
+                    description: Defragments the members regularly. Not supported yet.
+                    properties:
+                      enabled:
+                        default: false
+                        description: Whether it is enabled. Default false.
+                        type: boolean
+                      image:
+                        default: ghcr.io/ahrtr/etcd-defrag:v0.16.0
+                        description: Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+                        type: string
+                      rule:
+                        default: dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024
+                        description: A member is defragmented if this expression is true for it.
+                        type: string
+                      schedule:
+                        default: 0 12 * * *
+                        description: When it runs, in cron notation. Default `0 12 * * *`.
+                        type: string
+                    type: object
+                  image:
+                    default: quay.io/k0sproject/etcd:v3.7.1
+                    description: |-
+                      Image of etcd, with a tag. It must contain `sh`, `etcd` and `etcdctl`. A change restarts the members one at a
+                      time. Default `quay.io/k0sproject/etcd:v3.7.1`.
+                    type: string
+                  persistence:
+                    description: The volume of each member.
+                    properties:
+                      size:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        default: 1Gi
+                        description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                        pattern: >-
+                          ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
+                      storageClass:
+                        description: "Storage class. Default: the default class of the cluster."
+                        type: string
+                    type: object
+                  podTemplate:
+                    description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                    properties:
+                      metadata:
+                        description: Labels and annotations of the pods.
+                        properties:
+                          annotations:
+                            additionalProperties:
+                              type: string
+                            description: Annotations to set.
+                            type: object
+                          labels:
+                            additionalProperties:
+                              type: string
+                            description: Labels to set.
+                            type: object
+                        type: object
+                      spec:
+                        description: |-
+                          A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
+                          appended.
+                        type: object
+                        x-kubernetes-preserve-unknown-fields: true
+                    type: object
+                  replicas:
+                    description: |-
+                      Number of members: 1, 3, 5 or 7. Default: 1 for one control plane replica, otherwise the number of replicas,
+                      rounded up to an odd number.
+                    format: int32
+                    maximum: 7.0
+                    minimum: 1.0
+                    type: integer
+                    x-kubernetes-validations:
+                    - message: etcd.replicas must be 1, 3, 5 or 7
+                      rule: self in [1, 3, 5, 7]
+                  resources:
+                    description: Resources of the container `etcd`.
+                    properties:
+                      claims:
+                        items:
+                          description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                          properties:
+                            name:
+                              type: string
+                            request:
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - name
+                        x-kubernetes-list-type: map
+                      limits:
+                        additionalProperties:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: >-
+                            ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                        type: object
+                      requests:
+                        additionalProperties:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: >-
+                            ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                        type: object
+                    type: object
+                  scaleDownDelaySeconds:
+                    description: >-
+                      Seconds for which a smaller number of members must have been wanted before a
+                      member is removed. Default 300.
+                    format: int32
+                    minimum: 0.0
+                    type: integer
+                type: object
+              externalAddress:
+                description: >-
+                  Host name or IP address at which workers and users reach the API. If empty, it
+                  is determined from the Service.
+                type: string
+              gateway:
+                description: >-
+                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with
+                  `ingress`. Not supported yet.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: Annotations of the routes.
+                    type: object
+                  apiHost:
+                    description: Host name of the API.
+                    type: string
+                  konnectivityHost:
+                    description: Host name of konnectivity.
+                    type: string
+                  labels:
+                    additionalProperties:
+                      type: string
+                    description: Labels of the routes.
+                    type: object
+                  parentRefs:
+                    description: Gateways to which the routes are attached.
+                    items:
+                      description: A Gateway to which a route is attached.
+                      properties:
+                        group:
+                          description: Its API group. Default `gateway.networking.k8s.io`.
+                          type: string
+                        kind:
+                          description: Its kind. Default `Gateway`.
+                          type: string
+                        name:
+                          description: Its name.
+                          minLength: 1
+                          type: string
+                        namespace:
+                          description: "Its namespace. Default: the namespace of this object."
+                          type: string
+                        port:
+                          description: "The port of one of its listeners. Default: all listeners that fit."
+                          format: int32
+                          maximum: 65535.0
+                          minimum: 1.0
+                          type: integer
+                        sectionName:
+                          description: "The name of one of its listeners. Default: all listeners that fit."
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    maxItems: 32
+                    minItems: 1
+                    type: array
+                  port:
+                    description: Port on which the Gateway listens. Default 443.
+                    format: int64
+                    maximum: 65535.0
+                    minimum: 1.0
+                    type: integer
+                required:
+                - parentRefs
+                - apiHost
+                - konnectivityHost
+                type: object
+              hibernate:
+                description: Scales all pods to zero and keeps the data. Default false. Not supported yet.
+                type: boolean
+              image:
+                default: quay.io/k0sproject/k0s
+                description: >-
+                  Image of k0s without a tag; the tag is made from `version`. Default
+                  `quay.io/k0sproject/k0s`.
+                type: string
+              ingress:
+                description: |-
+                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
+                  yet.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: >-
+                      Annotations of the Ingress; they must tell your ingress controller to pass TLS
+                      through.
+                    type: object
+                  apiHost:
+                    description: Host name of the API.
+                    type: string
+                  className:
+                    description: Class of the Ingress.
+                    type: string
+                  deploy:
+                    description: >-
+                      Whether the Ingress object is created. Default true; with false you create it
+                      yourself.
+                    type: boolean
+                  konnectivityHost:
+                    description: Host name of konnectivity.
+                    type: string
+                  port:
+                    default: 443
+                    description: Port on which the ingress controller listens. Default 443.
+                    format: int64
+                    type: integer
+                  proxy:
+                    description: The proxy on worker nodes through which pods reach the API.
+                    properties:
+                      image:
+                        description: Its image. Default `haproxy:2.8`.
+                        type: string
+                      resources:
+                        description: Its resources.
+                        properties:
+                          claims:
+                            items:
+                              description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                              properties:
+                                name:
+                                  type: string
+                                request:
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
+                          limits:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                          requests:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                        type: object
+                      tolerations:
+                        description: "Its tolerations. Default: every taint."
+                        items:
+                          description: >-
+                            The pod this Toleration is attached to tolerates any taint that matches the
+                            triple <key,value,effect> using the matching operator <operator>.
+                          properties:
+                            effect:
+                              type: string
+                            key:
+                              type: string
+                            operator:
+                              type: string
+                            tolerationSeconds:
+                              format: int64
+                              type: integer
+                            value:
+                              type: string
+                          type: object
+                        type: array
+                    type: object
+                required:
+                - apiHost
+                - konnectivityHost
+                type: object
+              joinTokenRequests:
+                description: "Which JoinTokenRequests of other namespaces get a token for this cluster. Default: none."
+                properties:
+                  allowedNamespaces:
+                    description: |-
+                      Namespaces whose JoinTokenRequests get a token; `*` means all. The namespace of this object need not be
+                      listed.
+                    items:
+                      type: string
+                    type: array
+                type: object
+              k0sConfig:
+                description: |-
+                  A k0s ClusterConfig, or part of one. It is merged with generated values (addresses, storage, ports). Changes
+                  of what k0s reads only at startup (`api`, `storage`, `konnectivity`, parts of `network`) restart the pods;
+                  other changes are applied in the running cluster.
+                type: object
+                x-kubernetes-preserve-unknown-fields: true
+              kineDataSourceSecretName:
+                description: >-
+                  Secret in the same namespace whose key `K0SMOTRON_KINE_DATASOURCE_URL` contains
+                  the address of the database.
+                type: string
+              kineDataSourceURL:
+                description: |-
+                  Address of the database, with user and password. `dataSourceSecretName` is safer, because everybody who may
+                  read this object can read the password.
+                type: string
+              kubeconfig:
+                description: The user in the generated kubeconfig.
+                properties:
+                  groups:
+                    description: Groups in the client certificate. Default `system:masters`.
+                    items:
+                      type: string
+                    type: array
+                  user:
+                    description: User name in the client certificate. Default `kubernetes-admin`.
+                    maxLength: 64
+                    minLength: 1
+                    type: string
+                  validityDays:
+                    description: >-
+                      Days for which the client certificate is valid. It is renewed when half of this
+                      time has passed. Default 365.
+                    format: int32
+                    maximum: 3650.0
+                    minimum: 1.0
+                    type: integer
+                type: object
+              kubeconfigRef:
+                description: The Secret with the kubeconfig of that cluster.
+                properties:
+                  key:
+                    default: value
+                    description: Key in the Secret. Default `value`.
+                    type: string
+                  name:
+                    description: Name of the Secret.
+                    type: string
+                  namespace:
+                    description: |-
+                      Namespace of the Secret. If it is not the namespace of this object, the Secret must allow the use by the
+                      annotation `k0smotron.io/allow-use-from`.
+                    type: string
+                required:
+                - name
+                - namespace
+                type: object
+              kubeconfigSecretMetadata:
+                description: Labels and annotations of the Secret `<name>-kubeconfig`.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: Annotations to set.
+                    type: object
+                  labels:
+                    additionalProperties:
+                      type: string
+                    description: Labels to set.
+                    type: object
+                type: object
+              manifests:
+                description: >-
+                  Volumes with manifests that k0s applies in the cluster. They are mounted at
+                  `/var/lib/k0s/manifests/<name>`.
+                items:
+                  description: >-
+                    Volume represents a named volume in a pod that may be accessed by any container
+                    in the pod.
+                  properties:
+                    awsElasticBlockStore:
+                      properties:
+                        fsType:
+                          type: string
+                        partition:
+                          format: int32
+                          type: integer
+                        readOnly:
+                          type: boolean
+                        volumeID:
+                          type: string
+                      required:
+                      - volumeID
+                      type: object
+                    azureDisk:
+                      properties:
+                        cachingMode:
+                          type: string
+                        diskName:
+                          type: string
+                        diskURI:
+                          type: string
+                        fsType:
+                          default: ext4
+                          type: string
+                        kind:
+                          type: string
+                        readOnly:
+                          default: false
+                          type: boolean
+                      required:
+                      - diskName
+                      - diskURI
+                      type: object
+                    azureFile:
+                      properties:
+                        readOnly:
+                          type: boolean
+                        secretName:
+                          type: string
+                        shareName:
+                          type: string
+                      required:
+                      - secretName
+                      - shareName
+                      type: object
+                    cephfs:
+                      properties:
+                        monitors:
+                          items:
+                            type: string
+                          type: array
+                        path:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretFile:
+                          type: string
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        user:
+                          type: string
+                      required:
+                      - monitors
+                      type: object
+                    cinder:
+                      properties:
+                        fsType:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        volumeID:
+                          type: string
+                      required:
+                      - volumeID
+                      type: object
+                    configMap:
+                      properties:
+                        defaultMode:
+                          format: int32
+                          type: integer
+                        items:
+                          items:
+                            description: Maps a string key to a path within a volume.
+                            properties:
+                              key:
+                                type: string
+                              mode:
+                                format: int32
+                                type: integer
+                              path:
+                                type: string
+                            required:
+                            - key
+                            - path
+                            type: object
+                          type: array
+                        name:
+                          default: ""
+                          type: string
+                        optional:
+                          type: boolean
+                      type: object
+                      x-kubernetes-map-type: atomic
+                    csi:
+                      properties:
+                        driver:
+                          type: string
+                        fsType:
+                          type: string
+                        nodePublishSecretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        readOnly:
+                          type: boolean
+                        volumeAttributes:
+                          additionalProperties:
+                            type: string
+                          type: object
+                      required:
+                      - driver
+                      type: object
+                    downwardAPI:
+                      properties:
+                        defaultMode:
+                          format: int32
+                          type: integer
+                        items:
+                          items:
+                            description: >-
+                              DownwardAPIVolumeFile represents information to create the file containing the
+                              pod field
+                            properties:
+                              fieldRef:
+                                properties:
+                                  apiVersion:
+                                    type: string
+                                  fieldPath:
+                                    type: string
+                                required:
+                                - fieldPath
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              mode:
+                                format: int32
+                                type: integer
+                              path:
+                                type: string
+                              resourceFieldRef:
+                                properties:
+                                  containerName:
+                                    type: string
+                                  divisor:
+                                    anyOf:
+                                    - type: integer
+                                    - type: string
+                                    pattern: >-
+                                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                    x-kubernetes-int-or-string: true
+                                  resource:
+                                    type: string
+                                required:
+                                - resource
+                                type: object
+                                x-kubernetes-map-type: atomic
+                            required:
+                            - path
+                            type: object
+                          type: array
+                      type: object
+                    emptyDir:
+                      properties:
+                        medium:
+                          type: string
+                        sizeLimit:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: >-
+                            ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                      type: object
+                    ephemeral:
+                      properties:
+                        volumeClaimTemplate:
+                          properties:
+                            metadata:
+                              properties:
+                                annotations:
+                                  additionalProperties:
+                                    type: string
+                                  type: object
+                                finalizers:
+                                  items:
+                                    type: string
+                                  type: array
+                                labels:
+                                  additionalProperties:
+                                    type: string
+                                  type: object
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                              type: object
+                            spec:
+                              properties:
+                                accessModes:
+                                  items:
+                                    type: string
+                                  type: array
+                                dataSource:
+                                  properties:
+                                    apiGroup:
+                                      type: string
+                                    kind:
+                                      type: string
+                                    name:
+                                      type: string
+                                  required:
+                                  - kind
+                                  - name
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                dataSourceRef:
+                                  properties:
+                                    apiGroup:
+                                      type: string
+                                    kind:
+                                      type: string
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                  required:
+                                  - kind
+                                  - name
+                                  type: object
+                                resources:
+                                  properties:
+                                    limits:
+                                      additionalProperties:
+                                        anyOf:
+                                        - type: integer
+                                        - type: string
+                                        pattern: >-
+                                          ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                        x-kubernetes-int-or-string: true
+                                      type: object
+                                    requests:
+                                      additionalProperties:
+                                        anyOf:
+                                        - type: integer
+                                        - type: string
+                                        pattern: >-
+                                          ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                        x-kubernetes-int-or-string: true
+                                      type: object
+                                  type: object
+                                selector:
+                                  properties:
+                                    matchExpressions:
+                                      items:
+                                        description: >-
+                                          A label selector requirement is a selector that contains values, a key, and an
+                                          operator that relates the key and values.
+                                        properties:
+                                          key:
+                                            type: string
+                                          operator:
+                                            type: string
+                                          values:
+                                            items:
+                                              type: string
+                                            type: array
+                                        required:
+                                        - key
+                                        - operator
+                                        type: object
+                                      type: array
+                                    matchLabels:
+                                      additionalProperties:
+                                        type: string
+                                      type: object
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                storageClassName:
+                                  type: string
+                                volumeAttributesClassName:
+                                  type: string
+                                volumeMode:
+                                  type: string
+                                volumeName:
+                                  type: string
+                              type: object
+                          required:
+                          - spec
+                          type: object
+                      type: object
+                    fc:
+                      properties:
+                        fsType:
+                          type: string
+                        lun:
+                          format: int32
+                          type: integer
+                        readOnly:
+                          type: boolean
+                        targetWWNs:
+                          items:
+                            type: string
+                          type: array
+                        wwids:
+                          items:
+                            type: string
+                          type: array
+                      type: object
+                    flexVolume:
+                      properties:
+                        driver:
+                          type: string
+                        fsType:
+                          type: string
+                        options:
+                          additionalProperties:
+                            type: string
+                          type: object
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                      required:
+                      - driver
+                      type: object
+                    flocker:
+                      properties:
+                        datasetName:
+                          type: string
+                        datasetUUID:
+                          type: string
+                      type: object
+                    gcePersistentDisk:
+                      properties:
+                        fsType:
+                          type: string
+                        partition:
+                          format: int32
+                          type: integer
+                        pdName:
+                          type: string
+                        readOnly:
+                          type: boolean
+                      required:
+                      - pdName
+                      type: object
+                    gitRepo:
+                      properties:
+                        directory:
+                          type: string
+                        repository:
+                          type: string
+                        revision:
+                          type: string
+                      required:
+                      - repository
+                      type: object
+                    glusterfs:
+                      properties:
+                        endpoints:
+                          type: string
+                        path:
+                          type: string
+                        readOnly:
+                          type: boolean
+                      required:
+                      - endpoints
+                      - path
+                      type: object
+                    hostPath:
+                      properties:
+                        path:
+                          type: string
+                        type:
+                          type: string
+                      required:
+                      - path
+                      type: object
+                    image:
+                      properties:
+                        pullPolicy:
+                          type: string
+                        reference:
+                          type: string
+                      type: object
+                    iscsi:
+                      properties:
+                        chapAuthDiscovery:
+                          type: boolean
+                        chapAuthSession:
+                          type: boolean
+                        fsType:
+                          type: string
+                        initiatorName:
+                          type: string
+                        iqn:
+                          type: string
+                        iscsiInterface:
+                          default: default
+                          type: string
+                        lun:
+                          format: int32
+                          type: integer
+                        portals:
+                          items:
+                            type: string
+                          type: array
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        targetPortal:
+                          type: string
+                      required:
+                      - iqn
+                      - lun
+                      - targetPortal
+                      type: object
+                    name:
+                      type: string
+                    nfs:
+                      properties:
+                        path:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        server:
+                          type: string
+                      required:
+                      - path
+                      - server
+                      type: object
+                    persistentVolumeClaim:
+                      properties:
+                        claimName:
+                          type: string
+                        readOnly:
+                          type: boolean
+                      required:
+                      - claimName
+                      type: object
+                    photonPersistentDisk:
+                      properties:
+                        fsType:
+                          type: string
+                        pdID:
+                          type: string
+                      required:
+                      - pdID
+                      type: object
+                    portworxVolume:
+                      properties:
+                        fsType:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        volumeID:
+                          type: string
+                      required:
+                      - volumeID
+                      type: object
+                    projected:
+                      properties:
+                        defaultMode:
+                          format: int32
+                          type: integer
+                        sources:
+                          items:
+                            description: Projection that may be projected along with other supported volume types.
+                            properties:
+                              clusterTrustBundle:
+                                properties:
+                                  labelSelector:
+                                    properties:
+                                      matchExpressions:
+                                        items:
+                                          description: >-
+                                            A label selector requirement is a selector that contains values, a key, and an
+                                            operator that relates the key and values.
+                                          properties:
+                                            key:
+                                              type: string
+                                            operator:
+                                              type: string
+                                            values:
+                                              items:
+                                                type: string
+                                              type: array
+                                          required:
+                                          - key
+                                          - operator
+                                          type: object
+                                        type: array
+                                      matchLabels:
+                                        additionalProperties:
+                                          type: string
+                                        type: object
+                                    type: object
+                                    x-kubernetes-map-type: atomic
+                                  name:
+                                    type: string
+                                  optional:
+                                    type: boolean
+                                  path:
+                                    type: string
+                                  signerName:
+                                    type: string
+                                required:
+                                - path
+                                type: object
+                              configMap:
+                                properties:
+                                  items:
+                                    items:
+                                      description: Maps a string key to a path within a volume.
+                                      properties:
+                                        key:
+                                          type: string
+                                        mode:
+                                          format: int32
+                                          type: integer
+                                        path:
+                                          type: string
+                                      required:
+                                      - key
+                                      - path
+                                      type: object
+                                    type: array
+                                  name:
+                                    default: ""
+                                    type: string
+                                  optional:
+                                    type: boolean
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              downwardAPI:
+                                properties:
+                                  items:
+                                    items:
+                                      description: >-
+                                        DownwardAPIVolumeFile represents information to create the file containing the
+                                        pod field
+                                      properties:
+                                        fieldRef:
+                                          properties:
+                                            apiVersion:
+                                              type: string
+                                            fieldPath:
+                                              type: string
+                                          required:
+                                          - fieldPath
+                                          type: object
+                                          x-kubernetes-map-type: atomic
+                                        mode:
+                                          format: int32
+                                          type: integer
+                                        path:
+                                          type: string
+                                        resourceFieldRef:
+                                          properties:
+                                            containerName:
+                                              type: string
+                                            divisor:
+                                              anyOf:
+                                              - type: integer
+                                              - type: string
+                                              pattern: >-
+                                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                              x-kubernetes-int-or-string: true
+                                            resource:
+                                              type: string
+                                          required:
+                                          - resource
+                                          type: object
+                                          x-kubernetes-map-type: atomic
+                                      required:
+                                      - path
+                                      type: object
+                                    type: array
+                                type: object
+                              podCertificate:
+                                properties:
+                                  certificateChainPath:
+                                    type: string
+                                  credentialBundlePath:
+                                    type: string
+                                  keyPath:
+                                    type: string
+                                  keyType:
+                                    type: string
+                                  maxExpirationSeconds:
+                                    format: int32
+                                    type: integer
+                                  signerName:
+                                    type: string
+                                  userAnnotations:
+                                    additionalProperties:
+                                      type: string
+                                    type: object
+                                required:
+                                - keyType
+                                - signerName
+                                type: object
+                              secret:
+                                properties:
+                                  items:
+                                    items:
+                                      description: Maps a string key to a path within a volume.
+                                      properties:
+                                        key:
+                                          type: string
+                                        mode:
+                                          format: int32
+                                          type: integer
+                                        path:
+                                          type: string
+                                      required:
+                                      - key
+                                      - path
+                                      type: object
+                                    type: array
+                                  name:
+                                    default: ""
+                                    type: string
+                                  optional:
+                                    type: boolean
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              serviceAccountToken:
+                                properties:
+                                  audience:
+                                    type: string
+                                  expirationSeconds:
+                                    format: int64
+                                    type: integer
+                                  path:
+                                    type: string
+                                required:
+                                - path
+                                type: object
+                            type: object
+                          type: array
+                      type: object
+                    quobyte:
+                      properties:
+                        group:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        registry:
+                          type: string
+                        tenant:
+                          type: string
+                        user:
+                          type: string
+                        volume:
+                          type: string
+                      required:
+                      - registry
+                      - volume
+                      type: object
+                    rbd:
+                      properties:
+                        fsType:
+                          type: string
+                        image:
+                          type: string
+                        keyring:
+                          default: /etc/ceph/keyring
+                          type: string
+                        monitors:
+                          items:
+                            type: string
+                          type: array
+                        pool:
+                          default: rbd
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        user:
+                          default: admin
+                          type: string
+                      required:
+                      - image
+                      - monitors
+                      type: object
+                    scaleIO:
+                      properties:
+                        fsType:
+                          default: xfs
+                          type: string
+                        gateway:
+                          type: string
+                        protectionDomain:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        sslEnabled:
+                          type: boolean
+                        storageMode:
+                          default: ThinProvisioned
+                          type: string
+                        storagePool:
+                          type: string
+                        system:
+                          type: string
+                        volumeName:
+                          type: string
+                      required:
+                      - gateway
+                      - secretRef
+                      - system
+                      type: object
+                    secret:
+                      properties:
+                        defaultMode:
+                          format: int32
+                          type: integer
+                        items:
+                          items:
+                            description: Maps a string key to a path within a volume.
+                            properties:
+                              key:
+                                type: string
+                              mode:
+                                format: int32
+                                type: integer
+                              path:
+                                type: string
+                            required:
+                            - key
+                            - path
+                            type: object
+                          type: array
+                        optional:
+                          type: boolean
+                        secretName:
+                          type: string
+                      type: object
+                    storageos:
+                      properties:
+                        fsType:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        volumeName:
+                          type: string
+                        volumeNamespace:
+                          type: string
+                      type: object
+                    vsphereVolume:
+                      properties:
+                        fsType:
+                          type: string
+                        storagePolicyID:
+                          type: string
+                        storagePolicyName:
+                          type: string
+                        volumePath:
+                          type: string
+                      required:
+                      - volumePath
+                      type: object
+                  required:
+                  - name
+                  type: object
+                type: array
+              monitoring:
+                description: Collects metrics of the control plane in a sidecar. Not supported yet.
+                properties:
+                  enabled:
+                    description: Whether the sidecars run.
+                    type: boolean
+                  prometheusImage:
+                    default: quay.io/k0sproject/prometheus:v2.44.0
+                    description: Image of Prometheus. Default `quay.io/k0sproject/prometheus:v2.44.0`.
+                    type: string
+                  proxyImage:
+                    default: nginx:1.19.10
+                    description: Image of the proxy in front of it. Default `nginx:1.19.10`.
+                    type: string
+                required:
+                - enabled
+                type: object
+              mounts:
+                description: Additional volumes of the control plane pods.
+                items:
+                  description: A volume that is mounted into the control plane pods.
+                  properties:
+                    awsElasticBlockStore:
+                      description: "awsElasticBlockStore represents an AWS Disk resource that is attached to a kubelet's host machine and then exposed to the pod. Deprecated: AWSElasticBlockStore is deprecated. All operations for the in-tree awsElasticBlockStore type are redirected to the ebs.csi.aws.com CSI driver. More info: https://kubernetes.io/docs/concepts/storage/volumes#awselasticblockstore"
+                      properties:
+                        fsType:
+                          type: string
+                        partition:
+                          format: int32
+                          type: integer
+                        readOnly:
+                          type: boolean
+                        volumeID:
+                          type: string
+                      required:
+                      - volumeID
+                      type: object
+                    azureDisk:
+                      description: "azureDisk represents an Azure Data Disk mount on the host and bind mount to the pod. Deprecated: AzureDisk is deprecated. All operations for the in-tree azureDisk type are redirected to the disk.csi.azure.com CSI driver."
+                      properties:
+                        cachingMode:
+                          type: string
+                        diskName:
+                          type: string
+                        diskURI:
+                          type: string
+                        fsType:
+                          default: ext4
+                          type: string
+                        kind:
+                          type: string
+                        readOnly:
+                          default: false
+                          type: boolean
+                      required:
+                      - diskName
+                      - diskURI
+                      type: object
+                    azureFile:
+                      description: "azureFile represents an Azure File Service mount on the host and bind mount to the pod. Deprecated: AzureFile is deprecated. All operations for the in-tree azureFile type are redirected to the file.csi.azure.com CSI driver."
+                      properties:
+                        readOnly:
+                          type: boolean
+                        secretName:
+                          type: string
+                        shareName:
+                          type: string
+                      required:
+                      - secretName
+                      - shareName
+                      type: object
+                    cephfs:
+                      description: "cephFS represents a Ceph FS mount on the host that shares a pod's lifetime. Deprecated: CephFS is deprecated and the in-tree cephfs type is no longer supported."
+                      properties:
+                        monitors:
+                          items:
+                            type: string
+                          type: array
+                        path:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretFile:
+                          type: string
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        user:
+                          type: string
+                      required:
+                      - monitors
+                      type: object
+                    cinder:
+                      description: "cinder represents a cinder volume attached and mounted on kubelets host machine. Deprecated: Cinder is deprecated. All operations for the in-tree cinder type are redirected to the cinder.csi.openstack.org CSI driver. More info: https://examples.k8s.io/mysql-cinder-pd/README.md"
+                      properties:
+                        fsType:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        volumeID:
+                          type: string
+                      required:
+                      - volumeID
+                      type: object
+                    configMap:
+                      description: configMap represents a configMap that should populate this volume
+                      properties:
+                        defaultMode:
+                          format: int32
+                          type: integer
+                        items:
+                          items:
+                            description: Maps a string key to a path within a volume.
+                            properties:
+                              key:
+                                type: string
+                              mode:
+                                format: int32
+                                type: integer
+                              path:
+                                type: string
+                            required:
+                            - key
+                            - path
+                            type: object
+                          type: array
+                        name:
+                          default: ""
+                          type: string
+                        optional:
+                          type: boolean
+                      type: object
+                      x-kubernetes-map-type: atomic
+                    csi:
+                      description: >-
+                        csi (Container Storage Interface) represents ephemeral storage that is handled
+                        by certain external CSI drivers.
+                      properties:
+                        driver:
+                          type: string
+                        fsType:
+                          type: string
+                        nodePublishSecretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        readOnly:
+                          type: boolean
+                        volumeAttributes:
+                          additionalProperties:
+                            type: string
+                          type: object
+                      required:
+                      - driver
+                      type: object
+                    downwardAPI:
+                      description: >-
+                        downwardAPI represents downward API about the pod that should populate this
+                        volume
+                      properties:
+                        defaultMode:
+                          format: int32
+                          type: integer
+                        items:
+                          items:
+                            description: >-
+                              DownwardAPIVolumeFile represents information to create the file containing the
+                              pod field
+                            properties:
+                              fieldRef:
+                                properties:
+                                  apiVersion:
+                                    type: string
+                                  fieldPath:
+                                    type: string
+                                required:
+                                - fieldPath
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              mode:
+                                format: int32
+                                type: integer
+                              path:
+                                type: string
+                              resourceFieldRef:
+                                properties:
+                                  containerName:
+                                    type: string
+                                  divisor:
+                                    anyOf:
+                                    - type: integer
+                                    - type: string
+                                    pattern: >-
+                                      ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                    x-kubernetes-int-or-string: true
+                                  resource:
+                                    type: string
+                                required:
+                                - resource
+                                type: object
+                                x-kubernetes-map-type: atomic
+                            required:
+                            - path
+                            type: object
+                          type: array
+                      type: object
+                    emptyDir:
+                      description: "emptyDir represents a temporary directory that shares a pod's lifetime. More info: https://kubernetes.io/docs/concepts/storage/volumes#emptydir"
+                      properties:
+                        medium:
+                          type: string
+                        sizeLimit:
+                          anyOf:
+                          - type: integer
+                          - type: string
+                          pattern: >-
+                            ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                          x-kubernetes-int-or-string: true
+                      type: object
+                    ephemeral:
+                      description: |-
+                        ephemeral represents a volume that is handled by a cluster storage driver. The volume's lifecycle is tied to the pod that defines it - it will be created before the pod starts, and deleted when the pod is removed.
+                        
+                        Use this if: a) the volume is only needed while the pod runs, b) features of normal volumes like restoring from snapshot or capacity
+                           tracking are needed,
+                        c) the storage driver is specified through a storage class, and d) the storage driver supports dynamic volume provisioning through
+                           a PersistentVolumeClaim (see EphemeralVolumeSource for more
+                           information on the connection between this volume type
+                           and PersistentVolumeClaim).
+                        
+                        Use PersistentVolumeClaim or one of the vendor-specific APIs for volumes that persist for longer than the lifecycle of an individual pod.
+                        
+                        Use CSI for light-weight local ephemeral volumes if the CSI driver is meant to be used that way - see the documentation of the driver for more information.
+                        
+                        A pod can use both types of ephemeral volumes and persistent volumes at the same time.
+                      properties:
+                        volumeClaimTemplate:
+                          properties:
+                            metadata:
+                              properties:
+                                annotations:
+                                  additionalProperties:
+                                    type: string
+                                  type: object
+                                finalizers:
+                                  items:
+                                    type: string
+                                  type: array
+                                labels:
+                                  additionalProperties:
+                                    type: string
+                                  type: object
+                                name:
+                                  type: string
+                                namespace:
+                                  type: string
+                              type: object
+                            spec:
+                              properties:
+                                accessModes:
+                                  items:
+                                    type: string
+                                  type: array
+                                dataSource:
+                                  properties:
+                                    apiGroup:
+                                      type: string
+                                    kind:
+                                      type: string
+                                    name:
+                                      type: string
+                                  required:
+                                  - kind
+                                  - name
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                dataSourceRef:
+                                  properties:
+                                    apiGroup:
+                                      type: string
+                                    kind:
+                                      type: string
+                                    name:
+                                      type: string
+                                    namespace:
+                                      type: string
+                                  required:
+                                  - kind
+                                  - name
+                                  type: object
+                                resources:
+                                  properties:
+                                    limits:
+                                      additionalProperties:
+                                        anyOf:
+                                        - type: integer
+                                        - type: string
+                                        pattern: >-
+                                          ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                        x-kubernetes-int-or-string: true
+                                      type: object
+                                    requests:
+                                      additionalProperties:
+                                        anyOf:
+                                        - type: integer
+                                        - type: string
+                                        pattern: >-
+                                          ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                        x-kubernetes-int-or-string: true
+                                      type: object
+                                  type: object
+                                selector:
+                                  properties:
+                                    matchExpressions:
+                                      items:
+                                        description: >-
+                                          A label selector requirement is a selector that contains values, a key, and an
+                                          operator that relates the key and values.
+                                        properties:
+                                          key:
+                                            type: string
+                                          operator:
+                                            type: string
+                                          values:
+                                            items:
+                                              type: string
+                                            type: array
+                                        required:
+                                        - key
+                                        - operator
+                                        type: object
+                                      type: array
+                                    matchLabels:
+                                      additionalProperties:
+                                        type: string
+                                      type: object
+                                  type: object
+                                  x-kubernetes-map-type: atomic
+                                storageClassName:
+                                  type: string
+                                volumeAttributesClassName:
+                                  type: string
+                                volumeMode:
+                                  type: string
+                                volumeName:
+                                  type: string
+                              type: object
+                          required:
+                          - spec
+                          type: object
+                      type: object
+                    fc:
+                      description: >-
+                        fc represents a Fibre Channel resource that is attached to a kubelet's host
+                        machine and then exposed to the pod.
+                      properties:
+                        fsType:
+                          type: string
+                        lun:
+                          format: int32
+                          type: integer
+                        readOnly:
+                          type: boolean
+                        targetWWNs:
+                          items:
+                            type: string
+                          type: array
+                        wwids:
+                          items:
+                            type: string
+                          type: array
+                      type: object
+                    flexVolume:
+                      description: "flexVolume represents a generic volume resource that is provisioned/attached using an exec based plugin. Deprecated: FlexVolume is deprecated. Consider using a CSIDriver instead."
+                      properties:
+                        driver:
+                          type: string
+                        fsType:
+                          type: string
+                        options:
+                          additionalProperties:
+                            type: string
+                          type: object
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                      required:
+                      - driver
+                      type: object
+                    flocker:
+                      description: "flocker represents a Flocker volume attached to a kubelet's host machine. This depends on the Flocker control service being running. Deprecated: Flocker is deprecated and the in-tree flocker type is no longer supported."
+                      properties:
+                        datasetName:
+                          type: string
+                        datasetUUID:
+                          type: string
+                      type: object
+                    gcePersistentDisk:
+                      description: "gcePersistentDisk represents a GCE Disk resource that is attached to a kubelet's host machine and then exposed to the pod. Deprecated: GCEPersistentDisk is deprecated. All operations for the in-tree gcePersistentDisk type are redirected to the pd.csi.storage.gke.io CSI driver. More info: https://kubernetes.io/docs/concepts/storage/volumes#gcepersistentdisk"
+                      properties:
+                        fsType:
+                          type: string
+                        partition:
+                          format: int32
+                          type: integer
+                        pdName:
+                          type: string
+                        readOnly:
+                          type: boolean
+                      required:
+                      - pdName
+                      type: object
+                    gitRepo:
+                      description: "gitRepo represents a git repository at a particular revision. Deprecated: GitRepo is deprecated. To provision a container with a git repo, mount an EmptyDir into an InitContainer that clones the repo using git, then mount the EmptyDir into the Pod's container."
+                      properties:
+                        directory:
+                          type: string
+                        repository:
+                          type: string
+                        revision:
+                          type: string
+                      required:
+                      - repository
+                      type: object
+                    glusterfs:
+                      description: "glusterfs represents a Glusterfs mount on the host that shares a pod's lifetime. Deprecated: Glusterfs is deprecated and the in-tree glusterfs type is no longer supported."
+                      properties:
+                        endpoints:
+                          type: string
+                        path:
+                          type: string
+                        readOnly:
+                          type: boolean
+                      required:
+                      - endpoints
+                      - path
+                      type: object
+                    hostPath:
+                      description: "hostPath represents a pre-existing file or directory on the host machine that is directly exposed to the container. This is generally used for system agents or other privileged things that are allowed to see the host machine. Most containers will NOT need this. More info: https://kubernetes.io/docs/concepts/storage/volumes#hostpath"
+                      properties:
+                        path:
+                          type: string
+                        type:
+                          type: string
+                      required:
+                      - path
+                      type: object
+                    image:
+                      description: |-
+                        image represents an OCI object (a container image or artifact) pulled and mounted on the kubelet's host machine. The volume is resolved at pod startup depending on which PullPolicy value is provided:
+                        
+                        - Always: the kubelet always attempts to pull the reference. Container creation will fail If the pull fails. - Never: the kubelet never pulls the reference and only uses a local image or artifact. Container creation will fail if the reference isn't present. - IfNotPresent: the kubelet pulls if the reference isn't already present on disk. Container creation will fail if the reference isn't present and the pull fails.
+                        
+                        The volume gets re-resolved if the pod gets deleted and recreated, which means that new remote content will become available on pod recreation. A failure to resolve or pull the image during pod startup will block containers from starting and may add significant latency. Failures will be retried using normal volume backoff and will be reported on the pod reason and message. The types of objects that may be mounted by this volume are defined by the container runtime implementation on a host machine and at minimum must include all valid types supported by the container image field. The OCI object gets mounted in a single directory (spec.containers[*].volumeMounts.mountPath) by merging the manifest layers in the same way as for container images. The volume will be mounted read-only (ro) and non-executable files (noexec). Sub path mounts for containers are not supported (spec.containers[*].volumeMounts.subpath) before 1.33. The field spec.securityContext.fsGroupChangePolicy has no effect on this volume type.
+                      properties:
+                        pullPolicy:
+                          type: string
+                        reference:
+                          type: string
+                      type: object
+                    iscsi:
+                      description: "iscsi represents an ISCSI Disk resource that is attached to a kubelet's host machine and then exposed to the pod. More info: https://kubernetes.io/docs/concepts/storage/volumes/#iscsi"
+                      properties:
+                        chapAuthDiscovery:
+                          type: boolean
+                        chapAuthSession:
+                          type: boolean
+                        fsType:
+                          type: string
+                        initiatorName:
+                          type: string
+                        iqn:
+                          type: string
+                        iscsiInterface:
+                          default: default
+                          type: string
+                        lun:
+                          format: int32
+                          type: integer
+                        portals:
+                          items:
+                            type: string
+                          type: array
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        targetPortal:
+                          type: string
+                      required:
+                      - iqn
+                      - lun
+                      - targetPortal
+                      type: object
+                    nfs:
+                      description: "nfs represents an NFS mount on the host that shares a pod's lifetime More info: https://kubernetes.io/docs/concepts/storage/volumes#nfs"
+                      properties:
+                        path:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        server:
+                          type: string
+                      required:
+                      - path
+                      - server
+                      type: object
+                    path:
+                      description: Where the volume is mounted.
+                      type: string
+                    persistentVolumeClaim:
+                      description: "persistentVolumeClaimVolumeSource represents a reference to a PersistentVolumeClaim in the same namespace. More info: https://kubernetes.io/docs/concepts/storage/persistent-volumes#persistentvolumeclaims"
+                      properties:
+                        claimName:
+                          type: string
+                        readOnly:
+                          type: boolean
+                      required:
+                      - claimName
+                      type: object
+                    photonPersistentDisk:
+                      description: "photonPersistentDisk represents a PhotonController persistent disk attached and mounted on kubelets host machine. Deprecated: PhotonPersistentDisk is deprecated and the in-tree photonPersistentDisk type is no longer supported."
+                      properties:
+                        fsType:
+                          type: string
+                        pdID:
+                          type: string
+                      required:
+                      - pdID
+                      type: object
+                    portworxVolume:
+                      description: "portworxVolume represents a portworx volume attached and mounted on kubelets host machine. Deprecated: PortworxVolume is deprecated. All operations for the in-tree portworxVolume type are redirected to the pxd.portworx.com CSI driver when the CSIMigrationPortworx feature-gate is on."
+                      properties:
+                        fsType:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        volumeID:
+                          type: string
+                      required:
+                      - volumeID
+                      type: object
+                    projected:
+                      description: projected items for all in one resources secrets, configmaps, and downward API
+                      properties:
+                        defaultMode:
+                          format: int32
+                          type: integer
+                        sources:
+                          items:
+                            description: Projection that may be projected along with other supported volume types.
+                            properties:
+                              clusterTrustBundle:
+                                properties:
+                                  labelSelector:
+                                    properties:
+                                      matchExpressions:
+                                        items:
+                                          description: >-
+                                            A label selector requirement is a selector that contains values, a key, and an
+                                            operator that relates the key and values.
+                                          properties:
+                                            key:
+                                              type: string
+                                            operator:
+                                              type: string
+                                            values:
+                                              items:
+                                                type: string
+                                              type: array
+                                          required:
+                                          - key
+                                          - operator
+                                          type: object
+                                        type: array
+                                      matchLabels:
+                                        additionalProperties:
+                                          type: string
+                                        type: object
+                                    type: object
+                                    x-kubernetes-map-type: atomic
+                                  name:
+                                    type: string
+                                  optional:
+                                    type: boolean
+                                  path:
+                                    type: string
+                                  signerName:
+                                    type: string
+                                required:
+                                - path
+                                type: object
+                              configMap:
+                                properties:
+                                  items:
+                                    items:
+                                      description: Maps a string key to a path within a volume.
+                                      properties:
+                                        key:
+                                          type: string
+                                        mode:
+                                          format: int32
+                                          type: integer
+                                        path:
+                                          type: string
+                                      required:
+                                      - key
+                                      - path
+                                      type: object
+                                    type: array
+                                  name:
+                                    default: ""
+                                    type: string
+                                  optional:
+                                    type: boolean
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              downwardAPI:
+                                properties:
+                                  items:
+                                    items:
+                                      description: >-
+                                        DownwardAPIVolumeFile represents information to create the file containing the
+                                        pod field
+                                      properties:
+                                        fieldRef:
+                                          properties:
+                                            apiVersion:
+                                              type: string
+                                            fieldPath:
+                                              type: string
+                                          required:
+                                          - fieldPath
+                                          type: object
+                                          x-kubernetes-map-type: atomic
+                                        mode:
+                                          format: int32
+                                          type: integer
+                                        path:
+                                          type: string
+                                        resourceFieldRef:
+                                          properties:
+                                            containerName:
+                                              type: string
+                                            divisor:
+                                              anyOf:
+                                              - type: integer
+                                              - type: string
+                                              pattern: >-
+                                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                              x-kubernetes-int-or-string: true
+                                            resource:
+                                              type: string
+                                          required:
+                                          - resource
+                                          type: object
+                                          x-kubernetes-map-type: atomic
+                                      required:
+                                      - path
+                                      type: object
+                                    type: array
+                                type: object
+                              podCertificate:
+                                properties:
+                                  certificateChainPath:
+                                    type: string
+                                  credentialBundlePath:
+                                    type: string
+                                  keyPath:
+                                    type: string
+                                  keyType:
+                                    type: string
+                                  maxExpirationSeconds:
+                                    format: int32
+                                    type: integer
+                                  signerName:
+                                    type: string
+                                  userAnnotations:
+                                    additionalProperties:
+                                      type: string
+                                    type: object
+                                required:
+                                - keyType
+                                - signerName
+                                type: object
+                              secret:
+                                properties:
+                                  items:
+                                    items:
+                                      description: Maps a string key to a path within a volume.
+                                      properties:
+                                        key:
+                                          type: string
+                                        mode:
+                                          format: int32
+                                          type: integer
+                                        path:
+                                          type: string
+                                      required:
+                                      - key
+                                      - path
+                                      type: object
+                                    type: array
+                                  name:
+                                    default: ""
+                                    type: string
+                                  optional:
+                                    type: boolean
+                                type: object
+                                x-kubernetes-map-type: atomic
+                              serviceAccountToken:
+                                properties:
+                                  audience:
+                                    type: string
+                                  expirationSeconds:
+                                    format: int64
+                                    type: integer
+                                  path:
+                                    type: string
+                                required:
+                                - path
+                                type: object
+                            type: object
+                          type: array
+                      type: object
+                    quobyte:
+                      description: "quobyte represents a Quobyte mount on the host that shares a pod's lifetime. Deprecated: Quobyte is deprecated and the in-tree quobyte type is no longer supported."
+                      properties:
+                        group:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        registry:
+                          type: string
+                        tenant:
+                          type: string
+                        user:
+                          type: string
+                        volume:
+                          type: string
+                      required:
+                      - registry
+                      - volume
+                      type: object
+                    rbd:
+                      description: "rbd represents a Rados Block Device mount on the host that shares a pod's lifetime. Deprecated: RBD is deprecated and the in-tree rbd type is no longer supported."
+                      properties:
+                        fsType:
+                          type: string
+                        image:
+                          type: string
+                        keyring:
+                          default: /etc/ceph/keyring
+                          type: string
+                        monitors:
+                          items:
+                            type: string
+                          type: array
+                        pool:
+                          default: rbd
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        user:
+                          default: admin
+                          type: string
+                      required:
+                      - image
+                      - monitors
+                      type: object
+                    readOnly:
+                      description: >-
+                        Whether the volume is mounted read-only. ConfigMaps and Secrets always are.
+                        Default false.
+                      type: boolean
+                    scaleIO:
+                      description: "scaleIO represents a ScaleIO persistent volume attached and mounted on Kubernetes nodes. Deprecated: ScaleIO is deprecated and the in-tree scaleIO type is no longer supported."
+                      properties:
+                        fsType:
+                          default: xfs
+                          type: string
+                        gateway:
+                          type: string
+                        protectionDomain:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        sslEnabled:
+                          type: boolean
+                        storageMode:
+                          default: ThinProvisioned
+                          type: string
+                        storagePool:
+                          type: string
+                        system:
+                          type: string
+                        volumeName:
+                          type: string
+                      required:
+                      - gateway
+                      - secretRef
+                      - system
+                      type: object
+                    secret:
+                      description: "secret represents a secret that should populate this volume. More info: https://kubernetes.io/docs/concepts/storage/volumes#secret"
+                      properties:
+                        defaultMode:
+                          format: int32
+                          type: integer
+                        items:
+                          items:
+                            description: Maps a string key to a path within a volume.
+                            properties:
+                              key:
+                                type: string
+                              mode:
+                                format: int32
+                                type: integer
+                              path:
+                                type: string
+                            required:
+                            - key
+                            - path
+                            type: object
+                          type: array
+                        optional:
+                          type: boolean
+                        secretName:
+                          type: string
+                      type: object
+                    storageos:
+                      description: "storageOS represents a StorageOS volume attached and mounted on Kubernetes nodes. Deprecated: StorageOS is deprecated and the in-tree storageos type is no longer supported."
+                      properties:
+                        fsType:
+                          type: string
+                        readOnly:
+                          type: boolean
+                        secretRef:
+                          properties:
+                            name:
+                              default: ""
+                              type: string
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        volumeName:
+                          type: string
+                        volumeNamespace:
+                          type: string
+                      type: object
+                    vsphereVolume:
+                      description: "vsphereVolume represents a vSphere volume attached and mounted on kubelets host machine. Deprecated: VsphereVolume is deprecated. All operations for the in-tree vsphereVolume type are redirected to the csi.vsphere.vmware.com CSI driver."
+                      properties:
+                        fsType:
+                          type: string
+                        storagePolicyID:
+                          type: string
+                        storagePolicyName:
+                          type: string
+                        volumePath:
+                          type: string
+                      required:
+                      - volumePath
+                      type: object
+                  required:
+                  - path
+                  type: object
+                type: array
+              networkPolicy:
+                description: NetworkPolicies for control plane and etcd pods. Not supported yet.
+                properties:
+                  apiFrom:
+                    description: "Peers that may connect to the API. Default: all."
+                    items:
+                      description: NetworkPolicyPeer describes a peer to allow traffic to/from.
+                      properties:
+                        ipBlock:
+                          properties:
+                            cidr:
+                              type: string
+                            except:
+                              items:
+                                type: string
+                              type: array
+                          required:
+                          - cidr
+                          type: object
+                        namespaceSelector:
+                          properties:
+                            matchExpressions:
+                              items:
+                                description: >-
+                                  A label selector requirement is a selector that contains values, a key, and an
+                                  operator that relates the key and values.
+                                properties:
+                                  key:
+                                    type: string
+                                  operator:
+                                    type: string
+                                  values:
+                                    items:
+                                      type: string
+                                    type: array
+                                required:
+                                - key
+                                - operator
+                                type: object
+                              type: array
+                            matchLabels:
+                              additionalProperties:
+                                type: string
+                              type: object
+                          type: object
+                          x-kubernetes-map-type: atomic
+                        podSelector:
+                          properties:
+                            matchExpressions:
+                              items:
+                                description: >-
+                                  A label selector requirement is a selector that contains values, a key, and an
+                                  operator that relates the key and values.
+                                properties:
+                                  key:
+                                    type: string
+                                  operator:
+                                    type: string
+                                  values:
+                                    items:
+                                      type: string
+                                    type: array
+                                required:
+                                - key
+                                - operator
+                                type: object
+                              type: array
+                            matchLabels:
+                              additionalProperties:
+                                type: string
+                              type: object
+                          type: object
+                          x-kubernetes-map-type: atomic
+                      type: object
+                    type: array
+                  enabled:
+                    description: Whether they are created. Default false.
+                    type: boolean
+                type: object
+              patches:
+                description: >-
+                  Patches for generated objects. They are applied last, in this order. Not
+                  supported yet.
+                items:
+                  description: A patch for generated objects.
+                  properties:
+                    patch:
+                      description: The patch.
+                      properties:
+                        content:
+                          description: The patch, in YAML or JSON.
+                          type: string
+                        type:
+                          description: "`json` (RFC 6902), `merge` (RFC 7386) or `strategic`."
+                          enum:
+                          - json
+                          - strategic
+                          - merge
+                          type: string
+                      required:
+                      - type
+                      - content
+                      type: object
+                    target:
+                      description: The objects to patch.
+                      properties:
+                        component:
+                          description: >-
+                            Value of its label `app.kubernetes.io/component`, e.g. `control-plane` or
+                            `etcd`.
+                          type: string
+                        kind:
+                          description: Kind of the object, e.g. `StatefulSet`.
+                          type: string
+                      required:
+                      - kind
+                      - component
+                      type: object
+                  required:
+                  - target
+                  - patch
+                  type: object
+                type: array
+              persistence:
+                default:
+                  type: emptyDir
+                description: "The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted."
+                properties:
+                  autoDeletePVCs:
+                    default: false
+                    description: "Whether the PVCs are deleted together with this object. Default false: they stay."
+                    type: boolean
+                  hostPath:
+                    description: Directory of the node, for type `hostPath`.
+                    type: string
+                  persistentVolumeClaim:
+                    description: >-
+                      Template for the PVC of each pod, for type `pvc`. Its name defaults to
+                      `kmc-<name>`.
+                    properties:
+                      apiVersion:
+                        type: string
+                      kind:
+                        type: string
+                      metadata:
+                        properties:
+                          annotations:
+                            additionalProperties:
+                              type: string
+                            type: object
+                          finalizers:
+                            items:
+                              type: string
+                            type: array
+                          labels:
+                            additionalProperties:
+                              type: string
+                            type: object
+                          name:
+                            type: string
+                          namespace:
+                            type: string
+                        type: object
+                      spec:
+                        properties:
+                          accessModes:
+                            items:
+                              type: string
+                            type: array
+                          dataSource:
+                            properties:
+                              apiGroup:
+                                type: string
+                              kind:
+                                type: string
+                              name:
+                                type: string
+                            required:
+                            - kind
+                            - name
+                            type: object
+                            x-kubernetes-map-type: atomic
+                          dataSourceRef:
+                            properties:
+                              apiGroup:
+                                type: string
+                              kind:
+                                type: string
+                              name:
+                                type: string
+                              namespace:
+                                type: string
+                            required:
+                            - kind
+                            - name
+                            type: object
+                          resources:
+                            properties:
+                              limits:
+                                additionalProperties:
+                                  anyOf:
+                                  - type: integer
+                                  - type: string
+                                  pattern: >-
+                                    ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                  x-kubernetes-int-or-string: true
+                                type: object
+                              requests:
+                                additionalProperties:
+                                  anyOf:
+                                  - type: integer
+                                  - type: string
+                                  pattern: >-
+                                    ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                  x-kubernetes-int-or-string: true
+                                type: object
+                            type: object
+                          selector:
+                            properties:
+                              matchExpressions:
+                                items:
+                                  description: >-
+                                    A label selector requirement is a selector that contains values, a key, and an
+                                    operator that relates the key and values.
+                                  properties:
+                                    key:
+                                      type: string
+                                    operator:
+                                      type: string
+                                    values:
+                                      items:
+                                        type: string
+                                      type: array
+                                  required:
+                                  - key
+                                  - operator
+                                  type: object
+                                type: array
+                              matchLabels:
+                                additionalProperties:
+                                  type: string
+                                type: object
+                            type: object
+                            x-kubernetes-map-type: atomic
+                          storageClassName:
+                            type: string
+                          volumeAttributesClassName:
+                            type: string
+                          volumeMode:
+                            type: string
+                          volumeName:
+                            type: string
+                        type: object
+                      status:
+                        properties:
+                          accessModes:
+                            items:
+                              type: string
+                            type: array
+                          allocatedResourceStatuses:
+                            additionalProperties:
+                              type: string
+                            type: object
+                          allocatedResources:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                          capacity:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                          conditions:
+                            items:
+                              description: PersistentVolumeClaimCondition contains details about state of pvc
+                              properties:
+                                lastProbeTime:
+                                  format: date-time
+                                  type: string
+                                lastTransitionTime:
+                                  format: date-time
+                                  type: string
+                                message:
+                                  type: string
+                                reason:
+                                  type: string
+                                status:
+                                  type: string
+                                type:
+                                  type: string
+                              required:
+                              - status
+                              - type
+                              type: object
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - type
+                            x-kubernetes-list-type: map
+                          currentVolumeAttributesClassName:
+                            type: string
+                          modifyVolumeStatus:
+                            properties:
+                              status:
+                                type: string
+                              targetVolumeAttributesClassName:
+                                type: string
+                            required:
+                            - status
+                            type: object
+                          phase:
+                            type: string
+                        type: object
+                    type: object
+                  type:
+                    default: emptyDir
+                    description: |-
+                      `emptyDir` (default): the data is lost when the pod is deleted. `hostPath`: a directory of the node. `pvc`: a
+                      PVC for each pod, created from `persistentVolumeClaim`.
+                    type: string
+                    x-kubernetes-validations:
+                    - message: persistence.type must be emptyDir, hostPath or pvc
+                      rule: self in ['', 'emptyDir', 'hostPath', 'pvc']
+                type: object
+                x-kubernetes-validations:
+                - message: persistence.type pvc requires persistence.persistentVolumeClaim
+                  rule: "!has(self.type) || self.type != 'pvc' || has(self.persistentVolumeClaim)"
+                - message: persistence.type hostPath requires an absolute path in persistence.hostPath
+                  rule: "!has(self.type) || self.type != 'hostPath' || (has(self.hostPath) && self.hostPath.startsWith('/'))"
+              podDisruptionBudget:
+                description: PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+                properties:
+                  enabled:
+                    description: "Whether they are created. Default: for each StatefulSet with more than one replica."
+                    type: boolean
+                type: object
+              podTemplate:
+                description: |-
+                  Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
+                  selector, security context, pull secrets, sidecars. Not supported yet.
+                properties:
+                  metadata:
+                    description: Labels and annotations of the pods.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: Annotations to set.
+                        type: object
+                      labels:
+                        additionalProperties:
+                          type: string
+                        description: Labels to set.
+                        type: object
+                    type: object
+                  spec:
+                    description: |-
+                      A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
+                      appended.
+                    type: object
+                    x-kubernetes-preserve-unknown-fields: true
+                type: object
+              remoteHostCluster:
+                description: Runs the pods in another cluster. Not supported yet.
+                properties: {}
+                type: object
+              replicas:
+                default: 1
+                description: |-
+                  Number of control plane pods. Default 1. With storage `kine` more than 1 requires a data source, because each
+                  pod would otherwise have its own database. For the number of etcd members see `etcd.replicas`.
+                format: int32
+                type: integer
+                x-kubernetes-validations:
+                - message: replicas must not be negative
+                  rule: self >= 0
+              resources:
+                description: Resources of the container `controller`.
+                properties:
+                  claims:
+                    items:
+                      description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                      properties:
+                        name:
+                          type: string
+                        request:
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                  limits:
+                    additionalProperties:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      pattern: >-
+                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                      x-kubernetes-int-or-string: true
+                    type: object
+                  requests:
+                    additionalProperties:
+                      anyOf:
+                      - type: integer
+                      - type: string
+                      pattern: >-
+                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                      x-kubernetes-int-or-string: true
+                    type: object
+                type: object
+              rollout:
+                description: How changes reach the pods.
+                properties:
+                  progressDeadlineSeconds:
+                    description: >-
+                      Seconds that a pod of a new revision has to become Ready. After that the
+                      rollout stops. Default 600.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                  surge:
+                    description: |-
+                      Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
+                      Not supported yet.
+                    type: boolean
+                  window:
+                    description: "When pods may be restarted for other reasons than repair. Default: always. Not supported yet."
+                    properties:
+                      durationMinutes:
+                        description: Minutes for which the window stays open.
+                        format: int32
+                        minimum: 1.0
+                        type: integer
+                      schedule:
+                        description: When the window opens, in cron notation (UTC).
+                        minLength: 1
+                        type: string
+                    required:
+                    - schedule
+                    - durationMinutes
+                    type: object
+                type: object
+              service:
+                default:
+                  apiPort: 30443
+                  konnectivityPort: 30132
+                  type: ClusterIP
+                description: "The Service in front of the control plane pods. Default: type `ClusterIP` with the ports 30443 and 30132."
+                properties:
+                  annotations:
+                    additionalProperties:
+                      type: string
+                    description: Annotations of the Service, e.g. to configure a load balancer.
+                    type: object
+                  apiPort:
+                    default: 30443
+                    description: Port of the API. With type `NodePort` it is the node port, too. Default 30443.
+                    type: integer
+                    x-kubernetes-validations:
+                    - message: apiPort must be between 1 and 65535
+                      rule: self >= 0 && self <= 65535
+                  externalTrafficPolicy:
+                    description: |-
+                      `Local` keeps the client's address and sends traffic only to nodes that run a control plane pod. Default:
+                      `Cluster`, the default of Kubernetes.
+                    enum:
+                    - Cluster
+                    - Local
+                    type: string
+                  ipFamilies:
+                    description: "Address families of the Service. Default: chosen by Kubernetes."
+                    items:
+                      description: An address family.
+                      enum:
+                      - IPv4
+                      - IPv6
+                      type: string
+                    maxItems: 2
+                    type: array
+                  ipFamilyPolicy:
+                    description: "Whether the Service has one or two address families. Default: chosen by Kubernetes."
+                    enum:
+                    - SingleStack
+                    - PreferDualStack
+                    - RequireDualStack
+                    type: string
+                  konnectivityPort:
+                    default: 30132
+                    description: |-
+                      Port of konnectivity, through which the control plane reaches nodes and pods. With type `NodePort` it is the
+                      node port, too. Default 30132.
+                    type: integer
+                    x-kubernetes-validations:
+                    - message: konnectivityPort must be between 1 and 65535
+                      rule: self >= 0 && self <= 65535
+                  labels:
+                    additionalProperties:
+                      type: string
+                    description: Labels of the Service.
+                    type: object
+                  loadBalancerClass:
+                    description: >-
+                      Class of the load balancer, for type `LoadBalancer`. It cannot be changed once
+                      the Service exists.
+                    type: string
+                  loadBalancerSourceRanges:
+                    description: "Address ranges from which the load balancer accepts connections, for type `LoadBalancer`. Default: all."
+                    items:
+                      type: string
+                    type: array
+                  portAllocation:
+                    description: |-
+                      `Fixed` (default): the node ports are `apiPort` and `konnectivityPort`. `Auto`, for type `NodePort`:
+                      Kubernetes chooses free ports.
+                    enum:
+                    - Fixed
+                    - Auto
+                    type: string
+                  type:
+                    default: ClusterIP
+                    description: "Type of the Service. Default `ClusterIP`: the API can be reached from within this cluster only."
+                    enum:
+                    - ClusterIP
+                    - NodePort
+                    - LoadBalancer
+                    type: string
+                type: object
+                x-kubernetes-validations:
+                - message: apiPort and konnectivityPort must differ
+                  rule: "!has(self.apiPort) || !has(self.konnectivityPort) || self.apiPort == 0 || self.apiPort != self.konnectivityPort"
+                - message: portAllocation Auto requires type NodePort
+                  rule: "!has(self.portAllocation) || self.portAllocation != 'Auto' || (has(self.type) && self.type == 'NodePort')"
+              serviceAccount:
+                description: >-
+                  ServiceAccount of the control plane and etcd pods, in the same namespace. Its
+                  token is not mounted.
+                type: string
+              storage:
+                description: "Where the state of the cluster is stored. Default: etcd in separate pods. The type cannot be changed later."
+                properties:
+                  kine:
+                    description: >-
+                      Settings of kine. Without a data source it uses sqlite on the data volume,
+                      which allows one replica only.
+                    properties: {}
+                    type: object
+                  nats:
+                    description: Settings of NATS.
+                    properties:
+                      persistence:
+                        description: The volume of each replica.
+                        properties:
+                          size:
+                            anyOf:
+                            - type: integer
+                            - type: string
+                            default: 1Gi
+                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            pattern: >-
+                              ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                            x-kubernetes-int-or-string: true
+                          storageClass:
+                            description: "Storage class. Default: the default class of the cluster."
+                            type: string
+                        type: object
+                    type: object
+                  type:
+                    description: "`etcd`, `kine` or `nats`. Default: `kine` if a data source is set, otherwise `etcd`. Needed only for sqlite (`kine` without a data source) and NATS. Cannot be changed later."
+                    enum:
+                    - etcd
+                    - kine
+                    - nats
+                    type: string
+                type: object
+              topologySpreadConstraints:
+                description: |-
+                  Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
+                  if possible.
+                items:
+                  description: >-
+                    TopologySpreadConstraint specifies how to spread matching pods among the given
+                    topology.
+                  properties:
+                    labelSelector:
+                      properties:
+                        matchExpressions:
+                          items:
+                            description: >-
+                              A label selector requirement is a selector that contains values, a key, and an
+                              operator that relates the key and values.
+                            properties:
+                              key:
+                                type: string
+                              operator:
+                                type: string
+                              values:
+                                items:
+                                  type: string
+                                type: array
+                            required:
+                            - key
+                            - operator
+                            type: object
+                          type: array
+                        matchLabels:
+                          additionalProperties:
+                            type: string
+                          type: object
+                      type: object
+                      x-kubernetes-map-type: atomic
+                    matchLabelKeys:
+                      items:
+                        type: string
+                      type: array
+                    maxSkew:
+                      format: int32
+                      type: integer
+                    minDomains:
+                      format: int32
+                      type: integer
+                    nodeAffinityPolicy:
+                      type: string
+                    nodeTaintsPolicy:
+                      type: string
+                    topologyKey:
+                      type: string
+                    whenUnsatisfiable:
+                      type: string
+                  required:
+                  - maxSkew
+                  - topologyKey
+                  - whenUnsatisfiable
+                  type: object
+                type: array
+              version:
+                description: |-
+                  Version of k0s, e.g. `v1.34.1+k0s.0` or `v1.34.1-k0s.0`. If empty, a running control plane keeps its version,
+                  and a new one gets the newest version that this release was tested with. A change restarts the pods one at a
+                  time. Upgrades must not skip a minor version, and downgrades are not supported.
+                type: string
+                x-kubernetes-validations:
+                - message: version must look like v1.34.1+k0s.0 or v1.34.1-k0s.0
+                  rule: >-
+                    self == '' ||
+                    self.matches('^v?[0-9]+\\.[0-9]+\\.[0-9]+(-[0-9A-Za-z.]+)?([-+]k0s(\\.[0-9]+)?)?$')
+                - message: version cannot be changed to another major version
+                  rule: "!self.matches('^v?[0-9]+\\\\.[0-9]+\\\\.') || !oldSelf.matches('^v?[0-9]+\\\\.[0-9]+\\\\.') || self.split('.')[0].replace('v', '') == oldSelf.split('.')[0].replace('v', '')"
+                - message: >-
+                    upgrading more than one minor version at a time is not allowed by the
+                    Kubernetes skew policy
+                  rule: "!self.matches('^v?[0-9]+\\\\.[0-9]+\\\\.') || !oldSelf.matches('^v?[0-9]+\\\\.[0-9]+\\\\.') || int(self.split('.')[1]) <= int(oldSelf.split('.')[1]) + 1"
+            type: object
+            x-kubernetes-validations:
+            - message: >-
+                storage.type cannot be changed, because the data is not migrated; create a new
+                cluster, or restore the type and kineDataSourceSecretName or kineDataSourceURL
+              rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') == (has(oldSelf.storage) && has(oldSelf.storage.type) ? oldSelf.storage.type : (has(oldSelf.kineDataSourceSecretName) && oldSelf.kineDataSourceSecretName != '') || (has(oldSelf.kineDataSourceURL) && oldSelf.kineDataSourceURL != '') ? 'kine' : 'etcd')"
+            - message: >-
+                storage.kine cannot switch between sqlite and a data source, because the data
+                is not migrated; create a new cluster
+              rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') != 'kine' || ((has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '' && self.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')) == ((has(oldSelf.kineDataSourceSecretName) && oldSelf.kineDataSourceSecretName != '') || (has(oldSelf.kineDataSourceURL) && oldSelf.kineDataSourceURL != '' && oldSelf.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__'))"
+            - message: replicas cannot be changed with storage nats; create a new cluster
+              rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') != 'nats' || (has(self.replicas) ? self.replicas : 1) == (has(oldSelf.replicas) ? oldSelf.replicas : 1)"
+            - message: >-
+                replicas must be 1 with storage kine and no data source, because each pod would
+                have its own database; set kineDataSourceSecretName
+              optionalOldSelf: true
+              rule: "(oldSelf.hasValue() && ((has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') == (has(oldSelf.value().storage) && has(oldSelf.value().storage.type) ? oldSelf.value().storage.type : (has(oldSelf.value().kineDataSourceSecretName) && oldSelf.value().kineDataSourceSecretName != '') || (has(oldSelf.value().kineDataSourceURL) && oldSelf.value().kineDataSourceURL != '') ? 'kine' : 'etcd') && (has(self.replicas) ? self.replicas : 1) == (has(oldSelf.value().replicas) ? oldSelf.value().replicas : 1) && ((has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '' && self.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')) == ((has(oldSelf.value().kineDataSourceSecretName) && oldSelf.value().kineDataSourceSecretName != '') || (has(oldSelf.value().kineDataSourceURL) && oldSelf.value().kineDataSourceURL != '' && oldSelf.value().kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')))) || ((has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') != 'kine' || ((has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '' && self.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')) || (has(self.replicas) ? self.replicas : 1) <= 1)"
+            - message: ingress and gateway cannot both be set; remove one of them
+              optionalOldSelf: true
+              rule: >-
+                (oldSelf.hasValue() && (has(self.ingress) == has(oldSelf.value().ingress) &&
+                has(self.gateway) == has(oldSelf.value().gateway))) || (!has(self.ingress) ||
+                !has(self.gateway))
+          status:
+            description: Observed state of a hosted control plane.
+            properties:
+              certificates:
+                description: Certificates and when they expire.
+                items:
+                  description: A certificate and when it expires.
+                  properties:
+                    authority:
+                      description: Whether it is a CA.
+                      type: boolean
+                    notAfter:
+                      description: When it expires.
+                      format: date-time
+                      type: string
+                    secret:
+                      description: The Secret that holds it.
+                      type: string
+                  required:
+                  - secret
+                  - notAfter
+                  type: object
+                type: array
+              conditions:
+                description: Conditions of the control plane.
+                items:
+                  description: >-
+                    Condition contains details for one aspect of the current state of this API
+                    Resource.
+                  properties:
+                    lastTransitionTime:
+                      format: date-time
+                      type: string
+                    message:
+                      maxLength: 32768
+                      type: string
+                    observedGeneration:
+                      format: int64
+                      minimum: 0.0
+                      type: integer
+                    reason:
+                      maxLength: 1024
+                      minLength: 1
+                      pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
+                      type: string
+                    status:
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
+                      type: string
+                    type:
+                      maxLength: 316
+                      pattern: >-
+                        ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                type: array
+              deprecated:
+                description: Fields that exist only for clients of older API versions.
+                properties:
+                  v1beta1:
+                    description: Fields of v1beta1.
+                    properties: {}
+                    type: object
+                type: object
+              dynamicConfig:
+                description: The part of the k0s configuration that was applied in the running cluster.
+                properties:
+                  childUID:
+                    description: UID of the namespace `kube-system` of the cluster in which it was applied.
+                    type: string
+                  digest:
+                    description: Digest of the configuration that was applied.
+                    type: string
+                required:
+                - digest
+                type: object
+              endpoint:
+                description: Host and port of the API.
+                properties:
+                  host:
+                    description: Host name or IP address.
+                    type: string
+                  node:
+                    description: The node that has this address, for Service type `NodePort`.
+                    type: string
+                  port:
+                    description: Port.
+                    format: int32
+                    type: integer
+                required:
+                - host
+                - port
+                type: object
+              etcd:
+                description: The etcd cluster, for storage `etcd`.
+                properties:
+                  members:
+                    description: The members.
+                    items:
+                      description: A member of the etcd cluster.
+                      properties:
+                        id:
+                          description: Its ID in hexadecimal digits.
+                          type: string
+                        learner:
+                          description: Whether it is a learner, which receives the data but has no vote yet.
+                          type: boolean
+                        name:
+                          description: Its name, which is also the name of its pod.
+                          type: string
+                        ready:
+                          description: Whether its pod is Ready.
+                          type: boolean
+                      required:
+                      - name
+                      type: object
+                    type: array
+                  replicas:
+                    description: Number of members.
+                    format: int32
+                    type: integer
+                  shrinkingSince:
+                    description: Since when fewer members than these are wanted.
+                    format: date-time
+                    type: string
+                type: object
+              externalAddress:
+                description: Address at which workers and users reach the API.
+                type: string
+              formerExternalAddresses:
+                description: >-
+                  Up to three former external addresses, newest first. Certificates stay valid
+                  for them.
+                items:
+                  type: string
+                type: array
+              observedGeneration:
+                description: The `metadata.generation` of the spec that this status is based on.
+                format: int64
+                type: integer
+              ready:
+                description: Whether all replicas are Ready.
+                type: boolean
+              readyReplicas:
+                description: Number of control plane pods that are Ready.
+                format: int32
+                type: integer
+              reconciliationStatus:
+                description: The state in a sentence.
+                type: string
+              replicas:
+                description: Number of control plane pods.
+                format: int32
+                type: integer
+              selector:
+                description: Label selector of the control plane pods, as a string.
+                type: string
+              template:
+                description: The pod template in use.
+                properties:
+                  inputs:
+                    description: Digest of the settings from which it was made.
+                    type: string
+                  layout:
+                    description: "The version of its layout: `go`, or a number."
+                    type: string
+                required:
+                - layout
+                - inputs
+                type: object
+              updatedReplicas:
+                description: Number of control plane pods that run the latest revision.
+                format: int32
+                type: integer
+              version:
+                description: Version of k0s that runs. During an upgrade, the lowest one.
+                type: string
+              volumeResize:
+                description: A change of the size of volumes that is in progress.
+                properties:
+                  claim:
+                    description: The PVC template whose size changes.
+                    type: string
+                  step:
+                    description: The current step.
+                    type: string
+                required:
+                - claim
+                - step
+                type: object
+            type: object
+        type: object
+        x-kubernetes-validations:
+        - message: >-
+            metadata.name must be a DNS label of at most 63 characters without dots,
+            because Services are named after it
+          optionalOldSelf: true
+          rule: >-
+            oldSelf.hasValue() || (self.metadata.name.size() <= 63 &&
+            !self.metadata.name.contains('.'))
+    served: true
+    storage: false
+    subresources:
+      scale:
+        labelSelectorPath: .status.selector
+        specReplicasPath: .spec.replicas
+        statusReplicasPath: .status.replicas
+      status: {}
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -12978,6 +23475,17 @@ metadata:
     app.kubernetes.io/version: "3.0.0"
   name: jointokenrequests.k0smotron.io
 spec:
+  conversion:
+    strategy: Webhook
+    webhook:
+      clientConfig:
+        service:
+          name: k0smotron-webhook-service-control-plane
+          namespace: k0smotron
+          path: /convert
+      conversionReviewVersions:
+      - v1
+      - v1beta1
   group: k0smotron.io
   names:
     categories:
@@ -13140,6 +23648,153 @@ spec:
     storage: true
     subresources:
       status: {}
+  - additionalPrinterColumns:
+    - jsonPath: .spec.clusterRef.name
+      name: Cluster
+      type: string
+    - jsonPath: .spec.role
+      name: Role
+      type: string
+    - jsonPath: .status.conditions[?(@.type=='JoinTokenSecretCreated')].status
+      name: Ready
+      type: string
+    - jsonPath: .status.expiresAt
+      name: Expires
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    deprecated: true
+    deprecationWarning: k0smotron.io/v1beta1 JoinTokenRequest is deprecated; use v1beta2
+    name: v1beta1
+    schema:
+      openAPIV3Schema:
+        description: >-
+          Requests a token with which nodes join the cluster of a hosted control plane.
+          The token is stored in a Secret of the same name.
+        properties:
+          apiVersion:
+            description: The version of the schema of this object.
+            type: string
+          kind:
+            description: The kind of this object.
+            type: string
+          metadata:
+            type: object
+          spec:
+            description: >-
+              Desired properties of the token. They cannot be changed once the token is
+              issued.
+            properties:
+              clusterRef:
+                description: The `k0smotron.io` Cluster.
+                properties:
+                  name:
+                    description: Its name.
+                    type: string
+                  namespace:
+                    description: "Its namespace. Default: that of the request. A Cluster in another one must allow requests from here."
+                    type: string
+                required:
+                - name
+                type: object
+              expiry:
+                default: 0s
+                description: "How long the token is valid, e.g. `1h30m`. Default `0s`: it never expires."
+                type: string
+                x-kubernetes-validations:
+                - message: expiry must be a duration such as 90m or 1h30m; 0s means never
+                  rule: >-
+                    self == '' || self == '0' ||
+                    self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+              role:
+                default: worker
+                description: "What joins with the token: a `worker` (default) or a `controller`, which is not supported yet."
+                enum:
+                - worker
+                - controller
+                type: string
+            required:
+            - clusterRef
+            type: object
+          status:
+            description: Observed state of a JoinTokenRequest.
+            properties:
+              clusterUID:
+                description: UID of the Cluster.
+                type: string
+              conditions:
+                description: Conditions of the JoinTokenRequest.
+                items:
+                  description: >-
+                    Condition contains details for one aspect of the current state of this API
+                    Resource.
+                  properties:
+                    lastTransitionTime:
+                      format: date-time
+                      type: string
+                    message:
+                      maxLength: 32768
+                      type: string
+                    observedGeneration:
+                      format: int64
+                      minimum: 0.0
+                      type: integer
+                    reason:
+                      maxLength: 1024
+                      minLength: 1
+                      pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
+                      type: string
+                    status:
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
+                      type: string
+                    type:
+                      maxLength: 316
+                      pattern: >-
+                        ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                type: array
+              deprecated:
+                description: Fields that exist only for clients of older API versions.
+                properties:
+                  v1beta1:
+                    description: Fields of v1beta1.
+                    properties: {}
+                    type: object
+                type: object
+              expiresAt:
+                description: When the token expires (RFC 3339), or `never`.
+                type: string
+              observedGeneration:
+                description: The `metadata.generation` of the spec that this status is based on.
+                format: int64
+                type: integer
+              reconciliationStatus:
+                description: The state in a sentence.
+                type: string
+              tokenID:
+                description: "ID of the token: the part before the dot."
+                type: string
+            type: object
+        type: object
+        x-kubernetes-validations:
+        - message: spec cannot be changed once the token is issued; create a new JoinTokenRequest
+          optionalOldSelf: true
+          rule: "!oldSelf.hasValue() || !has(oldSelf.value().status) || !has(oldSelf.value().status.tokenID) || oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec"
+    served: true
+    storage: false
+    subresources:
+      status: {}
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -13181,6 +23836,22 @@ rules:
   - watch
   - create
   - update
+- apiGroups:
+  - ""
+  resources:
+  - secrets
+  verbs:
+  - list
+  - watch
+  - update
+  resourceNames:
+  - k0smotron-webhook-tls-control-plane
+- apiGroups:
+  - ""
+  resources:
+  - secrets
+  verbs:
+  - create
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
@@ -13403,6 +24074,91 @@ rules:
   - create
   - patch
   - delete
+- apiGroups:
+  - apiextensions.k8s.io
+  resources:
+  - customresourcedefinitions
+  verbs:
+  - get
+  - patch
+  resourceNames:
+  - k0scontrolplanes.controlplane.cluster.x-k8s.io
+  - k0scontrolplanetemplates.controlplane.cluster.x-k8s.io
+  - k0smotroncontrolplanes.controlplane.cluster.x-k8s.io
+  - k0smotroncontrolplanetemplates.controlplane.cluster.x-k8s.io
+  - clusters.k0smotron.io
+  - jointokenrequests.k0smotron.io
+- apiGroups:
+  - apiextensions.k8s.io
+  resources:
+  - customresourcedefinitions/status
+  verbs:
+  - patch
+  resourceNames:
+  - k0scontrolplanes.controlplane.cluster.x-k8s.io
+  - k0scontrolplanetemplates.controlplane.cluster.x-k8s.io
+  - k0smotroncontrolplanes.controlplane.cluster.x-k8s.io
+  - k0smotroncontrolplanetemplates.controlplane.cluster.x-k8s.io
+  - clusters.k0smotron.io
+  - jointokenrequests.k0smotron.io
+- apiGroups:
+  - admissionregistration.k8s.io
+  resources:
+  - validatingwebhookconfigurations
+  verbs:
+  - list
+  - watch
+  - patch
+  resourceNames:
+  - k0smotron-validating-webhook-configuration-control-plane
+- apiGroups:
+  - controlplane.cluster.x-k8s.io
+  resources:
+  - k0scontrolplanes
+  verbs:
+  - get
+  - list
+  - patch
+- apiGroups:
+  - controlplane.cluster.x-k8s.io
+  resources:
+  - k0scontrolplanetemplates
+  verbs:
+  - get
+  - list
+  - patch
+- apiGroups:
+  - controlplane.cluster.x-k8s.io
+  resources:
+  - k0smotroncontrolplanes
+  verbs:
+  - get
+  - list
+  - patch
+- apiGroups:
+  - controlplane.cluster.x-k8s.io
+  resources:
+  - k0smotroncontrolplanetemplates
+  verbs:
+  - get
+  - list
+  - patch
+- apiGroups:
+  - k0smotron.io
+  resources:
+  - clusters
+  verbs:
+  - get
+  - list
+  - patch
+- apiGroups:
+  - k0smotron.io
+  resources:
+  - jointokenrequests
+  verbs:
+  - get
+  - list
+  - patch
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
@@ -13778,6 +24534,7 @@ spec:
         - --feature-gates=${K0SMOTRON_FEATURE_GATES:=""}
         - --watch-filter=${K0SMOTRON_WATCH_FILTER:=""}
         - --log-level=${K0SMOTRON_LOG_LEVEL:=info}
+        - --webhook-certs=${K0SMOTRON_WEBHOOK_CERTS:=self}
         env:
         - name: POD_NAMESPACE
           valueFrom:
@@ -13788,6 +24545,9 @@ spec:
             fieldRef:
               fieldPath: metadata.name
         ports:
+        - name: webhook-server
+          containerPort: 9443
+          protocol: TCP
         - name: metrics
           containerPort: 8080
           protocol: TCP
@@ -13822,7 +24582,149 @@ spec:
         volumeMounts:
         - name: tmp
           mountPath: /tmp
+        - name: cert
+          mountPath: /tmp/k8s-webhook-server/serving-certs
+          readOnly: true
       volumes:
       - name: tmp
         emptyDir:
           sizeLimit: 64Mi
+      - name: cert
+        secret:
+          secretName: k0smotron-webhook-server-cert-control-plane
+          optional: true
+---
+apiVersion: v1
+kind: Service
+metadata:
+  name: k0smotron-webhook-service-control-plane
+  namespace: k0smotron
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+    cluster.x-k8s.io/provider: k0sproject-k0smotron
+spec:
+  selector:
+    control-plane: controller-manager
+    cluster.x-k8s.io/provider: k0sproject-k0smotron
+    k0smotron-provider: control-plane
+  ports:
+  - port: 443
+    protocol: TCP
+    targetPort: 9443
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata:
+  name: k0smotron-validating-webhook-configuration-control-plane
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+    cluster.x-k8s.io/provider: k0sproject-k0smotron
+webhooks:
+- name: validate-k0scontrolplane-v1beta2.k0smotron.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      namespace: k0smotron
+      name: k0smotron-webhook-service-control-plane
+      path: /validate-controlplane-cluster-x-k8s-io-v1beta2-k0scontrolplane
+  rules:
+  - apiGroups:
+    - controlplane.cluster.x-k8s.io
+    apiVersions:
+    - v1beta2
+    resources:
+    - k0scontrolplanes
+    operations:
+    - CREATE
+    - UPDATE
+  matchPolicy: Equivalent
+  matchConditions:
+  - name: spec-changes
+    expression: >-
+      oldObject == null || !has(object.spec) || !has(oldObject.spec) || object.spec
+      != oldObject.spec
+  sideEffects: None
+  failurePolicy: Ignore
+  timeoutSeconds: 5
+- name: validate-k0smotroncontrolplane-v1beta2.k0smotron.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      namespace: k0smotron
+      name: k0smotron-webhook-service-control-plane
+      path: /validate-controlplane-cluster-x-k8s-io-v1beta2-k0smotroncontrolplane
+  rules:
+  - apiGroups:
+    - controlplane.cluster.x-k8s.io
+    apiVersions:
+    - v1beta2
+    resources:
+    - k0smotroncontrolplanes
+    operations:
+    - CREATE
+    - UPDATE
+  matchPolicy: Equivalent
+  matchConditions:
+  - name: spec-changes
+    expression: >-
+      oldObject == null || !has(object.spec) || !has(oldObject.spec) || object.spec
+      != oldObject.spec
+  sideEffects: None
+  failurePolicy: Ignore
+  timeoutSeconds: 5
+- name: validate-k0smotron-cluster-v1beta2.k0smotron.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      namespace: k0smotron
+      name: k0smotron-webhook-service-control-plane
+      path: /validate-k0smotron-io-v1beta2-cluster
+  rules:
+  - apiGroups:
+    - k0smotron.io
+    apiVersions:
+    - v1beta2
+    resources:
+    - clusters
+    operations:
+    - CREATE
+    - UPDATE
+  matchPolicy: Equivalent
+  matchConditions:
+  - name: spec-changes
+    expression: >-
+      oldObject == null || !has(object.spec) || !has(oldObject.spec) || object.spec
+      != oldObject.spec
+  sideEffects: None
+  failurePolicy: Ignore
+  timeoutSeconds: 5
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: MutatingWebhookConfiguration
+metadata:
+  name: k0smotron-mutating-webhook-configuration-control-plane
+  labels:
+    app.kubernetes.io/name: k0smotron
+    app.kubernetes.io/instance: k0smotron
+    app.kubernetes.io/component: manager
+    app.kubernetes.io/created-by: k0smotron
+    app.kubernetes.io/part-of: k0smotron
+    app.kubernetes.io/managed-by: kustomize
+    app.kubernetes.io/version: "3.0.0"
+    cluster.x-k8s.io/provider: k0sproject-k0smotron
+webhooks: []

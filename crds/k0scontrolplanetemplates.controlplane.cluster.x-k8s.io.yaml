@@ -5,9 +5,21 @@ kind: CustomResourceDefinition
 metadata:
   labels:
     cluster.x-k8s.io/provider: k0sproject-k0smotron
+    cluster.x-k8s.io/v1beta1: v1beta1
     cluster.x-k8s.io/v1beta2: v1beta2
   name: k0scontrolplanetemplates.controlplane.cluster.x-k8s.io
 spec:
+  conversion:
+    strategy: Webhook
+    webhook:
+      clientConfig:
+        service:
+          name: k0smotron-webhook-service
+          namespace: k0smotron
+          path: /convert
+      conversionReviewVersions:
+      - v1
+      - v1beta1
   group: controlplane.cluster.x-k8s.io
   names:
     categories:
@@ -570,5 +582,566 @@ spec:
         type: object
     served: true
     storage: true
+    subresources:
+      status: {}
+  - additionalPrinterColumns:
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    deprecated: true
+    deprecationWarning: >-
+      controlplane.cluster.x-k8s.io/v1beta1 K0sControlPlaneTemplate is deprecated;
+      use v1beta2
+    name: v1beta1
+    schema:
+      openAPIV3Schema:
+        description: Template for the K0sControlPlanes of a ClusterClass.
+        properties:
+          apiVersion:
+            description: The version of the schema of this object.
+            type: string
+          kind:
+            description: The kind of this object.
+            type: string
+          metadata:
+            type: object
+          spec:
+            description: Spec of a template.
+            properties:
+              template:
+                description: Template for each K0sControlPlane.
+                properties:
+                  metadata:
+                    description: Labels and annotations of the K0sControlPlanes.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: Annotations of the objects.
+                        type: object
+                      finalizers:
+                        description: Finalizers of the objects.
+                        items:
+                          type: string
+                        type: array
+                      labels:
+                        additionalProperties:
+                          type: string
+                        description: Labels of the objects.
+                        type: object
+                      name:
+                        description: Has no effect, because Cluster API chooses the name.
+                        type: string
+                      namespace:
+                        description: "Has no effect: the objects are in the namespace of their Cluster."
+                        type: string
+                    type: object
+                  spec:
+                    description: Their spec.
+                    properties:
+                      k0sConfigSpec:
+                        description: How k0s is installed and configured on each host.
+                        properties:
+                          args:
+                            description: Additional arguments of `k0s install controller`, e.g. `--enable-worker`.
+                            items:
+                              type: string
+                            type: array
+                          customUserDataRef:
+                            description: >-
+                              Secret or ConfigMap with your own user data. It is merged with the generated
+                              one.
+                            properties:
+                              configMapRef:
+                                description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
+                                properties:
+                                  key:
+                                    description: Key in its data.
+                                    type: string
+                                  name:
+                                    description: Name of the object.
+                                    type: string
+                                required:
+                                - name
+                                - key
+                                type: object
+                              secretRef:
+                                description: A key of a Secret in the namespace of the Cluster.
+                                properties:
+                                  key:
+                                    description: Key in its data.
+                                    type: string
+                                  name:
+                                    description: Name of the object.
+                                    type: string
+                                required:
+                                - name
+                                - key
+                                type: object
+                            type: object
+                          downloadSHA256:
+                            additionalProperties:
+                              type: string
+                            description: |-
+                              SHA-256 of the binary for each architecture (`amd64`, `arm64`, `arm`). If any is given, new hosts and updates in
+                              place install only a binary that has the checksum for its architecture.
+                            type: object
+                          downloadURL:
+                            description: |-
+                              URL from which the binary is downloaded (`https`, `http` or `oci`). In the first two, `{version}` stands for the
+                              version and `{arch}` for `amd64`, `arm64` or `arm`. Default: the script at `https://get.k0s.sh` downloads it.
+                            type: string
+                            x-kubernetes-validations:
+                            - message: downloadURL must begin with https://, http:// or oci://
+                              rule: self == '' || self.matches('^(https?|oci)://[^\\s]+$')
+                          failOnCommandError:
+                            description: |-
+                              Whether the bootstrap stops if one of `preStartCommands` and `postStartCommands` fails. Default: true for
+                              RemoteMachines, which show the failure in a condition; false for other hosts.
+                            type: boolean
+                          files:
+                            description: Files that are written to the host before k0s is installed.
+                            items:
+                              description: A file that is written to the host before k0s starts.
+                              properties:
+                                content:
+                                  description: Content of the file. Exactly one of `content` and `contentFrom` must be set.
+                                  type: string
+                                contentFrom:
+                                  description: >-
+                                    Secret or ConfigMap with the content. It is read when the bootstrap data is
+                                    created.
+                                  properties:
+                                    configMapRef:
+                                      description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
+                                      properties:
+                                        key:
+                                          description: Key in its data.
+                                          type: string
+                                        name:
+                                          description: Name of the object.
+                                          type: string
+                                      required:
+                                      - name
+                                      - key
+                                      type: object
+                                    secretRef:
+                                      description: A key of a Secret in the namespace of the Cluster.
+                                      properties:
+                                        key:
+                                          description: Key in its data.
+                                          type: string
+                                        name:
+                                          description: Name of the object.
+                                          type: string
+                                      required:
+                                      - name
+                                      - key
+                                      type: object
+                                  type: object
+                                path:
+                                  description: Absolute path of the file on the host. Each path can be used once.
+                                  type: string
+                                permissions:
+                                  description: Permissions as an octal number in quotes, e.g. `"0600"`. Default `"0644"`.
+                                  type: string
+                                rendering:
+                                  description: |-
+                                    Whether expressions in `{{ }}` are left unchanged (`Literal`) or replaced by cloud-init (`Jinja`). Default
+                                    `Auto`: as the feature gate `CloudInitVars` says.
+                                  enum:
+                                  - Auto
+                                  - Literal
+                                  - Jinja
+                                  type: string
+                              type: object
+                              x-kubernetes-validations:
+                              - message: exactly one of content and contentFrom must be given
+                                rule: "has(self.contentFrom) ? (!has(self.content) || self.content == '') : has(self.content)"
+                            type: array
+                          ignition:
+                            description: Settings for type `ignition`.
+                            properties:
+                              additionalConfig:
+                                description: A complete Butane document in YAML. It is merged with the generated one.
+                                type: string
+                              variant:
+                                description: "Butane variant: the operating system of the host."
+                                enum:
+                                - fcos
+                                - flatcar
+                                - openshift
+                                - r4e
+                                - fiot
+                                type: string
+                              version:
+                                description: Butane version, e.g. `1.1.0`.
+                                type: string
+                            required:
+                            - variant
+                            - version
+                            type: object
+                          k0s:
+                            description: "Configuration of k0s: a ClusterConfig, in which `apiVersion` and `kind` may be left out."
+                            type: object
+                            x-kubernetes-preserve-unknown-fields: true
+                          k0sInstallDir:
+                            default: /usr/local/bin
+                            description: |-
+                              Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
+                              `/usr/local/bin`.
+                            type: string
+                            x-kubernetes-validations:
+                            - message: k0sInstallDir must be an absolute path without a line break
+                              rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+                          postStartCommands:
+                            description: >-
+                              Commands that run after k0s has been started, in the same way as
+                              `preStartCommands`.
+                            items:
+                              type: string
+                            type: array
+                          preInstalledK0s:
+                            description: "Whether the binary `k0s` is already on the host. Default false: it is downloaded."
+                            type: boolean
+                          preStartCommands:
+                            description: |-
+                              Commands that run before k0s is downloaded. Each runs in its own shell, which starts with the working
+                              directory and the exported variables of the previous one.
+                            items:
+                              type: string
+                            type: array
+                          provisioner:
+                            description: "Format of the bootstrap data. Default: cloud-config for Linux."
+                            properties:
+                              platform:
+                                description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                                enum:
+                                - linux
+                                - windows
+                                type: string
+                              type:
+                                description: >-
+                                  Format of the bootstrap data. Default `cloud-config`; the others are not
+                                  supported yet.
+                                enum:
+                                - cloud-config
+                                - ignition
+                                - powershell
+                                - powershell-xml
+                                type: string
+                            type: object
+                            x-kubernetes-validations:
+                            - message: >-
+                                provisioner.type powershell and powershell-xml require provisioner.platform
+                                windows
+                              rule: "!has(self.type) || !self.type.startsWith('powershell') || (has(self.platform) && self.platform == 'windows')"
+                          secretMetadata:
+                            description: Labels and annotations of the Secret with the bootstrap data.
+                            properties:
+                              annotations:
+                                additionalProperties:
+                                  type: string
+                                description: Annotations to set.
+                                type: object
+                              labels:
+                                additionalProperties:
+                                  type: string
+                                description: Labels to set.
+                                type: object
+                            type: object
+                          tunneling:
+                            description: >-
+                              A tunnel through which the management cluster reaches the API server. Not
+                              supported yet.
+                            properties:
+                              enabled:
+                                default: false
+                                description: Whether there is a tunnel. Default false; true is not supported yet.
+                                type: boolean
+                              mode:
+                                default: tunnel
+                                description: How clients use the tunnel. Default `tunnel`.
+                                enum:
+                                - tunnel
+                                - proxy
+                                type: string
+                              serverAddress:
+                                description: "Address at which controllers reach the server of the tunnel. Default: that of a node of the management cluster."
+                                type: string
+                              serverNodePort:
+                                default: 31700
+                                description: Node port to which controllers connect. Default 31700.
+                                format: int32
+                                type: integer
+                                x-kubernetes-validations:
+                                - message: serverNodePort must be between 0 and 65535
+                                  rule: self >= 0 && self <= 65535
+                              tunnelingNodePort:
+                                default: 31443
+                                description: Node port at which the API server is reached through the tunnel. Default 31443.
+                                format: int32
+                                type: integer
+                                x-kubernetes-validations:
+                                - message: tunnelingNodePort must be between 0 and 65535
+                                  rule: self >= 0 && self <= 65535
+                            type: object
+                          useSystemHostname:
+                            default: false
+                            description: >-
+                              Whether the Node gets the name of the host instead of the name of the Machine.
+                              Default false.
+                            type: boolean
+                          workingDir:
+                            description: >-
+                              Directory on the host for the configuration `k0s.yaml` and the join token
+                              `k0s.token`. Default `/etc`.
+                            type: string
+                            x-kubernetes-validations:
+                            - message: workingDir must be an absolute path without a line break
+                              rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+                        type: object
+                        x-kubernetes-validations:
+                        - message: provisioner.type ignition requires the field ignition
+                          optionalOldSelf: true
+                          rule: >-
+                            (oldSelf.hasValue() && (has(oldSelf.value().provisioner) &&
+                            has(oldSelf.value().provisioner.type) && oldSelf.value().provisioner.type == 'ignition' &&
+                            !has(oldSelf.value().ignition))) || !(has(self.provisioner) && has(self.provisioner.type)
+                            && self.provisioner.type == 'ignition' && !has(self.ignition))
+                      machineNaming:
+                        description: How the Machines are named.
+                        properties:
+                          template:
+                            description: |-
+                              Template of the names of new Machines. It must contain `{{ .random }}`, which becomes five characters, and may
+                              contain `{{ .cluster.name }}` and `{{ .k0sControlPlane.name }}`. A name of more than 63 characters is cut and ends
+                              with the random ones. Default `{{ .k0sControlPlane.name }}-{{ .random }}`.
+                            maxLength: 256
+                            type: string
+                            x-kubernetes-validations:
+                            - message: template must contain {{ .random }}, so that each Machine gets a name of its own
+                              rule: self == '' || self.matches('[{][{] *[.]random *[}][}]')
+                        type: object
+                      machineTemplate:
+                        description: Metadata and settings of the Machines.
+                        properties:
+                          metadata:
+                            description: >-
+                              Labels and annotations of the Machines, their infrastructure machines and their
+                              K0sControllerConfigs.
+                            properties:
+                              annotations:
+                                additionalProperties:
+                                  type: string
+                                description: Annotations to set.
+                                type: object
+                              labels:
+                                additionalProperties:
+                                  type: string
+                                description: Labels to set.
+                                type: object
+                            type: object
+                          nodeDeletionTimeout:
+                            description: >-
+                              How long the deletion of the Node object is tried, unless
+                              `spec.deletion.nodeDeletionTimeoutSeconds` is set.
+                            type: string
+                            x-kubernetes-validations:
+                            - message: nodeDeletionTimeout must be a duration such as 90s or 10m; 0s means no limit
+                              rule: >-
+                                self == '' || self == '0' ||
+                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                          nodeDrainTimeout:
+                            description: >-
+                              How long the Node is drained, e.g. `10m`, unless
+                              `spec.deletion.nodeDrainTimeoutSeconds` is set.
+                            type: string
+                            x-kubernetes-validations:
+                            - message: nodeDrainTimeout must be a duration such as 90s or 10m; 0s means no limit
+                              rule: >-
+                                self == '' || self == '0' ||
+                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                          nodeVolumeDetachTimeout:
+                            description: >-
+                              How long its volumes may take to detach, unless
+                              `spec.deletion.nodeVolumeDetachTimeoutSeconds` is set.
+                            type: string
+                            x-kubernetes-validations:
+                            - message: nodeVolumeDetachTimeout must be a duration such as 90s or 10m; 0s means no limit
+                              rule: >-
+                                self == '' || self == '0' ||
+                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                          readinessGates:
+                            description: Further conditions that count for the condition `Ready` of a Machine.
+                            items:
+                              description: A condition of a Machine that counts for its condition `Ready`.
+                              properties:
+                                conditionType:
+                                  description: The type of the condition.
+                                  maxLength: 316
+                                  minLength: 1
+                                  type: string
+                                polarity:
+                                  description: >-
+                                    Whether the condition must be true (`Positive`, the default) or false
+                                    (`Negative`).
+                                  enum:
+                                  - Positive
+                                  - Negative
+                                  type: string
+                              required:
+                              - conditionType
+                              type: object
+                            maxItems: 32
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - conditionType
+                            x-kubernetes-list-type: map
+                          spec:
+                            description: The spec of the Machines.
+                            properties:
+                              deletion:
+                                description: Time limits for the deletion of a Machine, in seconds.
+                                properties:
+                                  nodeDeletionTimeoutSeconds:
+                                    description: For deleting the Node object.
+                                    format: int32
+                                    minimum: 0.0
+                                    type: integer
+                                  nodeDrainTimeoutSeconds:
+                                    description: For draining the Node.
+                                    format: int32
+                                    minimum: 0.0
+                                    type: integer
+                                  nodeVolumeDetachTimeoutSeconds:
+                                    description: For detaching its volumes.
+                                    format: int32
+                                    minimum: 0.0
+                                    type: integer
+                                type: object
+                            type: object
+                          taints:
+                            description: >-
+                              Taints of the Nodes. They require the feature gate `MachineTaintPropagation` of
+                              Cluster API.
+                            items:
+                              description: A taint that Cluster API puts on the Node of a Machine.
+                              properties:
+                                effect:
+                                  description: Its effect on pods that do not tolerate it.
+                                  enum:
+                                  - NoSchedule
+                                  - PreferNoSchedule
+                                  - NoExecute
+                                  type: string
+                                key:
+                                  description: The key of the taint.
+                                  maxLength: 317
+                                  minLength: 1
+                                  type: string
+                                propagation:
+                                  description: >-
+                                    Whether the taint is kept on the Node (`Always`) or added only once
+                                    (`OnInitialization`).
+                                  enum:
+                                  - Always
+                                  - OnInitialization
+                                  type: string
+                                value:
+                                  description: Its value.
+                                  maxLength: 63
+                                  minLength: 1
+                                  type: string
+                              required:
+                              - key
+                              - effect
+                              - propagation
+                              type: object
+                            maxItems: 64
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - key
+                            - effect
+                            x-kubernetes-list-type: map
+                        type: object
+                      remediation:
+                        description: Limits for the replacement of unhealthy Machines.
+                        properties:
+                          lostNodeTimeoutSeconds:
+                            description: |-
+                              Seconds after which a controller whose lease has expired is replaced without a MachineHealthCheck. If it is set,
+                              so is one that has not joined a running cluster within 20 minutes. Default: never.
+                            format: int32
+                            minimum: 30.0
+                            type: integer
+                          maxRetry:
+                            description: "How often a replacement that fails is replaced in turn. Default: no limit."
+                            format: int32
+                            minimum: 0.0
+                            type: integer
+                          minHealthyPeriodSeconds:
+                            description: >-
+                              Seconds after which the failure of a replacement no longer counts as a retry.
+                              Default 3600.
+                            format: int32
+                            minimum: 0.0
+                            type: integer
+                          retryPeriodSeconds:
+                            description: Seconds between such retries. Default 0.
+                            format: int32
+                            minimum: 0.0
+                            type: integer
+                        type: object
+                      rollout:
+                        description: Further causes for replacing Machines.
+                        properties:
+                          after:
+                            description: Machines that are older than this time are replaced once it has passed.
+                            format: date-time
+                            type: string
+                          before:
+                            description: Machines are replaced before something expires.
+                            properties:
+                              certificatesExpiryDays:
+                                description: |-
+                                  So many days before their certificates expire. That is their lifetime after the creation of the Machine, unless
+                                  it has the annotation `machine.cluster.x-k8s.io/certificates-expiry`.
+                                format: int32
+                                minimum: 7.0
+                                type: integer
+                            type: object
+                          includeNodeLocalConfig:
+                            description: |-
+                              Whether a change of the part of the k0s configuration that k0s reads at its start replaces Machines. Default
+                              false.
+                            type: boolean
+                          includeReferencedContent:
+                            description: |-
+                              Whether a change of a Secret or ConfigMap in `contentFrom` replaces Machines. Default false; true is not supported
+                              yet.
+                            type: boolean
+                        type: object
+                      updateStrategy:
+                        default: InPlace
+                        description: |-
+                          How existing controllers are updated. Default `InPlace`, which changes only the version on the same hosts and
+                          otherwise acts like `Recreate`. So does `RecreateDeleteFirst` with fewer than three replicas.
+                        enum:
+                        - InPlace
+                        - Recreate
+                        - RecreateDeleteFirst
+                        type: string
+                      version:
+                        description: "Has no effect: `spec.topology.version` of the Cluster replaces it."
+                        type: string
+                    required:
+                    - k0sConfigSpec
+                    type: object
+                type: object
+            type: object
+        type: object
+    served: true
+    storage: false
     subresources:
       status: {}

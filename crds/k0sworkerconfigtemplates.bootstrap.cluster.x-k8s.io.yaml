@@ -5,9 +5,21 @@ kind: CustomResourceDefinition
 metadata:
   labels:
     cluster.x-k8s.io/provider: k0sproject-k0smotron
+    cluster.x-k8s.io/v1beta1: v1beta1
     cluster.x-k8s.io/v1beta2: v1beta2
   name: k0sworkerconfigtemplates.bootstrap.cluster.x-k8s.io
 spec:
+  conversion:
+    strategy: Webhook
+    webhook:
+      clientConfig:
+        service:
+          name: k0smotron-webhook-service
+          namespace: k0smotron
+          path: /convert
+      conversionReviewVersions:
+      - v1
+      - v1beta1
   group: bootstrap.cluster.x-k8s.io
   names:
     categories:
@@ -297,5 +309,293 @@ spec:
         type: object
     served: true
     storage: true
+    subresources:
+      status: {}
+  - additionalPrinterColumns:
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    deprecated: true
+    deprecationWarning: >-
+      bootstrap.cluster.x-k8s.io/v1beta1 K0sWorkerConfigTemplate is deprecated; use
+      v1beta2
+    name: v1beta1
+    schema:
+      openAPIV3Schema:
+        description: Template for K0sWorkerConfigs, for MachineDeployments and ClusterClasses.
+        properties:
+          apiVersion:
+            description: The version of the schema of this object.
+            type: string
+          kind:
+            description: The kind of this object.
+            type: string
+          metadata:
+            type: object
+          spec:
+            description: Spec of a template.
+            properties:
+              template:
+                description: Template for each K0sWorkerConfig.
+                properties:
+                  metadata:
+                    description: Labels and annotations of the K0sWorkerConfigs.
+                    properties:
+                      annotations:
+                        additionalProperties:
+                          type: string
+                        description: Annotations of the objects.
+                        type: object
+                      finalizers:
+                        description: Finalizers of the objects.
+                        items:
+                          type: string
+                        type: array
+                      labels:
+                        additionalProperties:
+                          type: string
+                        description: Labels of the objects.
+                        type: object
+                      name:
+                        description: Has no effect, because Cluster API chooses the name.
+                        type: string
+                      namespace:
+                        description: "Has no effect: the objects are in the namespace of their Cluster."
+                        type: string
+                    type: object
+                  spec:
+                    description: Their spec.
+                    properties:
+                      args:
+                        description: Additional arguments of `k0s install worker`.
+                        items:
+                          type: string
+                        type: array
+                      customUserDataRef:
+                        description: >-
+                          Secret or ConfigMap with your own user data. It is merged with the generated
+                          one.
+                        properties:
+                          configMapRef:
+                            description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
+                            properties:
+                              key:
+                                description: Key in its data.
+                                type: string
+                              name:
+                                description: Name of the object.
+                                type: string
+                            required:
+                            - name
+                            - key
+                            type: object
+                          secretRef:
+                            description: A key of a Secret in the namespace of the Cluster.
+                            properties:
+                              key:
+                                description: Key in its data.
+                                type: string
+                              name:
+                                description: Name of the object.
+                                type: string
+                            required:
+                            - name
+                            - key
+                            type: object
+                        type: object
+                      downloadURL:
+                        description: |-
+                          URL from which the binary is downloaded (`https`, `http` or `oci`). Default: the script at
+                          `https://get.k0s.sh` downloads it.
+                        type: string
+                        x-kubernetes-validations:
+                        - message: downloadURL must begin with https://, http:// or oci://
+                          rule: self == '' || self.matches('^(https?|oci)://[^\\s]+$')
+                      failOnCommandError:
+                        description: |-
+                          Whether the bootstrap stops if one of `preStartCommands` and `postStartCommands` fails. Default: true for
+                          RemoteMachines, which show the failure in a condition; false for other hosts.
+                        type: boolean
+                      files:
+                        description: Files that are written to the host before k0s is installed.
+                        items:
+                          description: A file that is written to the host before k0s starts.
+                          properties:
+                            content:
+                              description: Content of the file. Exactly one of `content` and `contentFrom` must be set.
+                              type: string
+                            contentFrom:
+                              description: >-
+                                Secret or ConfigMap with the content. It is read when the bootstrap data is
+                                created.
+                              properties:
+                                configMapRef:
+                                  description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
+                                  properties:
+                                    key:
+                                      description: Key in its data.
+                                      type: string
+                                    name:
+                                      description: Name of the object.
+                                      type: string
+                                  required:
+                                  - name
+                                  - key
+                                  type: object
+                                secretRef:
+                                  description: A key of a Secret in the namespace of the Cluster.
+                                  properties:
+                                    key:
+                                      description: Key in its data.
+                                      type: string
+                                    name:
+                                      description: Name of the object.
+                                      type: string
+                                  required:
+                                  - name
+                                  - key
+                                  type: object
+                              type: object
+                            path:
+                              description: Absolute path of the file on the host. Each path can be used once.
+                              type: string
+                            permissions:
+                              description: Permissions as an octal number in quotes, e.g. `"0600"`. Default `"0644"`.
+                              type: string
+                            rendering:
+                              description: |-
+                                Whether expressions in `{{ }}` are left unchanged (`Literal`) or replaced by cloud-init (`Jinja`). Default
+                                `Auto`: as the feature gate `CloudInitVars` says.
+                              enum:
+                              - Auto
+                              - Literal
+                              - Jinja
+                              type: string
+                          type: object
+                          x-kubernetes-validations:
+                          - message: exactly one of content and contentFrom must be given
+                            rule: "has(self.contentFrom) ? (!has(self.content) || self.content == '') : has(self.content)"
+                        type: array
+                      ignition:
+                        description: Settings for type `ignition`.
+                        properties:
+                          additionalConfig:
+                            description: A complete Butane document in YAML. It is merged with the generated one.
+                            type: string
+                          variant:
+                            description: "Butane variant: the operating system of the host."
+                            enum:
+                            - fcos
+                            - flatcar
+                            - openshift
+                            - r4e
+                            - fiot
+                            type: string
+                          version:
+                            description: Butane version, e.g. `1.1.0`.
+                            type: string
+                        required:
+                        - variant
+                        - version
+                        type: object
+                      k0sInstallDir:
+                        default: /usr/local/bin
+                        description: |-
+                          Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
+                          `/usr/local/bin`.
+                        type: string
+                        x-kubernetes-validations:
+                        - message: k0sInstallDir must be an absolute path without a line break
+                          rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+                      postStartCommands:
+                        description: >-
+                          Commands that run after k0s has been started, in the same way as
+                          `preStartCommands`.
+                        items:
+                          type: string
+                        type: array
+                      preInstalledK0s:
+                        description: "Whether the binary `k0s` is already on the host. Default false: it is downloaded."
+                        type: boolean
+                      preStartCommands:
+                        description: |-
+                          Commands that run before k0s is downloaded. Each runs in its own shell, which starts with the working
+                          directory and the exported variables of the previous one.
+                        items:
+                          type: string
+                        type: array
+                      provisioner:
+                        description: "Format of the bootstrap data. Default: cloud-config for Linux."
+                        properties:
+                          platform:
+                            description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                            enum:
+                            - linux
+                            - windows
+                            type: string
+                          type:
+                            description: >-
+                              Format of the bootstrap data. Default `cloud-config`; the others are not
+                              supported yet.
+                            enum:
+                            - cloud-config
+                            - ignition
+                            - powershell
+                            - powershell-xml
+                            type: string
+                        type: object
+                        x-kubernetes-validations:
+                        - message: >-
+                            provisioner.type powershell and powershell-xml require provisioner.platform
+                            windows
+                          rule: "!has(self.type) || !self.type.startsWith('powershell') || (has(self.platform) && self.platform == 'windows')"
+                      secretMetadata:
+                        description: Labels and annotations of the Secret with the bootstrap data.
+                        properties:
+                          annotations:
+                            additionalProperties:
+                              type: string
+                            description: Annotations to set.
+                            type: object
+                          labels:
+                            additionalProperties:
+                              type: string
+                            description: Labels to set.
+                            type: object
+                        type: object
+                      useSystemHostname:
+                        default: false
+                        description: >-
+                          Whether the Node gets the name of the host instead of the name of the Machine.
+                          Default false.
+                        type: boolean
+                      version:
+                        description: "Version of k0s, e.g. `v1.34.1+k0s.0`. Default: the version of the Machine, or the latest one if that has none."
+                        type: string
+                        x-kubernetes-validations:
+                        - message: version must look like v1.34.1+k0s.0
+                          rule: >-
+                            self == '' ||
+                            self.matches('^v?[0-9]+\\.[0-9]+\\.[0-9]+(-[0-9A-Za-z.]+)?([-+]k0s(\\.[0-9]+)?)?$')
+                      workingDir:
+                        description: "Directory on the host for the join token. Default: the token is stored in `/etc/k0s.token`."
+                        type: string
+                        x-kubernetes-validations:
+                        - message: workingDir must be an absolute path without a line break
+                          rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+                    type: object
+                    x-kubernetes-validations:
+                    - message: provisioner.type ignition requires the field ignition
+                      optionalOldSelf: true
+                      rule: >-
+                        (oldSelf.hasValue() && (has(oldSelf.value().provisioner) &&
+                        has(oldSelf.value().provisioner.type) && oldSelf.value().provisioner.type == 'ignition' &&
+                        !has(oldSelf.value().ignition))) || !(has(self.provisioner) && has(self.provisioner.type)
+                        && self.provisioner.type == 'ignition' && !has(self.ignition))
+                type: object
+            type: object
+        type: object
+    served: true
+    storage: false
     subresources:
       status: {}

@@ -3,6 +3,7 @@
 //! Figures are printed as tables in Markdown. No time is asserted, because it depends on the machine; the ratio of
 //! two times of the same run hardly does.
 
+mod convert;
 mod environment;
 mod http_get;
 mod isolate;
@@ -37,6 +38,8 @@ enum Command {
     Machines(machines::Args),
     /// Measures how much objects are delayed by others whose workload cluster, etcd or host does not answer
     Unresponsive(unresponsive::Args),
+    /// Measures the conversion between v1beta1 and v1beta2, alone and behind an API server
+    Convert(convert::Args),
 }
 
 #[tokio::main]
@@ -45,6 +48,7 @@ async fn main() -> Result<()> {
     let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
     match CommandLine::parse().command {
         Command::Scale(args) => scale::run(args).await,
+        Command::Convert(args) => Box::pin(convert::run(args)).await,
         Command::Ready(args) => ready::run(args).await,
         Command::Machines(args) => Box::pin(machines::run(args)).await,
         Command::Unresponsive(args) => Box::pin(unresponsive::run(args)).await,

@@ -46,17 +46,26 @@ pub struct Counters {
     pub errors: f64,
     /// Writes, as counted by the manager.
     pub writes: f64,
+    /// Requests to convert objects.
+    pub conversions: f64,
 }
 
 impl Manager {
     /// Starts it, without waiting until it is ready.
     pub fn start(start: &Start) -> Result<Self> {
+        Self::start_with(start, &["--webhook-port=0"])
+    }
+
+    /// The same with these flags. Unless they say otherwise, it serves webhooks as in a pod.
+    pub fn start_with(start: &Start, flags: &[&str]) -> Result<Self> {
         let (health, metrics) = (free_port()?, free_port()?);
         let process = Program::new("manager", &start.program, Lifetime::ThisProcess)
             .args(["--kubeconfig".to_owned(), start.kubeconfig.display().to_string()])
             .args(["--enable-controller", start.controllers, "--insecure-diagnostics", "--log-level", "warn"])
             .args([format!("--diagnostics-address=127.0.0.1:{metrics}")])
             .args([format!("--health-probe-bind-address=127.0.0.1:{health}")])
+            .args(flags)
+            .env("POD_NAMESPACE", api::crd::NAMESPACE)
             .start(&start.dir)?;
         Ok(Self { process, health, metrics, started: Instant::now() })
     }
@@ -91,6 +100,10 @@ impl Manager {
             reconciles: sum(&text, "controller_runtime_reconcile_total"),
             errors: sum(&text, "controller_runtime_reconcile_errors_total"),
             writes: sum(&text, "k0smotron_api_writes_total"),
+            conversions: sum(
+                &text,
+                r#"controller_runtime_webhook_latency_seconds_count{webhook="/convert"}"#,
+            ),
         })
     }
 
@@ -135,7 +148,8 @@ fn sum(text: &str, family: &str) -> f64 {
         .sum()
 }
 
-fn free_port() -> Result<u16> {
+/// A port of the loopback interface that nobody listens on.
+pub fn free_port() -> Result<u16> {
     Ok(TcpListener::bind("127.0.0.1:0").context("a free port")?.local_addr()?.port())
 }
 

@@ -40,6 +40,15 @@ pub struct BedOptions {
 impl Bed {
     /// Starts a test bed, or completes one that is already running.
     pub async fn up(options: BedOptions, progress: &Progress) -> Result<Self> {
+        Self::up_after(options, progress, async |_| Ok(())).await
+    }
+
+    /// The same, with a step before the providers are installed. It is left out if they are there already.
+    pub async fn up_after(
+        options: BedOptions,
+        progress: &Progress,
+        before: impl AsyncFnOnce(&Cluster) -> Result<()>,
+    ) -> Result<Self> {
         progress.log("building the manager");
         let manager = repo::manager()?;
         let k0s = K0s::find(&options.version)?;
@@ -47,6 +56,9 @@ impl Bed {
         let BedOptions { state, keep, version: _ } = options;
         let cluster = Cluster::attach_or_start(ClusterOptions { state, keep }).await?;
         progress.log("the management cluster is running");
+        if !installed(&cluster)? {
+            before(&cluster).await?;
+        }
         install(&cluster, &manager, progress).await?;
         images::import_k0s(&cluster, &k0s)?;
         Ok(Self { cluster, k0s })
@@ -67,6 +79,13 @@ pub async fn install(cluster: &Cluster, manager: &Path, progress: &Progress) -> 
     cluster_api::available(cluster, NAMESPACE).await?;
     progress.log("Cluster API and the k0smotron providers are Available");
     Ok(())
+}
+
+/// Upgrades our providers with clusterctl, to the same manager under the next version number.
+pub fn upgrade(cluster: &Cluster) -> Result<()> {
+    let (series, patch) = PROVIDER_VERSION.rsplit_once('.').context("no version")?;
+    let next = format!("{series}.{}", patch.parse::<u32>()? + 1);
+    cluster_api::upgrade(cluster, &cluster_api::our_providers(&bundles(cluster, &repo::manager()?)?, &next))
 }
 
 fn installed(cluster: &Cluster) -> Result<bool> {

@@ -45,7 +45,7 @@ impl Writer {
         let there: BTreeSet<String> =
             api.list(&ListParams::default()).await?.iter().map(ResourceExt::name_any).collect();
         let mut lost = Vec::new();
-        // With kine, a list can come from the cache of an API server that has not seen the writes of the others yet.
+        // With kine, a list may come from the cache of an API server that has not seen the writes of the others yet.
         for name in acknowledged.difference(&there) {
             match api.get_opt(name).await? {
                 Some(_) => eprintln!("{name} exists, but was not listed"),

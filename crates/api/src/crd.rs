@@ -4,9 +4,19 @@ use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomRe
 use serde_json::{Map, Value, json};
 
 use crate::{
-    kinds::{Column, KINDS, Kind, KindVersion},
+    conversion,
+    kinds::{Column, KINDS, Kind, Version},
     schema,
 };
+
+pub use crate::schema::KUBERNETES_TYPE;
+
+/// The namespace of the Service that converts objects, unless an installation puts it elsewhere.
+pub const NAMESPACE: &str = "k0smotron";
+/// The name of that Service. Each provider has its own, whose name has a suffix.
+pub const WEBHOOK_SERVICE: &str = "k0smotron-webhook-service";
+/// The path at which it converts.
+pub const CONVERSION_PATH: &str = "/convert";
 
 /// The CRDs of all kinds.
 pub fn crds() -> serde_json::Result<Vec<CustomResourceDefinition>> {
@@ -36,7 +46,11 @@ pub fn crd(kind: &Kind) -> serde_json::Result<CustomResourceDefinition> {
             "group": kind.group,
             "names": names,
             "scope": "Namespaced",
-            "versions": kind.versions.iter().map(|version| crd_version(kind, version)).collect::<Vec<_>>(),
+            "versions": Version::ALL.map(|version| crd_version(kind, version)),
+            "conversion": {"strategy": "Webhook", "webhook": {
+                "conversionReviewVersions": ["v1", "v1beta1"],
+                "clientConfig": {"service": {"namespace": NAMESPACE, "name": WEBHOOK_SERVICE, "path": CONVERSION_PATH}},
+            }},
         },
     }))
 }
@@ -50,26 +64,28 @@ fn labels(kind: &Kind) -> Map<String, Value> {
         labels.insert(cluster_api::names::LABEL_MOVE.to_owned(), "".into());
     }
     if kind.contract {
-        for version in kind.versions.iter().filter(|version| version.served) {
-            let label = format!("{}{}", cluster_api::names::LABEL_CONTRACT_PREFIX, version.name);
-            labels.insert(label, version.name.into());
+        for version in Version::ALL.map(Version::name) {
+            labels.insert(format!("{}{version}", cluster_api::names::LABEL_CONTRACT_PREFIX), version.into());
         }
     }
     labels
 }
 
-fn crd_version(kind: &Kind, version: &KindVersion) -> Value {
+fn crd_version(kind: &Kind, version: Version) -> Value {
+    let mut schema = schema(kind, version);
+    // With two copies of their descriptions, a CRD would not fit into the annotation that `kubectl apply` writes.
+    schema::finish_kubernetes_types(&mut schema, version == Version::V1Beta2);
     let mut crd_version = json!({
-        "name": version.name,
-        "served": version.served,
-        "storage": version.storage,
-        "schema": {"openAPIV3Schema": root(kind, version)},
-        "additionalPrinterColumns": version.columns.iter().map(column).collect::<Vec<_>>(),
+        "name": version.name(),
+        "served": true,
+        "storage": version == Version::V1Beta2,
+        "schema": {"openAPIV3Schema": schema},
+        "additionalPrinterColumns": kind.columns(version).iter().map(|it| column(kind, version, it)).collect::<Vec<_>>(),
     });
-    if version.deprecated {
+    if version == Version::V1Beta1 {
         crd_version["deprecated"] = true.into();
         crd_version["deprecationWarning"] =
-            format!("{}/{} {} is deprecated; use v1beta2", kind.group, version.name, kind.kind).into();
+            format!("{} {} is deprecated; use v1beta2", kind.api_version(version), kind.kind).into();
     }
     let mut subresources = Map::new();
     if kind.status {
@@ -91,21 +107,30 @@ fn crd_version(kind: &Kind, version: &KindVersion) -> Value {
     crd_version
 }
 
-fn column(column: &Column) -> Value {
-    let mut printed = json!({"name": column.name, "type": column.type_, "jsonPath": column.path});
+fn column(kind: &Kind, version: Version, column: &Column) -> Value {
+    let path = format!(".{}", conversion::with_names_of(version, kind, column.path.trim_start_matches('.')));
+    let mut printed = json!({"name": column.name, "type": column.type_, "jsonPath": path});
     if column.priority != 0 {
         printed["priority"] = column.priority.into();
     }
     printed
 }
 
-/// The schema of the whole object.
-fn root(kind: &Kind, version: &KindVersion) -> Value {
-    let mut spec = (version.spec)();
+/// The schema of the whole object. Where a type of Kubernetes begins, [`KUBERNETES_TYPE`] has its name.
+pub fn schema(kind: &Kind, version: Version) -> Value {
+    let mut root = hub_schema(kind);
+    if version == Version::V1Beta1 {
+        conversion::make_schema_of_v1beta1(kind, &mut root);
+    }
+    root
+}
+
+fn hub_schema(kind: &Kind) -> Value {
+    let mut spec = (kind.hub.spec)();
     if kind.template {
         schema::without_transitions(&mut spec);
     }
-    if let Some(default) = version.spec_default {
+    if let Some(default) = kind.hub.spec_default {
         spec["default"] = default();
     }
     let mut properties = json!({
@@ -114,9 +139,9 @@ fn root(kind: &Kind, version: &KindVersion) -> Value {
         "metadata": {"type": "object"},
         "spec": spec,
     });
-    if let Some(status) = version.status {
+    if let Some(status) = kind.hub.status {
         properties["status"] = status();
-        if let Some(default) = version.status_default {
+        if let Some(default) = kind.hub.status_default {
             properties["status"]["default"] = default();
         }
     }

@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 use crate::{
     control_plane::{K0sControlPlaneSpec, K0sControlPlaneStatus, K0sControlPlaneTemplateSpec},
     controller_config::K0sControllerConfigSpec,
+    conversion::{Former, Part},
     hosted::{
         HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlaneStatus,
         K0smotronControlPlaneTemplateSpec,
@@ -48,17 +49,36 @@ pub struct Column {
     pub priority: i32,
 }
 
-/// One version of a kind.
+/// A version of the API.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Version {
+    /// Served for existing manifests, and deprecated.
+    V1Beta1,
+    /// The version of the Rust types, in which objects are stored.
+    V1Beta2,
+}
+
+impl Version {
+    /// All versions. Each kind is served in each of them.
+    pub const ALL: [Self; 2] = [Self::V1Beta2, Self::V1Beta1];
+
+    /// Its name in `apiVersion`.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::V1Beta1 => "v1beta1",
+            Self::V1Beta2 => "v1beta2",
+        }
+    }
+
+    /// The version with this name.
+    pub fn named(name: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|version| version.name() == name)
+    }
+}
+
+/// A kind in v1beta2.
 #[derive(Clone, Copy, Debug)]
-pub struct KindVersion {
-    /// Its name.
-    pub name: &'static str,
-    /// Whether the API server serves it.
-    pub served: bool,
-    /// Whether objects are stored in it, which is true for exactly one version of a kind.
-    pub storage: bool,
-    /// Whether kubectl warns about its use.
-    pub deprecated: bool,
+pub struct Hub {
     /// The schema of `spec`.
     pub spec: fn() -> Value,
     /// The schema of `status`, if it has any fields.
@@ -98,8 +118,10 @@ pub struct Kind {
     pub always_moved: bool,
     /// Validation rules about the whole object: rule and message.
     pub rules: &'static [(&'static str, &'static str)],
-    /// Its versions.
-    pub versions: &'static [KindVersion],
+    /// Its schemas and columns.
+    pub hub: Hub,
+    /// What is different in v1beta1.
+    pub(crate) former: Former,
 }
 
 const CLUSTER_LABEL: &str = r".metadata.labels['cluster\.x-k8s\.io/cluster-name']";
@@ -122,19 +144,21 @@ const CONFIG_COLUMNS: &[Column] = &[
     AGE,
 ];
 
-/// v1beta2, which is served and stored.
-const fn hub(spec: fn() -> Value, status: Option<fn() -> Value>, columns: &'static [Column]) -> KindVersion {
-    KindVersion {
-        name: "v1beta2",
-        served: true,
-        storage: true,
-        deprecated: false,
-        spec,
-        status,
-        spec_default: None,
-        status_default: None,
-        columns,
-    }
+const CONTROL_PLANE_COLUMNS_IN_V1BETA1: &[Column] = &[
+    CLUSTER,
+    column("API Server Available", "boolean", ".status.ready"),
+    wide("Desired", "integer", ".spec.replicas"),
+    column("Replicas", "integer", ".status.replicas"),
+    column("Ready", "integer", ".status.readyReplicas"),
+    column("Updated", "integer", ".status.updatedReplicas"),
+    column("Unavailable", "integer", ".status.unavailableReplicas"),
+    AGE,
+    column("Version", "string", ".spec.version"),
+    PAUSED,
+];
+
+const fn hub(spec: fn() -> Value, status: Option<fn() -> Value>, columns: &'static [Column]) -> Hub {
+    Hub { spec, status, spec_default: None, status_default: None, columns }
 }
 
 const CONTROL_PLANE: Kind = Kind {
@@ -150,7 +174,8 @@ const CONTROL_PLANE: Kind = Kind {
     template: false,
     always_moved: false,
     rules: &[],
-    versions: &[],
+    hub: hub(Value::default, None, &[]),
+    former: &[],
 };
 const BOOTSTRAP: Kind =
     Kind { group: "bootstrap.cluster.x-k8s.io", component: Component::Bootstrap, ..CONTROL_PLANE };
@@ -163,39 +188,47 @@ pub const KINDS: &[Kind] = &[
     Kind {
         kind: "K0sControllerConfig",
         plural: "k0scontrollerconfigs",
+        former: &[("spec", Part::Host), ("status", Part::ConfigStatus)],
         description: "Describes how a host becomes a controller.",
-        versions: &[hub(
+        hub: hub(
             schema::structural::<K0sControllerConfigSpec>,
             Some(schema::structural::<ConfigStatus>),
             CONFIG_COLUMNS,
-        )],
+        ),
         ..BOOTSTRAP
     },
     Kind {
         kind: "K0sWorkerConfig",
         plural: "k0sworkerconfigs",
+        former: &[("spec", Part::Host), ("status", Part::ConfigStatus)],
         description: "Describes how a host becomes a worker node.",
-        versions: &[hub(
+        hub: hub(
             schema::structural::<K0sWorkerConfigSpec>,
             Some(schema::structural::<ConfigStatus>),
             CONFIG_COLUMNS,
-        )],
+        ),
         ..BOOTSTRAP
     },
     Kind {
         kind: "K0sWorkerConfigTemplate",
         plural: "k0sworkerconfigtemplates",
+        former: &[("spec.template.spec", Part::Host)],
         description: "Template for K0sWorkerConfigs, for MachineDeployments and ClusterClasses.",
         template: true,
-        versions: &[hub(schema::structural::<K0sWorkerConfigTemplateSpec>, None, &[AGE])],
+        hub: hub(schema::structural::<K0sWorkerConfigTemplateSpec>, None, &[AGE]),
         ..BOOTSTRAP
     },
     Kind {
         kind: "K0sControlPlane",
         plural: "k0scontrolplanes",
+        former: &[
+            ("spec.k0sConfigSpec", Part::Host),
+            ("spec.machineTemplate", Part::Machines),
+            ("status", Part::ControlPlaneStatus),
+        ],
         description: "The control plane of a Cluster API Cluster: k0s controllers that run on Machines.",
         scale: true,
-        versions: &[KindVersion {
+        hub: Hub {
             status_default: Some(
                 || json!({"initialization": {"controlPlaneInitialized": false}, "version": ""}),
             ),
@@ -215,23 +248,28 @@ pub const KINDS: &[Kind] = &[
                     column("Message", "string", ".status.conditions[?(@.type=='Reconciled')].message"),
                 ],
             )
-        }],
+        },
         ..CONTROL_PLANE
     },
     Kind {
         kind: "K0sControlPlaneTemplate",
         plural: "k0scontrolplanetemplates",
+        former: &[
+            ("spec.template.spec.k0sConfigSpec", Part::Host),
+            ("spec.template.spec.machineTemplate", Part::Machines),
+        ],
         description: "Template for the K0sControlPlanes of a ClusterClass.",
         template: true,
-        versions: &[hub(schema::structural::<K0sControlPlaneTemplateSpec>, None, &[AGE])],
+        hub: hub(schema::structural::<K0sControlPlaneTemplateSpec>, None, &[AGE]),
         ..CONTROL_PLANE
     },
     Kind {
         kind: "K0smotronControlPlane",
         plural: "k0smotroncontrolplanes",
+        former: &[("spec", Part::Hosted), ("status", Part::ControlPlaneStatus)],
         description: "The hosted control plane of a Cluster API Cluster: a k0s control plane that runs in pods.",
         scale: true,
-        versions: &[KindVersion {
+        hub: Hub {
             status_default: Some(control_plane_status),
             ..hub(
                 schema::structural::<HostedControlPlaneSpec>,
@@ -248,23 +286,25 @@ pub const KINDS: &[Kind] = &[
                     PAUSED,
                 ],
             )
-        }],
+        },
         ..CONTROL_PLANE
     },
     Kind {
         kind: "K0smotronControlPlaneTemplate",
         plural: "k0smotroncontrolplanetemplates",
+        former: &[("spec.template.spec", Part::Hosted)],
         description: "Template for the K0smotronControlPlanes of a ClusterClass.",
         template: true,
-        versions: &[hub(schema::structural::<K0smotronControlPlaneTemplateSpec>, None, &[AGE])],
+        hub: hub(schema::structural::<K0smotronControlPlaneTemplateSpec>, None, &[AGE]),
         ..CONTROL_PLANE
     },
     Kind {
         kind: "PooledRemoteMachine",
         plural: "pooledremotemachines",
+        former: &[("spec.machine", Part::RemoteHost)],
         description: "An existing host in a pool, from which RemoteMachines take their hosts.",
         always_moved: true,
-        versions: &[hub(
+        hub: hub(
             schema::structural::<PooledRemoteMachineSpec>,
             Some(schema::structural::<PooledRemoteMachineStatus>),
             &[
@@ -275,14 +315,15 @@ pub const KINDS: &[Kind] = &[
                 column("Clean", "string", ".status.conditions[?(@.type=='Clean')].status"),
                 AGE,
             ],
-        )],
+        ),
         ..INFRASTRUCTURE
     },
     Kind {
         kind: "RemoteCluster",
         plural: "remoteclusters",
+        former: &[("status", Part::RemoteClusterStatus)],
         description: "The infrastructure of a Cluster API Cluster whose hosts exist already.",
-        versions: &[hub(
+        hub: hub(
             schema::structural::<RemoteClusterSpec>,
             Some(schema::structural::<RemoteClusterStatus>),
             &[
@@ -291,7 +332,7 @@ pub const KINDS: &[Kind] = &[
                 column("Provisioned", "boolean", ".status.initialization.provisioned"),
                 AGE,
             ],
-        )],
+        ),
         ..INFRASTRUCTURE
     },
     Kind {
@@ -300,14 +341,15 @@ pub const KINDS: &[Kind] = &[
         description: "Template for the RemoteClusters of a ClusterClass.",
         status: false,
         template: true,
-        versions: &[hub(schema::structural::<RemoteClusterTemplateSpec>, None, &[AGE])],
+        hub: hub(schema::structural::<RemoteClusterTemplateSpec>, None, &[AGE]),
         ..INFRASTRUCTURE
     },
     Kind {
         kind: "RemoteMachine",
         plural: "remotemachines",
+        former: &[("spec", Part::RemoteHost), ("status", Part::RemoteMachineStatus)],
         description: "An existing host that becomes a Machine of Cluster API. It is reached over SSH.",
-        versions: &[hub(
+        hub: hub(
             schema::structural::<RemoteMachineSpec>,
             Some(schema::structural::<RemoteMachineStatus>),
             &[
@@ -320,7 +362,7 @@ pub const KINDS: &[Kind] = &[
                 wide("ProviderID", "string", ".spec.providerID"),
                 PAUSED,
             ],
-        )],
+        ),
         ..INFRASTRUCTURE
     },
     Kind {
@@ -328,16 +370,17 @@ pub const KINDS: &[Kind] = &[
         plural: "remotemachinetemplates",
         description: "Template for RemoteMachines, for MachineDeployments and ClusterClasses.",
         template: true,
-        versions: &[hub(
+        hub: hub(
             schema::structural::<RemoteMachineTemplateSpec>,
             Some(schema::structural::<RemoteMachineTemplateStatus>),
             &[column("Pool", "string", ".spec.template.spec.pool"), AGE],
-        )],
+        ),
         ..INFRASTRUCTURE
     },
     Kind {
         kind: "Cluster",
         plural: "clusters",
+        former: &[("spec", Part::Hosted), ("status", Part::HostedStatus)],
         short_names: &["kmc"],
         description: "A hosted control plane: a k0s control plane that runs in pods.",
         scale: true,
@@ -347,7 +390,7 @@ pub const KINDS: &[Kind] = &[
             "oldSelf.hasValue() || (self.metadata.name.size() <= 63 && !self.metadata.name.contains('.'))",
             "metadata.name must be a DNS label of at most 63 characters without dots, because Services are named after it",
         )],
-        versions: &[KindVersion {
+        hub: Hub {
             spec_default: Some(standalone_spec),
             ..hub(
                 schema::structural::<HostedControlPlaneSpec>,
@@ -361,12 +404,13 @@ pub const KINDS: &[Kind] = &[
                     AGE,
                 ],
             )
-        }],
+        },
         ..STANDALONE
     },
     Kind {
         kind: "JoinTokenRequest",
         plural: "jointokenrequests",
+        former: &[("spec", Part::Token), ("status", Part::TokenStatus)],
         short_names: &["jtr"],
         description: "Requests a token with which nodes join the cluster of a hosted control plane. The token is stored in a \
                       Secret of the same name.",
@@ -375,7 +419,7 @@ pub const KINDS: &[Kind] = &[
              oldSelf.value().status.tokenID == '' || self.spec == oldSelf.value().spec",
             "spec cannot be changed once the token is issued; create a new JoinTokenRequest",
         )],
-        versions: &[hub(
+        hub: hub(
             schema::structural::<JoinTokenRequestSpec>,
             Some(schema::structural::<JoinTokenRequestStatus>),
             &[
@@ -385,7 +429,7 @@ pub const KINDS: &[Kind] = &[
                 column("Expires", "string", ".status.expiresAt"),
                 AGE,
             ],
-        )],
+        ),
         ..STANDALONE
     },
 ];
@@ -412,6 +456,23 @@ fn control_plane_status() -> Value {
 }
 
 impl Kind {
+    /// The kind of this name.
+    pub fn named(name: &str) -> Option<&'static Self> {
+        KINDS.iter().find(|kind| kind.kind == name)
+    }
+
+    /// The value of `apiVersion`.
+    pub fn api_version(&self, version: Version) -> String {
+        format!("{}/{}", self.group, version.name())
+    }
+
+    /// The printer columns. Their paths are those of v1beta2, unless v1beta2 has no such field.
+    pub(crate) fn columns(&self, version: Version) -> &'static [Column] {
+        let has_own =
+            version == Version::V1Beta1 && self.former.contains(&("status", Part::ControlPlaneStatus));
+        if has_own { CONTROL_PLANE_COLUMNS_IN_V1BETA1 } else { self.hub.columns }
+    }
+
     /// Name of the CRD, and of its file.
     pub fn crd_name(&self) -> String {
         format!("{}.{}", self.plural, self.group)

@@ -4,11 +4,14 @@
 //! Every object that the schema of a kind accepts can be decoded, and loses nothing when it is encoded again.
 //! Defaults are never written into a decoded object (see [`defaults`]). Text that may be secret is not printed by
 //! `Debug`. The table in [`kinds`] contains everything about a kind that is not in its type, and [`reasons`] what
-//! its conditions and events can say. This crate has no client, no clock and no controllers.
+//! its conditions and events can say. The types are those of v1beta2; [`conversion`] derives v1beta1 from them.
+//! This crate has no client, no clock and no controllers.
 
+pub mod admission;
 mod cel;
 pub mod control_plane;
 pub mod controller_config;
+pub mod conversion;
 pub mod crd;
 mod decode;
 pub mod defaults;

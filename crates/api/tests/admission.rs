@@ -1,5 +1,5 @@
-//! The CRDs on a real API server: valid objects are accepted, invalid ones are refused with a message that names the
-//! field and the remedy (H-3), and what is stored already can still be edited and deleted.
+//! The CRDs on a real API server: valid objects are accepted, changes that lose data are refused (H-3), and what is
+//! stored already can still be edited and deleted. No webhook runs; the invalid objects are among the tests of the manager.
 
 #![allow(
     clippy::unwrap_used,
@@ -16,8 +16,6 @@ use kube::{
 use serde_json::{Value, json};
 use testbed::{ControlPlaneOnly, Reusable};
 
-#[path = "admission/bad.rs"]
-mod bad;
 #[path = "admission/changes.rs"]
 mod changes;
 #[path = "admission/control_plane.rs"]
@@ -79,21 +77,6 @@ async fn good_objects_pass_and_come_back_as_they_were() {
         match create(&client, &object, false).await {
             Ok(stored) => good::keeps(&object, &serde_json::to_value(&stored).unwrap(), &mut wrong),
             Err(message) => wrong.push(format!("{object}\n  was refused: {message}")),
-        }
-    }
-    assert!(wrong.is_empty(), "{}", wrong.join("\n\n"));
-}
-
-#[tokio::test]
-async fn bad_objects_are_refused_with_the_field_and_the_remedy() {
-    let (_control_plane, client) = with_crds().await;
-    let mut wrong = Vec::new();
-    for (kind, spec, expected) in bad::objects().into_iter().chain(control_plane::bad()) {
-        let object = object(kind, "bad", spec);
-        match create(&client, &object, true).await {
-            Ok(_) => wrong.push(format!("{object}\n  was accepted; expected: {expected}")),
-            Err(message) if message.contains(expected) => {}
-            Err(message) => wrong.push(format!("{object}\n  message:  {message}\n  expected: {expected}")),
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n\n"));

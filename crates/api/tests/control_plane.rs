@@ -147,7 +147,7 @@ fn each_field_of_the_template_is_a_field_of_the_control_plane() {
             check(field, &control_plane["properties"][name], &format!("{path}.{name}"));
         }
     }
-    let schema = |name| (api::kinds::KINDS.iter().find(|kind| kind.kind == name).unwrap().versions[0].spec)();
+    let schema = |name| (api::kinds::Kind::named(name).unwrap().hub.spec)();
     let template = &schema("K0sControlPlaneTemplate")["properties"]["template"]["properties"]["spec"];
     check(template, &schema("K0sControlPlane"), "spec");
 }

@@ -3,22 +3,13 @@
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot continue has failed")]
 
 use api::{
-    crd::crd,
-    kinds::{Component, KINDS},
+    crd::{KUBERNETES_TYPE, crd},
+    kinds::{Component, KINDS, Version},
 };
 use serde_json::Value;
 
 fn crds() -> Vec<Value> {
     KINDS.iter().map(|kind| serde_json::to_value(crd(kind).unwrap()).unwrap()).collect()
-}
-
-#[test]
-fn each_kind_is_stored_in_exactly_one_served_version() {
-    for kind in KINDS {
-        let stored: Vec<_> = kind.versions.iter().filter(|version| version.storage).collect();
-        assert_eq!(stored.len(), 1, "{}", kind.kind);
-        assert!(stored[0].served, "{}", kind.kind);
-    }
 }
 
 #[test]
@@ -29,13 +20,13 @@ fn plurals_are_those_that_cluster_api_derives_from_the_kind() {
 }
 
 #[test]
-fn contract_labels_name_served_versions_only() {
+fn contract_labels_name_both_versions() {
     for (kind, crd) in KINDS.iter().zip(crds()) {
         let labels = crd["metadata"]["labels"].as_object().unwrap();
-        let label = labels.get("cluster.x-k8s.io/v1beta2").and_then(Value::as_str);
-        assert_eq!(label, kind.contract.then_some("v1beta2"), "{}", kind.kind);
-        // v1beta1 is not served yet.
-        assert!(!labels.contains_key("cluster.x-k8s.io/v1beta1"), "{}", kind.kind);
+        for version in ["v1beta1", "v1beta2"] {
+            let label = labels.get(&format!("cluster.x-k8s.io/{version}")).and_then(Value::as_str);
+            assert_eq!(label, kind.contract.then_some(version), "{}", kind.kind);
+        }
     }
 }
 
@@ -50,34 +41,32 @@ fn the_stand_alone_installation_contains_the_two_kinds_outside_the_contract() {
 
 #[test]
 fn every_field_of_ours_has_a_description() {
-    fn undescribed(schema: &Value, path: &str, depth: usize, found: &mut Vec<String>) {
-        let Some(fields) = schema["properties"].as_object() else {
-            if schema["items"].is_object() {
-                undescribed(&schema["items"], &format!("{path}[]"), depth, found);
-            }
+    fn undescribed(schema: &Value, path: &str, found: &mut Vec<String>) {
+        if schema.get(KUBERNETES_TYPE).is_some() {
             return;
-        };
-        for (name, field) in fields {
+        }
+        if schema["items"].is_object() {
+            undescribed(&schema["items"], &format!("{path}[]"), found);
+        }
+        for (name, field) in schema["properties"].as_object().into_iter().flatten() {
             let path = format!("{path}.{name}");
             if field["description"].as_str().is_none_or(str::is_empty) {
                 found.push(path.clone());
             }
-            // Below this depth there are only Kubernetes' own types.
-            if depth < 4 && !path.ends_with(".metadata") {
-                undescribed(field, &path, depth + 1, found);
-            }
+            undescribed(field, &path, found);
         }
     }
     let mut found = Vec::new();
-    for (kind, crd) in KINDS.iter().zip(crds()) {
-        let schema = &crd["spec"]["versions"][0]["schema"]["openAPIV3Schema"];
+    for (kind, version) in KINDS.iter().flat_map(|kind| Version::ALL.map(|version| (kind, version))) {
+        let schema = api::crd::schema(kind, version);
         for part in ["spec", "status"] {
-            undescribed(&schema["properties"][part], &format!("{} {part}", kind.kind), 0, &mut found);
+            undescribed(
+                &schema["properties"][part],
+                &format!("{} {version:?} {part}", kind.kind),
+                &mut found,
+            );
         }
     }
-    let allowed =
-        |path: &String| path.contains(".persistentVolumeClaim.") || path.contains(".jobSpecTemplate.");
-    found.retain(|path| !allowed(path));
     assert!(found.is_empty(), "{}", found.join("\n"));
 }
 

@@ -3,6 +3,7 @@
 //! The driver of all controllers validates each object that it reconciles, because objects that were stored before a
 //! rule existed reach the controllers too. What only a look at the cluster can tell is added by the controller.
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -16,12 +17,26 @@ pub struct ValidationError {
     pub value: String,
     /// What is wrong and how to correct it.
     pub remedy: String,
+    /// Admission only warns about it, because such an object has worked with an earlier release or will with a later one.
+    #[serde(default)]
+    pub tolerated: bool,
 }
 
 impl ValidationError {
     /// An error of a field.
     pub fn new(path: impl Into<String>, value: impl fmt::Display, remedy: impl Into<String>) -> Self {
-        Self { path: path.into(), value: value.to_string(), remedy: remedy.into() }
+        Self { path: path.into(), value: value.to_string(), remedy: remedy.into(), tolerated: false }
+    }
+
+    /// The same error as one about which admission only warns.
+    #[must_use]
+    pub fn tolerated(self) -> Self {
+        Self { tolerated: true, ..self }
+    }
+
+    /// Value and remedy.
+    pub fn without_path(&self) -> String {
+        if self.value.is_empty() { self.remedy.clone() } else { format!("{:?}: {}", self.value, self.remedy) }
     }
 
     /// All errors in one line, for a condition. The line is empty if there are none.
@@ -41,11 +56,7 @@ impl ValidationError {
 /// `spec.replicas: "3": must be 1 because ...`.
 impl fmt::Display for ValidationError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        if self.value.is_empty() {
-            write!(f, "{}: {}", self.path, self.remedy)
-        } else {
-            write!(f, "{}: {:?}: {}", self.path, self.value, self.remedy)
-        }
+        write!(f, "{}: {}", self.path, self.without_path())
     }
 }
 
@@ -60,7 +71,7 @@ pub trait Validate {
     /// Why this object must not replace the former one: the errors of the change, and those that the former object does
     /// not have. An error that was there before is no reason to refuse another change (H-3).
     fn new_errors(&self, former: &Self) -> Vec<ValidationError> {
-        let known = former.errors();
+        let known: BTreeSet<_> = former.errors().into_iter().collect();
         let mut errors = self.errors();
         errors.retain(|error| !known.contains(error));
         errors.extend(self.errors_of_change(former));

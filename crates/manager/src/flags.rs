@@ -6,10 +6,12 @@ use std::time::Duration;
 
 use anyhow::{Context, bail};
 use clap::{ArgAction, Args, Parser, Subcommand, ValueEnum};
+use webhook::tls;
 
-use crate::diagnostics::{self, tls};
+use crate::diagnostics;
 use crate::gates::unquoted;
 use crate::mode::Mode;
+use crate::webhook_flags::WebhookFlags;
 
 /// The controllers of k0smotron: k0s clusters for Cluster API.
 #[derive(Debug, Parser)]
@@ -81,10 +83,10 @@ pub struct Flags {
     /// Serve metrics without TLS and without authentication, and no other diagnostics.
     #[arg(long, default_value = "false", num_args = 0..=1, default_missing_value = "true", require_equals = true, action = ArgAction::Set)]
     pub insecure_diagnostics: bool,
-    /// Lowest TLS version of the diagnostics server: VersionTLS12 or VersionTLS13.
+    /// Lowest TLS version of the webhook and diagnostics servers: VersionTLS12 or VersionTLS13.
     #[arg(long, default_value = "VersionTLS12", value_parser = tls::MinVersion::parse)]
     pub tls_min_version: tls::MinVersion,
-    /// Cipher suites of the diagnostics server by their names in Go, separated by commas. Default: all that are
+    /// Cipher suites of these servers by their names in Go, separated by commas. Default: all that are
     /// supported.
     #[arg(long, default_value = "", value_parser = tls::Suites::parse)]
     pub tls_cipher_suites: tls::Suites,
@@ -157,6 +159,9 @@ pub struct Flags {
     /// Maximum number of hosts that are provisioned or cleaned up over SSH at the same time.
     #[arg(long, env = "K0SMOTRON_REMOTE_CONCURRENCY", default_value_t = 50, value_parser = clap::value_parser!(u16).range(1..))]
     pub remote_concurrency: u16,
+    /// The flags of the webhook server.
+    #[command(flatten)]
+    pub webhook: WebhookFlags,
 }
 
 impl Flags {
@@ -188,11 +193,13 @@ impl Flags {
         Ok(Some(diagnostics::Options {
             address: address(text).with_context(|| format!("--diagnostics-address={text}"))?,
             plain: self.insecure_diagnostics || !self.metrics_secure,
-            tls: tls::TlsOptions {
-                min_version: self.tls_min_version,
-                suites: self.tls_cipher_suites.clone(),
-            },
+            tls: self.tls(),
         }))
+    }
+
+    /// The settings of TLS for all servers.
+    pub fn tls(&self) -> tls::TlsOptions {
+        tls::TlsOptions { min_version: self.tls_min_version, suites: self.tls_cipher_suites.clone() }
     }
 
     /// The feature gates: those of the environment variable, unless it is empty, else those of the flag.
@@ -266,7 +273,7 @@ fn address(text: &str) -> anyhow::Result<SocketAddr> {
 }
 
 /// Parses a duration as Go writes it: `15s`, `1m30s`, `250ms`.
-fn go_duration(text: &str) -> anyhow::Result<Duration> {
+pub(crate) fn go_duration(text: &str) -> anyhow::Result<Duration> {
     let mut total = Duration::ZERO;
     let mut rest = text;
     while !rest.is_empty() {

@@ -14,5 +14,7 @@ mod gates;
 mod log;
 pub mod mode;
 mod run;
+mod versions;
+mod webhook_flags;
 
 pub use run::run;

@@ -1,5 +1,6 @@
 //! The modes of `--enable-controller`: which controllers run, and which Lease they need.
 
+use api::kinds::{Component, KINDS, Kind};
 use md5::{Digest as _, Md5};
 use sha2::Sha256;
 
@@ -69,6 +70,26 @@ impl Mode {
     /// Whether the infrastructure controllers run.
     pub fn infrastructure(self) -> bool {
         matches!(self, Self::Everything | Self::All | Self::Infrastructure)
+    }
+
+    /// The kinds whose CRDs are installed together with a manager of this mode.
+    pub fn kinds(self) -> impl Iterator<Item = &'static Kind> {
+        KINDS.iter().filter(move |kind| match kind.component {
+            _ if kind.standalone() => self.hosted(),
+            Component::Bootstrap => self.bootstrap(),
+            Component::ControlPlane => self.control_plane(),
+            Component::Infrastructure => self.infrastructure(),
+        })
+    }
+
+    /// The suffix of the names of the objects that are installed with it.
+    pub fn suffix(self) -> &'static str {
+        match self {
+            Self::Bootstrap => "-bootstrap",
+            Self::ControlPlane => "-control-plane",
+            Self::Infrastructure => "-infrastructure",
+            Self::Everything | Self::All | Self::Standalone => "",
+        }
     }
 
     /// The name of the Lease. It is the one that the Go implementation uses for the same mode, so that the two never

@@ -1,4 +1,4 @@
-//! Runs the manager: client, health, lease, controllers, and an orderly end.
+//! Runs the manager: client, health, webhooks, lease, controllers, and an orderly end.
 
 use std::process;
 use std::time::Duration;
@@ -10,6 +10,7 @@ use nix::sys::resource::{Resource, getrlimit, setrlimit};
 use prometheus_client::metrics::gauge::Gauge;
 use reconcile::{Context, Election, Fence, LeaseOptions, Metrics, Ready, Scope};
 use tokio::signal::unix::{SignalKind, signal};
+use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use workload::WorkloadClusters;
 
@@ -17,7 +18,7 @@ use crate::core_api::{CLUSTERS, CoreApi, NEEDED};
 use crate::flags::Flags;
 use crate::log::Level;
 use crate::mode::Mode;
-use crate::{about, diagnostics, gates, log};
+use crate::{about, diagnostics, gates, log, versions};
 
 /// Two are enough, because most work is waiting (for watches and SSH); decisions take microseconds.
 const WORKER_THREADS: usize = 2;
@@ -60,27 +61,34 @@ async fn serve(flags: &Flags, level: Level) -> anyhow::Result<()> {
     let metrics = Metrics::new();
     let core_present = about::register(&metrics, &gates);
     let fence = Fence::default();
-    let client = reconcile::client(config(flags).await?, &metrics, &fence)?;
+    let config = config(flags).await?;
+    let client = reconcile::client(config.clone(), &metrics, &fence)?;
     let namespaces = flags.namespaces();
     let scope = Scope { namespaces: namespaces.clone(), watch_filter: flags.filter() };
     let context = Context::fenced(client, scope, metrics, stop.clone(), flags.shutdown_grace, fence.clone());
 
-    let ready = Ready::default();
+    let (server, mut can_be_called) = start_webhooks(flags, config, context.metrics())?.unzip();
+    let ready = Ready::new(server.is_some());
     reconcile::serve_health(&context, flags.health_probe_bind_address, ready.clone()).await?;
     diagnostics::serve(&context, flags.diagnostics()?, level).await?;
 
-    let election = if flags.leader_elect {
-        let options = lease(flags, &namespaces)?;
-        // Without the Lease another process may lead, so this one must not write anything any more.
-        Some(Election::stand(&context, options, fence, || process::exit(1)))
-    } else {
-        None
-    };
+    let lease = flags.leader_elect.then(|| lease(flags, &namespaces)).transpose()?;
+    let mut election = None;
     let work = async {
-        if let Some(election) = &election {
+        if let Some(can_be_called) = &mut can_be_called {
+            // The sender lives as long as the server.
+            let _ = can_be_called.wait_for(|yes| *yes).await;
+        }
+        if let Some(options) = lease {
+            // Without the Lease another process may lead, so this one must not write anything any more.
+            let election = election.insert(Election::stand(&context, options, fence, || process::exit(1)));
             election.stands_by().await;
             ready.yes();
             election.won().await;
+        }
+        if can_be_called.is_some() {
+            ready.yes();
+            versions::start(&context, flags.enable_controller).await;
         }
         start(&context, flags, &core_present).await;
         ready.yes();
@@ -88,6 +96,7 @@ async fn serve(flags: &Flags, level: Level) -> anyhow::Result<()> {
     };
     stop.run_until_cancelled(work).await;
     tracing::info!("stopping");
+    let drained = server.map(webhook::Server::drain);
     // The driver aborts reconciles that take longer than the grace period, so a task that is still running hangs.
     if tokio::time::timeout(flags.shutdown_grace + EXTRA_TIME, context.ended()).await.is_err() {
         tracing::warn!("some tasks did not end in time and are aborted");
@@ -95,8 +104,28 @@ async fn serve(flags: &Flags, level: Level) -> anyhow::Result<()> {
     if let Some(election) = election {
         election.end().await;
     }
+    if let Some(drained) = drained {
+        drained.await;
+    }
     tracing::info!("stopped");
     Ok(())
+}
+
+/// The server, and whether the API server can call it; `None` if there is none.
+fn start_webhooks(
+    flags: &Flags,
+    config: Config,
+    metrics: &Metrics,
+) -> anyhow::Result<Option<(webhook::Server, watch::Receiver<bool>)>> {
+    let Some(options) = flags.webhook.options(flags.enable_controller, own_namespace(), flags.tls()) else {
+        tracing::info!(
+            "no webhooks are served, because --webhook-port is 0 or this process has no POD_NAMESPACE"
+        );
+        return Ok(None);
+    };
+    // Every replica keeps the certificate, whether it leads or not.
+    let client = reconcile::client(config, metrics, &Fence::default())?;
+    webhook::start(client, metrics, options).map(Some)
 }
 
 /// Starts the controllers of the mode; those that need Cluster API start when it is installed. Returns when all

@@ -58,7 +58,8 @@ fn p_8_names_and_selectors_are_those_of_the_go_implementation() {
 fn every_kind_is_in_one_components_file_and_has_the_label_of_its_contract() {
     let mut seen = Vec::new();
     for bundle in [Bundle::Bootstrap, Bundle::ControlPlane, Bundle::Infrastructure] {
-        for crd in objects(bundle).into_iter().filter(|object| object["kind"] == "CustomResourceDefinition") {
+        let all = objects(bundle);
+        for crd in all.iter().filter(|object| object["kind"] == "CustomResourceDefinition") {
             let labels = &crd["metadata"]["labels"];
             let contract = crd["spec"]["group"] != "k0smotron.io";
             assert_eq!(
@@ -67,7 +68,10 @@ fn every_kind_is_in_one_components_file_and_has_the_label_of_its_contract() {
                 "{}",
                 crd["metadata"]["name"]
             );
-            assert!(labels.get("cluster.x-k8s.io/v1beta1").is_none(), "v1beta1 is not served yet");
+            let called = &crd["spec"]["conversion"]["webhook"]["clientConfig"]["service"]["name"];
+            let is_called =
+                |object: &Value| object["kind"] == "Service" && object["metadata"]["name"] == *called;
+            assert!(all.iter().any(is_called), "{called} belongs to another provider");
             seen.push(crd["metadata"]["name"].as_str().unwrap().to_owned());
         }
     }

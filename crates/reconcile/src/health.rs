@@ -22,15 +22,24 @@ const HEARTBEAT: Duration = Duration::from_secs(2);
 /// minutes. One that takes longer has hung.
 const STUCK: Duration = Duration::from_mins(10);
 
-/// Whether the process is ready: its caches are filled, or another process leads. It then stays ready, because an API
-/// server that is away is no reason to take a manager out of service. But a controller that cannot begin is one.
-#[derive(Clone, Debug, Default)]
-pub struct Ready(Arc<AtomicBool>);
+/// Whether the process is ready. It then stays so, because an API server that is away is no reason to take a manager out
+/// of service.
+#[derive(Clone, Debug)]
+pub struct Ready {
+    is: Arc<AtomicBool>,
+    serves_webhooks: bool,
+}
 
 impl Ready {
+    /// Without webhooks, a process is not ready while a controller cannot begin. With them it must be: only then does it
+    /// get the conversions for which the list of that controller may be waiting.
+    pub fn new(serves_webhooks: bool) -> Self {
+        Self { is: Arc::default(), serves_webhooks }
+    }
+
     /// From now on the process is ready.
     pub fn yes(&self) {
-        self.0.store(true, Ordering::Relaxed);
+        self.is.store(true, Ordering::Relaxed);
     }
 }
 
@@ -48,10 +57,11 @@ pub async fn serve_health(context: &Context, address: SocketAddr, ready: Ready) 
         let waiting = all.waiting();
         // A controller that starts late, for example when Cluster API is installed, needs a moment for its first lists.
         let failed = waiting.iter().flat_map(|(_, missing)| missing).any(|missing| missing.why.is_some());
-        let filled = ready.0.load(Ordering::Relaxed) && !failed;
+        let is_ready = ready.is.load(Ordering::Relaxed) && (ready.serves_webhooks || !failed);
         let verbose = wants_all(query.as_deref());
-        let (code, mut text) = answer(&[("ping", true), ("caches", filled)], verbose);
-        if verbose || !filled {
+        let check = if ready.serves_webhooks { "webhook-check" } else { "caches" };
+        let (code, mut text) = answer(&[("ping", true), (check, is_ready)], verbose);
+        if verbose || !is_ready {
             for (controller, missing) in waiting {
                 let missing = missing.iter().map(ToString::to_string).collect::<Vec<_>>().join("; ");
                 text.extend(["[-]controller ", controller, " has not begun: ", &missing, "\n"]);

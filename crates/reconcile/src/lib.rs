@@ -61,4 +61,4 @@ pub use start_up::StartUp;
 pub use status::conditions as stored_conditions;
 pub use stored::typed;
 pub use triggers::Triggers;
-pub use watching::watch_config;
+pub use watching::{watch_config, watch_one};

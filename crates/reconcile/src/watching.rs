@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use futures::Stream;
+use futures::{Stream, StreamExt, future};
 use kube::runtime::utils::Backoff;
 use kube::runtime::{WatchStreamExt, watcher};
 use kube::{Api, Resource};
@@ -31,6 +31,28 @@ where
     K: Resource + Clone + DeserializeOwned + std::fmt::Debug + Send + 'static,
 {
     watcher::watcher(api, config).backoff(Soon(watcher::DefaultBackoff::default()))
+}
+
+/// The states of one object in the management cluster; `None` while it does not exist. The rights to list and watch may be
+/// limited to its name.
+pub fn watch_one<K>(api: Api<K>, name: &str) -> impl Stream<Item = Option<K>> + Send + use<K>
+where
+    K: Resource + Clone + DeserializeOwned + std::fmt::Debug + Send + 'static,
+{
+    let (name, mut listed) = (name.to_owned(), None);
+    watch(api, watch_config().fields(&format!("metadata.name={name}"))).filter_map(move |event| {
+        future::ready(match event {
+            Ok(watcher::Event::Init) => listed.take().and(None),
+            Ok(watcher::Event::InitApply(object)) => listed.replace(object).and(None),
+            Ok(watcher::Event::InitDone) => Some(listed.take()),
+            Ok(watcher::Event::Apply(object)) => Some(Some(object)),
+            Ok(watcher::Event::Delete(_)) => Some(None),
+            Err(error) => {
+                tracing::warn!(name, error = crate::error_chain(&error), "watch failed, retrying");
+                None
+            }
+        })
+    })
 }
 
 /// The default back-off, but with [`LONGEST_PAUSE`].

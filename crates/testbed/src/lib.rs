@@ -8,6 +8,7 @@
 //!
 //! * [`ControlPlaneOnly`]: etcd and kube-apiserver on free ports; many can run at the same time.
 //! * [`Reusable`]: the same, passed on from test to test.
+//! * [`dice`]: random objects for a schema.
 //! * [`faults`]: a client whose requests a test can make fail.
 //! * [`Cluster`]: a management cluster whose only node is this computer; only one can run at a time; needs root.
 //! * [`machine`]: hosts with systemd in network namespaces, reached over SSH; needs root.
@@ -21,6 +22,7 @@ pub mod cluster;
 pub mod cluster_api;
 pub mod control_plane;
 pub mod debian;
+pub mod dice;
 pub mod faults;
 pub mod image;
 pub mod machine;
@@ -33,6 +35,7 @@ pub mod yaml;
 pub use ::tools;
 pub use cluster::{Cluster, ClusterOptions};
 pub use control_plane::{ControlPlaneOnly, Reusable};
+pub use run_dir::Port;
 
 /// Whether to run the long versions of tests (`K0SMOTRON_LONG_DAY=1`, see CONTRIBUTING.md).
 pub fn is_long_run() -> bool {

@@ -16,6 +16,7 @@ mod storage;
 mod support;
 mod template;
 mod troubles;
+mod versions;
 
 use anyhow::Result;
 use e2e::demo::Demo;
@@ -30,11 +31,13 @@ use tokio::try_join;
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
     let run = &TestRun::start().await?;
+    versions::stored_objects_are_migrated(run).await?;
     match std::env::var("K0SMOTRON_SCENARIO").unwrap_or_default().as_str() {
         "" => Box::pin(all_scenarios(run)).await?,
         "hosted" => Box::pin(hosted(run)).await?,
         "machines" => Box::pin(on_machines(run)).await?,
         "faults" => with_other_namespaces_left_alone(run, &[], Box::pin(faults(run))).await?,
+        "upgrade" => Box::pin(upgrade(run)).await?,
         "operation" => Box::pin(operation(run)).await?,
         names => long_scenarios(run, &names.split(',').collect::<Vec<_>>()).await?,
     }
@@ -75,6 +78,9 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
     });
     let ((on_machines, hosted), (smallest, operated)) = try_join!(in_default, others)?;
     on_machines.explain_failure(an_upgrade_of_the_managers_writes_nothing(run)).await?;
+    if testbed::is_long_run() {
+        versions::clusterctl_upgrades_the_providers_and_changes_no_cluster(run).await?;
+    }
     let ends = Box::pin(async {
         try_join!(on_machines.shrinks(), hosted.delete(run))?;
         try_join!(on_machines.delete(), hosted_etcd(run))
@@ -99,6 +105,16 @@ async fn hosted(run: &TestRun) -> Result<()> {
     silence(run).await?;
     hosted.delete(run).await?;
     hosted_etcd(run).await
+}
+
+async fn upgrade(run: &TestRun) -> Result<()> {
+    let (fleet, demo) = (Fleet::start(run).await?, Hosted::first());
+    template::a_cluster_comes_up_from_the_template(run, &fleet, &demo).await?;
+    an_upgrade_of_the_managers_writes_nothing(run).await?;
+    versions::clusterctl_upgrades_the_providers_and_changes_no_cluster(run).await?;
+    versions::manifests_in_v1beta2_restart_no_pod(run, &fleet, &demo).await?;
+    template::a_deleted_cluster_leaves_nothing_and_its_host_joins_another(run, &fleet, &demo).await?;
+    fleet.stop().await
 }
 
 async fn on_machines(run: &TestRun) -> Result<()> {
@@ -149,13 +165,17 @@ struct Hosted {
 }
 
 impl Hosted {
+    fn first() -> Demo {
+        Demo { name: "first".into(), namespace: "default".into() }
+    }
+
     async fn comes_up(run: &TestRun) -> Result<Self> {
-        let fleet = Fleet::start(run).await?;
-        let demo = Demo { name: "first".into(), namespace: "default".into() };
+        let (fleet, demo) = (Fleet::start(run).await?, Self::first());
         template::a_cluster_comes_up_from_the_template(run, &fleet, &demo).await?;
         shown::clusterctl_and_kubectl_show_a_healthy_cluster(run, &demo).await?;
         template::pods_logs_exec_and_services_work_through_the_hosted_control_plane(run, &demo).await?;
         template::the_pods_of_k0s_are_ready_and_names_resolve(run, &demo).await?;
+        versions::manifests_in_v1beta2_restart_no_pod(run, &fleet, &demo).await?;
         let others = async {
             troubles::hosted_clusters_report_their_errors_and_recover(run).await?;
             machines::until_reactions_are_measured(run).await?;

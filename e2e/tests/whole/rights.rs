@@ -9,9 +9,6 @@ use testbed::control_plane::AuditEntry;
 
 use crate::support::{TestRun, kubectl};
 
-/// All objects can be decoded.
-const UNREADABLE: &str =
-    "an object that cannot be decoded; tested in crates/reconcile/tests/driver/unreadable.rs";
 const INTERRUPTED: &str = "a Machine whose creation was interrupted; tested in crates/k0s-control-plane";
 
 /// Rights that this test does not use: mode (`*` means any), verb, group and resource, and what needs it.
@@ -29,9 +26,12 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
         "clients of metrics; tested in crates/manager/tests/process",
     ),
     ("*", "patch", "events.k8s.io/events", "an event that is repeated within minutes"),
-    ("bootstrap", "get", "bootstrap.cluster.x-k8s.io/k0sworkerconfigs", UNREADABLE),
-    ("control-plane", "get", "k0smotron.io/jointokenrequests", UNREADABLE),
-    ("infrastructure", "get", "infrastructure.cluster.x-k8s.io/remoteclusters", UNREADABLE),
+    (
+        "*",
+        "update",
+        "/secrets",
+        "the renewal of the webhook certificate; tested in crates/manager/tests/process",
+    ),
     ("control-plane", "get", "bootstrap.cluster.x-k8s.io/k0scontrollerconfigs", INTERRUPTED),
     ("control-plane", "delete", "bootstrap.cluster.x-k8s.io/k0scontrollerconfigs", INTERRUPTED),
     ("control-plane", "delete", "infrastructure.cluster.x-k8s.io/*", INTERRUPTED),
@@ -40,12 +40,6 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
         "patch",
         "bootstrap.cluster.x-k8s.io/k0scontrollerconfigs",
         "changed labels in machineTemplate; tested in crates/k0s-control-plane",
-    ),
-    (
-        "infrastructure",
-        "get",
-        "infrastructure.cluster.x-k8s.io/pooledremotemachines",
-        "a reservation that is lost; tested in crates/remote-machine/tests/story",
     ),
     (
         "*",
@@ -120,7 +114,7 @@ pub async fn no_manager_has_a_right_that_it_never_uses(run: &TestRun) -> Result<
             let known = NOT_EXERCISED.iter().any(|(of, verb, what, _)| {
                 (*of == mode || *of == "*") && *verb == right.verb && *what == right.what()
             });
-            if !is_exercised && !known {
+            if !is_exercised && !known && !is_for_migration(&right, &exercised) {
                 unused.push(format!("{mode}: {} {}", right.verb, right.what()));
             }
         }
@@ -132,6 +126,15 @@ pub async fn no_manager_has_a_right_that_it_never_uses(run: &TestRun) -> Result<
     );
     run.log("all rights of the managers are needed");
     Ok(())
+}
+
+/// A manager looks at each kind that it has installed. It reads and rewrites objects only if there are any, stored as
+/// v1beta1, and this test has such objects of one kind for each manager.
+fn is_for_migration(right: &Right, exercised: &BTreeSet<Right>) -> bool {
+    let is_ours =
+        api::kinds::KINDS.iter().any(|kind| kind.group == right.group && kind.plural == right.resource);
+    let is_listed = exercised.contains(&Right { verb: "list".into(), ..right.clone() });
+    is_ours && is_listed && ["get", "patch"].contains(&right.verb.as_str())
 }
 
 /// The rights that a request needs. An apply that creates the object also needs the right to create it.

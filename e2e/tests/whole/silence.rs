@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 
-use crate::support::{TestRun, Traffic, costs, differences, settle, upgrade_managers, written};
+use crate::support::{TestRun, Traffic, costs, differences, eventually, settle, upgrade_managers, written};
+use crate::versions;
 
-/// The time in which a new manager may read what its caches do not contain.
+/// The time in which a new manager usually reads what its caches do not contain.
 const FIRST_READS: Duration = Duration::from_secs(20);
 
 /// How long the managers are observed: longer than all timers of up to a minute.
@@ -23,11 +24,12 @@ pub async fn settled_clusters_cost_no_request(run: &TestRun, busy: &[&str]) -> R
 }
 
 pub async fn an_upgrade_of_the_managers_writes_nothing(run: &TestRun) -> Result<()> {
+    let client = versions::Client::new(run).await?;
     settle(run, &[]).await?;
     let objects = written(run).await?;
     let upgrade = Traffic::of(run, async {
-        upgrade_managers(run).await?;
-        tokio::time::sleep(FIRST_READS).await;
+        client.never_fails_during(Box::pin(upgrade_managers(run))).await?;
+        first_reads(run).await?;
         idle_with_costs(run, window().saturating_sub(FIRST_READS)).await
     })
     .await?;
@@ -36,6 +38,15 @@ pub async fn an_upgrade_of_the_managers_writes_nothing(run: &TestRun) -> Result<
     ensure!(changed.is_empty(), "an upgrade changed objects: {changed:#?}");
     run.log(&format!("new managers have taken over and wrote nothing in {:?}", window()));
     Ok(())
+}
+
+/// Lasts longer if they have not ended then.
+async fn first_reads(run: &TestRun) -> Result<()> {
+    tokio::time::sleep(FIRST_READS / 2).await;
+    eventually("the new managers have stopped reading", || async {
+        Ok(Traffic::during(run, FIRST_READS / 2).await?.reads().is_empty())
+    })
+    .await
 }
 
 async fn idle_with_costs(run: &TestRun, time: Duration) -> Result<()> {

@@ -6,8 +6,9 @@ use serde_json::{Value, json};
 
 use crate::support::{Fleet, TestRun, eventually, kubectl};
 
+/// Our kinds are written in v1beta1 here.
 pub async fn a_cluster_comes_up_from_the_template(run: &TestRun, fleet: &Fleet, demo: &Demo) -> Result<()> {
-    demo.apply(&run.bed, &fleet.machines[0], &fleet.key, |_| {})?;
+    demo.apply(&run.bed, &fleet.machines[0], &fleet.key, crate::versions::in_v1beta1)?;
     demo.ready(&run.bed.cluster, &run.progress).await?;
     // Cluster API needs a moment to learn that the Node is Ready.
     demo.wait(&run.bed.cluster, &format!("machine/{}-worker-0", demo.name), "condition=Ready").await?;

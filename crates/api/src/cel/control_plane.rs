@@ -32,7 +32,8 @@ pub(crate) fn control_plane_spec(schema: &mut Schema) {
     refuse_with_single(
         schema,
         "self.updateStrategy != 'InPlace'",
-        "updateStrategy must be InPlace with --single, because no other controller can take over the data",
+        "UpdateStrategy Recreate strategy is not allowed when the cluster is running in single mode; updateStrategy must \
+         be InPlace with --single, because no other controller can take over the data",
     );
     refuse(
         schema,

@@ -1,8 +1,9 @@
 //! Validation rules of K0sWorkerConfigs and K0sControllerConfigs (H-3).
 
 use schemars::Schema;
+use serde_json::{Value, json};
 
-use super::{VERSION, field_rule, rule};
+use super::{VERSION, append, field_rule, rule};
 
 const ABSOLUTE: &str = r"^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$";
 
@@ -41,6 +42,19 @@ pub(crate) fn provisioner(schema: &mut Schema) {
         "!has(self.type) || !self.type.startsWith('powershell') || (has(self.platform) && self.platform == 'windows')",
         "provisioner.type powershell and powershell-xml require provisioner.platform windows",
     );
+}
+
+/// The first rule of [`provisioner`] for v1beta1, where it belongs to the parent.
+pub(crate) fn ignition_in_v1beta1(host: &mut Value) {
+    let lacks = |spec: &str| {
+        format!(
+            "(has({spec}.provisioner) && has({spec}.provisioner.type) && {spec}.provisioner.type == 'ignition' && \
+             !has({spec}.ignition))"
+        )
+    };
+    let rule = format!("(oldSelf.hasValue() && {}) || !{}", lacks("oldSelf.value()"), lacks("self"));
+    let message = "provisioner.type ignition requires the field ignition";
+    append(host, json!({"rule": rule, "message": message, "optionalOldSelf": true}));
 }
 
 pub(crate) fn tunneling(schema: &mut Schema) {

@@ -14,6 +14,13 @@ const SOURCE: &str = "(has(S.storage) && has(S.storage.kine) && \
      (has(S.storage.kine.dataSourceURL) && S.storage.kine.dataSourceURL != '' && \
       S.storage.kine.dataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')))";
 
+const TYPE_IN_V1BETA1: &str = "(has(S.storage) && has(S.storage.type) ? S.storage.type : \
+    (has(S.kineDataSourceSecretName) && S.kineDataSourceSecretName != '') || \
+    (has(S.kineDataSourceURL) && S.kineDataSourceURL != '') ? 'kine' : 'etcd')";
+const SOURCE_IN_V1BETA1: &str = "((has(S.kineDataSourceSecretName) && S.kineDataSourceSecretName != '') || \
+    (has(S.kineDataSourceURL) && S.kineDataSourceURL != '' && \
+     S.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__'))";
+
 /// The beginning of a version, which is enough to compare its numbers. The API server estimates the cost of a rule by
 /// the length of its patterns, and the complete pattern would exceed the budget.
 const NUMBERS: &str = r"^v?[0-9]+\\.[0-9]+\\.";
@@ -22,11 +29,23 @@ fn of(expression: &str, spec: &str) -> String {
     expression.replace("S.", &format!("{spec}."))
 }
 
+/// A rule of [`hosted_spec`] with the fields of v1beta1.
+pub(crate) fn hosted_rule_in_v1beta1(rule: &str) -> String {
+    let mut rule = rule.to_owned();
+    for spec in ["self", "oldSelf", "oldSelf.value()"] {
+        for (new, old) in [(TYPE, TYPE_IN_V1BETA1), (SOURCE, SOURCE_IN_V1BETA1)] {
+            rule = rule.replace(&of(new, spec), &of(old, spec));
+        }
+    }
+    rule
+}
+
 pub(crate) fn hosted_spec(schema: &mut Schema) {
     rule(
         schema,
         &format!("{} == {}", of(TYPE, "self"), of(TYPE, "oldSelf")),
-        "storage.type cannot be changed, because the data is not migrated; create a new cluster",
+        "storage.type cannot be changed, because the data is not migrated; create a new cluster, or restore the type and \
+         storage.kine.dataSourceSecretName or storage.kine.dataSourceURL",
     );
     rule(
         schema,

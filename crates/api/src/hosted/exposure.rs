@@ -34,7 +34,6 @@ pub struct ServiceSpec {
     pub annotations: BTreeMap<String, String>,
     /// Class of the load balancer, for type `LoadBalancer`. It cannot be changed once the Service exists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(length(min = 1))]
     pub load_balancer_class: Option<String>,
     /// `Local` keeps the client's address and sends traffic only to nodes that run a control plane pod. Default:
     /// `Cluster`, the default of Kubernetes.

@@ -10,6 +10,9 @@ mod kubernetes;
 use schemars::{JsonSchema, Schema, generate::SchemaSettings};
 use serde_json::{Map, Value, json};
 
+/// A key in a schema whose value is the name of a type of Kubernetes, such as `core.v1.Volume`. CRDs do not contain it.
+pub const KUBERNETES_TYPE: &str = "kubernetesType";
+
 /// Removes the format of an integer: ports have none in the schema of the Go implementation.
 pub(crate) fn no_format(schema: &mut Schema) {
     schema.remove("format");
@@ -24,6 +27,10 @@ pub(crate) fn structural<T: JsonSchema>() -> Value {
     };
     for (name, definition) in &mut definitions {
         kubernetes::complete(name, definition);
+        if name.starts_with("io.k8s.") && definition.get("properties").is_some() {
+            let words: Vec<_> = name.split('.').collect();
+            definition[KUBERNETES_TYPE] = words[words.len().saturating_sub(3)..].join(".").into();
+        }
     }
     if let Value::Object(fields) = &mut root {
         for key in ["$defs", "$schema", "title"] {
@@ -117,6 +124,27 @@ fn overlay(target: Value, beside: Map<String, Value>) -> Value {
             Value::Object(fields)
         }
         other => other,
+    }
+}
+
+/// The schemas one level below this one.
+pub(crate) fn children(schema: &mut Value) -> impl Iterator<Item = &mut Value> {
+    let fields = schema.as_object_mut().into_iter().flatten();
+    fields.flat_map(|(key, value)| match key.as_str() {
+        "properties" => value.as_object_mut().into_iter().flat_map(Map::values_mut).collect(),
+        "items" | "additionalProperties" => vec![value],
+        _ => Vec::new(),
+    })
+}
+
+/// Removes [`KUBERNETES_TYPE`], and unless they are to be `described`, the descriptions of the fields of these types.
+pub(crate) fn finish_kubernetes_types(schema: &mut Value, described: bool) {
+    let is_theirs = schema.as_object_mut().and_then(|keys| keys.shift_remove(KUBERNETES_TYPE)).is_some();
+    for child in children(schema) {
+        finish_kubernetes_types(child, described);
+        if let Some(keys) = child.as_object_mut().filter(|_| is_theirs && !described) {
+            keys.shift_remove("description");
+        }
     }
 }
 

@@ -68,7 +68,7 @@ fn version(spec: &K0sControlPlaneSpec) -> Option<ValidationError> {
     let remedy = match spec.k0s_version().and(text::numbers(version)) {
         None if version.is_empty() => "is required; set it to a version of k0s such as v1.34.1+k0s.0",
         None => "must look like v1.34.1+k0s.0",
-        Some([1, 31, 1]) => "this release of k0s is not supported; use v1.31.2 or later",
+        Some([1, 31, 1]) => "version v1.31.1+k0s.0 is not compatible with K0sControlPlane, use v1.31.2+",
         Some(_) => return None,
     };
     Some(ValidationError::new("spec.version", version, remedy))

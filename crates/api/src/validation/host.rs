@@ -18,7 +18,11 @@ use super::{not_yet, text};
 
 impl Validate for K0sWorkerConfigSpec {
     fn errors(&self) -> Vec<ValidationError> {
-        version(self.version.as_deref()).into_iter().chain(host("spec", self.host())).collect()
+        version(self.version.as_deref())
+            .into_iter()
+            .chain(host("spec", self.host()))
+            .chain(repeated_paths("spec", &self.files))
+            .collect()
     }
 
     fn errors_of_change(&self, _former: &Self) -> Vec<ValidationError> {
@@ -45,6 +49,8 @@ impl K0sConfigSpec {
             version.and_then(|text| text.parse::<k0s::Version>().ok()).map(|version| version.completed());
         let common = self.host();
         let mut errors = host(spec, common);
+        // The Go implementation refuses these only for workers.
+        errors.extend(repeated_paths(spec, common.files).map(ValidationError::tolerated));
         errors.extend(not_yet::controller(spec, self));
         errors.extend(checksums(spec, common));
         let of_k0s = match (self.cluster_config(), &version) {
@@ -53,7 +59,8 @@ impl K0sConfigSpec {
             (Err(error), _) => vec![error],
         };
         for error in of_k0s {
-            errors.push(ValidationError::new(format!("{spec}.k0s.{}", error.path), "", error.why));
+            errors
+                .push(ValidationError::new(format!("{spec}.k0s.{}", error.path), "", error.why).tolerated());
         }
         let download = k0s::Download::choose(
             common.pre_installed_k0s,
@@ -123,7 +130,7 @@ fn host(spec: &str, host: HostSpec<'_>) -> Vec<ValidationError> {
         let is_directory = flag.name == "--data-dir" || flag.name == "--kubelet-root-dir";
         if let Some(dir) = flag.value.filter(|dir| is_directory && !dir.is_empty() && !is_absolute(dir)) {
             let remedy = format!("the value of {} must be an absolute path without a line break", flag.name);
-            errors.push(ValidationError::new(format!("{spec}.args"), dir, remedy));
+            errors.push(ValidationError::new(format!("{spec}.args"), dir, remedy).tolerated());
         }
     }
     if let Some(url) = host.own_download_url() {
@@ -166,22 +173,14 @@ fn host(spec: &str, host: HostSpec<'_>) -> Vec<ValidationError> {
 }
 
 fn files(spec: &str, files: &[File], is_absolute: fn(&str) -> bool, errors: &mut Vec<ValidationError>) {
-    let mut paths = BTreeMap::new();
     for (index, file) in files.iter().enumerate() {
         let field = |name: &str| format!("{spec}.files[{index}].{name}");
         let path = file.path.as_deref().unwrap_or_default();
         if !is_absolute(path) {
-            errors.push(ValidationError::new(
-                field("path"),
-                path,
-                "must be an absolute path without a line break",
-            ));
-        } else if let Some(other) = paths.insert(path, index) {
-            errors.push(ValidationError::new(
-                field("path"),
-                path,
-                format!("is already used by {spec}.files[{other}]"),
-            ));
+            let error =
+                ValidationError::new(field("path"), path, "must be an absolute path without a line break");
+            // cloud-init takes a relative path to begin at the root directory.
+            errors.push(if path.is_empty() { error } else { error.tolerated() });
         }
         match (&file.content, &file.content_from) {
             (None, None) => {
@@ -212,6 +211,15 @@ fn files(spec: &str, files: &[File], is_absolute: fn(&str) -> bool, errors: &mut
             ));
         }
     }
+}
+
+fn repeated_paths<'a>(spec: &'a str, files: &'a [File]) -> impl Iterator<Item = ValidationError> + 'a {
+    let mut paths = BTreeMap::new();
+    files.iter().enumerate().filter_map(move |(index, file)| {
+        let path = file.path.as_deref().filter(|path| !path.is_empty())?;
+        let remedy = format!("is already used by {spec}.files[{}]", paths.insert(path, index)?);
+        Some(ValidationError::new(format!("{spec}.files[{index}].path"), path, remedy))
+    })
 }
 
 fn content_source(path: &str, source: &ContentSource, errors: &mut Vec<ValidationError>) {

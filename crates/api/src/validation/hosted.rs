@@ -70,7 +70,7 @@ impl Validate for HostedControlPlaneSpec {
                     format!("spec.k0sConfig.spec.network.{part}"),
                     "",
                     "cannot be changed, because running pods and Services keep their addresses; create a new cluster",
-                ));
+                ).tolerated());
             }
         }
         let versions = |spec: &Self| spec.wanted_version().and_then(text::numbers);
@@ -176,23 +176,28 @@ fn exposure(service: &ServiceSpec, type_: ServiceType, errors: &mut Vec<Validati
     }
     if type_ != ServiceType::LoadBalancer {
         let set = [
-            ("loadBalancerClass", service.load_balancer_class.is_some()),
+            (
+                "loadBalancerClass",
+                service.load_balancer_class.as_ref().is_some_and(|class| !class.is_empty()),
+            ),
             ("loadBalancerSourceRanges", !service.load_balancer_source_ranges.is_empty()),
         ];
         for (field, _) in set.iter().filter(|(_, set)| *set) {
-            errors.push(ValidationError::new(
-                format!("spec.service.{field}"),
-                "",
-                "requires type LoadBalancer",
-            ));
+            errors.push(
+                ValidationError::new(format!("spec.service.{field}"), "", "requires type LoadBalancer")
+                    .tolerated(),
+            );
         }
     }
     if type_ == ServiceType::ClusterIp && service.external_traffic_policy.is_some() {
-        errors.push(ValidationError::new(
-            "spec.service.externalTrafficPolicy",
-            "",
-            "requires type NodePort or LoadBalancer",
-        ));
+        errors.push(
+            ValidationError::new(
+                "spec.service.externalTrafficPolicy",
+                "",
+                "requires type NodePort or LoadBalancer",
+            )
+            .tolerated(),
+        );
     }
 }
 
@@ -235,11 +240,14 @@ fn certificates(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>
     let mut seen = BTreeSet::new();
     for (index, reference) in spec.certificate_refs.iter().enumerate() {
         if !seen.insert(reference.type_) {
-            errors.push(ValidationError::new(
-                format!("spec.certificateRefs[{index}].type"),
-                reference.type_.as_str(),
-                "is listed twice; remove one of the entries",
-            ));
+            errors.push(
+                ValidationError::new(
+                    format!("spec.certificateRefs[{index}].type"),
+                    reference.type_.as_str(),
+                    "is listed twice; remove one of the entries",
+                )
+                .tolerated(),
+            );
         }
     }
 }
@@ -257,11 +265,14 @@ fn volumes(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {
                 "is required, because the volume is mounted under this name",
             ));
         } else if is_own_volume(&volume.name) {
-            errors.push(ValidationError::new(
-                path,
-                &volume.name,
-                "is used by the control plane itself; choose another name",
-            ));
+            errors.push(
+                ValidationError::new(
+                    path,
+                    &volume.name,
+                    "is used by the control plane itself; choose another name",
+                )
+                .tolerated(),
+            );
         } else if let Some(other) = names.insert(volume.name.clone(), path.clone()) {
             errors.push(ValidationError::new(
                 path,
@@ -283,11 +294,14 @@ fn volumes(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {
             continue;
         }
         if OWN_MOUNTS.contains(&mount_path) || mount_path.is_empty() {
-            errors.push(ValidationError::new(
-                path,
-                &mount.path,
-                "is used by the control plane itself; choose another path",
-            ));
+            errors.push(
+                ValidationError::new(
+                    path,
+                    &mount.path,
+                    "is used by the control plane itself; choose another path",
+                )
+                .tolerated(),
+            );
             continue;
         }
         if let Some(other) = mounted.insert(mount_path.to_owned(), path.clone()) {
@@ -308,7 +322,7 @@ fn volumes(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {
                 format!(
                     "makes the volume name {name:?}, which the control plane uses itself; choose another path"
                 ),
-            ));
+            ).tolerated());
         } else if let Some(other) = names.insert(name.clone(), path.clone()) {
             errors.push(ValidationError::new(
                 path,
@@ -323,20 +337,26 @@ fn flags(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {
     for (index, flag) in spec.control_plane_flags.iter().enumerate() {
         let path = format!("spec.controlPlaneFlags[{index}]");
         if let Some(syntax) = text::first_shell_syntax(flag) {
-            errors.push(ValidationError::new(
-                path,
-                flag,
-                format!("has {syntax}; no shell interprets the flags, so such characters must be quoted"),
-            ));
+            errors.push(
+                ValidationError::new(
+                    path,
+                    flag,
+                    format!("has {syntax}; no shell interprets the flags, so such characters must be quoted"),
+                )
+                .tolerated(),
+            );
         } else if flag
             .split_whitespace()
             .any(|word| word == "--enable-worker" || word == "--enable-worker=true")
         {
-            errors.push(ValidationError::new(
-                path,
-                flag,
-                "--enable-worker is not possible for a control plane in a pod; remove it",
-            ));
+            errors.push(
+                ValidationError::new(
+                    path,
+                    flag,
+                    "--enable-worker is not possible for a control plane in a pod; remove it",
+                )
+                .tolerated(),
+            );
         }
     }
 }
@@ -349,11 +369,14 @@ fn config(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {
             Some(Value::String(found)) if found.is_empty() || found == wanted => {}
             Some(found) => {
                 let found = found.as_str().map_or_else(|| found.to_string(), ToOwned::to_owned);
-                errors.push(ValidationError::new(
-                    format!("spec.k0sConfig.{field}"),
-                    found,
-                    format!("must be {wanted} or absent"),
-                ));
+                errors.push(
+                    ValidationError::new(
+                        format!("spec.k0sConfig.{field}"),
+                        found,
+                        format!("must be {wanted} or absent"),
+                    )
+                    .tolerated(),
+                );
             }
         }
     }

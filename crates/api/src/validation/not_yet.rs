@@ -1,5 +1,6 @@
-//! Fields that are in the schema but have no effect yet. A value is an error, so that nobody relies on it. When a
-//! field gets its effect, its line here goes, and so does "Not supported yet" in its doc comment.
+//! Fields that are in the schema but have no effect yet. A value is an error, so that nobody relies on it. Admission
+//! only warns, because one refused object would stop the sync of a whole repository. When a field gets its effect, its line
+//! here goes, and so does "Not supported yet" in its doc comment.
 //!
 //! A value that asks for what happens anyway (`hibernate: false`, `monitoring.enabled: false`) is accepted.
 
@@ -19,7 +20,7 @@ use crate::{
 fn refuse<const N: usize>(fields: [(bool, &str, &str); N]) -> Vec<ValidationError> {
     let used = fields.into_iter().filter(|(used, _, _)| *used);
     used.map(|(_, path, instead)| {
-        ValidationError::new(path, "", format!("has no effect in this release yet; {instead}"))
+        ValidationError::new(path, "", format!("has no effect in this release yet; {instead}")).tolerated()
     })
     .collect()
 }
@@ -110,7 +111,11 @@ pub(super) fn host(spec: &str, host: HostSpec<'_>) -> Vec<ValidationError> {
         (
             host.provisioner_type() != ProvisionerType::CloudConfig,
             &format!("{spec}.provisioner.type"),
-            "use cloud-config",
+            if host.provisioner_type() == ProvisionerType::Ignition {
+                "use cloud-config instead of provisioner.ignition"
+            } else {
+                "use cloud-config"
+            },
         ),
         (host.platform() != Platform::Linux, &format!("{spec}.provisioner.platform"), "use linux"),
     ])

@@ -1,4 +1,4 @@
-//! K0sControlPlanes that are accepted and refused.
+//! K0sControlPlanes that are accepted, and their scaling.
 
 use kube::Client;
 use kube::api::{Patch, PatchParams};
@@ -27,23 +27,6 @@ pub fn good() -> impl Iterator<Item = (&'static str, Value)> {
             "taints": [{"key": "k", "effect": "NoSchedule", "propagation": "Always"}]}}}),
     ];
     all.into_iter().map(|fields| (KIND, spec(&fields)))
-}
-
-pub fn bad() -> impl Iterator<Item = (&'static str, Value, &'static str)> {
-    let single = json!({"args": ["--single"]});
-    let all = [
-        (json!({"replicas": 0}), "spec.replicas: Invalid value: 0: replicas must be at least 1"),
-        (json!({"replicas": 3, "k0sConfigSpec": single}), "replicas must be 1 with --single"),
-        (json!({"updateStrategy": "Recreate", "k0sConfigSpec": single}), "must be InPlace with --single"),
-        (json!({"version": null}), "version is required"),
-        (json!({"version": ""}), "version must look like"),
-        (json!({"version": "latest"}), "\"latest\": version must look like v1.34.1+k0s.0"),
-        (json!({"k0sConfigSpec": {"provisioner": {"platform": "windows"}}}), "must not be windows"),
-        (json!({"k0sConfigSpec": {"workingDir": "k0s"}}), "workingDir must be an absolute path"),
-        (json!({"machineTemplate": {}}), "machineTemplate.spec.infrastructureRef is required"),
-        (json!({"machineNaming": {"template": "fixed"}}), "template must contain {{ .random }}"),
-    ];
-    all.into_iter().map(|(fields, message)| (KIND, spec(&fields), message))
 }
 
 /// `kubectl scale` works, and does not get around the rules.

@@ -34,7 +34,7 @@ pub use plan::plan;
 /// The finalizer, as in the Go implementation.
 pub const FINALIZER: &str = "jointokenrequests.k0smotron.io/finalizer";
 /// Annotation: the namespace of the Cluster, if it is not that of the request (H-47).
-pub const NAMESPACE_ANNOTATION: &str = "k0smotron.io/cluster-ref-namespace";
+pub const NAMESPACE_ANNOTATION: &str = api::conversion::CLUSTER_NAMESPACE;
 
 /// Settings of this controller.
 #[derive(Clone, Debug)]

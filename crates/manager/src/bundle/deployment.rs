@@ -4,10 +4,11 @@
 use serde_json::{Value, json};
 
 use super::objects::selector;
-use super::{Bundle, NAMESPACE};
+use super::{Bundle, CERTIFICATE_DIR, NAMESPACE};
 
 pub(super) fn deployment(bundle: Bundle, image: &str) -> Value {
     let name = format!("k0smotron-controller-manager{}", bundle.suffix());
+    let of_cert_manager = format!("k0smotron-webhook-server-cert{}", bundle.suffix());
     json!({
         "apiVersion": "apps/v1",
         "kind": "Deployment",
@@ -29,7 +30,10 @@ pub(super) fn deployment(bundle: Bundle, image: &str) -> Value {
                     "tolerations": [{ "key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule" }],
                     "securityContext": { "runAsNonRoot": true, "seccompProfile": { "type": "RuntimeDefault" } },
                     "containers": [container(bundle, image)],
-                    "volumes": [{ "name": "tmp", "emptyDir": { "sizeLimit": "64Mi" } }],
+                    "volumes": [
+                        { "name": "tmp", "emptyDir": { "sizeLimit": "64Mi" } },
+                        { "name": "cert", "secret": { "secretName": of_cert_manager, "optional": true } },
+                    ],
                 },
             },
         },
@@ -48,6 +52,7 @@ fn container(bundle: Bundle, image: &str) -> Value {
             { "name": "POD_NAME", "valueFrom": { "fieldRef": { "fieldPath": "metadata.name" } } },
         ],
         "ports": [
+            { "name": "webhook-server", "containerPort": 9443, "protocol": "TCP" },
             { "name": "metrics", "containerPort": 8080, "protocol": "TCP" },
             { "name": "health", "containerPort": 8081, "protocol": "TCP" },
         ],
@@ -72,7 +77,10 @@ fn container(bundle: Bundle, image: &str) -> Value {
             "readOnlyRootFilesystem": true,
             "capabilities": { "drop": ["ALL"] },
         },
-        "volumeMounts": [{ "name": "tmp", "mountPath": "/tmp" }],
+        "volumeMounts": [
+            { "name": "tmp", "mountPath": "/tmp" },
+            { "name": "cert", "mountPath": CERTIFICATE_DIR, "readOnly": true },
+        ],
     })
 }
 
@@ -90,6 +98,7 @@ fn args(bundle: Bundle) -> Vec<String> {
         args.push(r#"--feature-gates=${K0SMOTRON_FEATURE_GATES:=""}"#.to_owned());
         args.push(r#"--watch-filter=${K0SMOTRON_WATCH_FILTER:=""}"#.to_owned());
         args.push("--log-level=${K0SMOTRON_LOG_LEVEL:=info}".to_owned());
+        args.push("--webhook-certs=${K0SMOTRON_WEBHOOK_CERTS:=self}".to_owned());
     }
     args
 }

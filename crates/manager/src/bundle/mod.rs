@@ -6,17 +6,21 @@
 mod deployment;
 mod objects;
 mod roles;
+mod webhooks;
 
 use anyhow::{Context, bail};
 use serde_json::Value;
 
 use api::crd;
-use api::kinds::{Component, KINDS, Kind};
+use api::kinds::KINDS;
+
+use crate::mode::Mode;
+
+pub use api::crd::NAMESPACE;
+pub(crate) use webhooks::{CERTIFICATE_DIR, WebhookNames};
 
 /// The image in unreleased bundles. It includes the registry, because clusterctl refuses an image without one.
 pub const PLACEHOLDER_IMAGE: &str = "docker.io/k0s/k0smotron:latest";
-/// The namespace of all bundles.
-pub const NAMESPACE: &str = "k0smotron";
 const PROVIDER_LABEL: (&str, &str) = ("cluster.x-k8s.io/provider", "k0sproject-k0smotron");
 
 /// A set of objects that are installed together.
@@ -46,11 +50,15 @@ impl Bundle {
 
     /// The value of `--enable-controller`.
     pub fn mode(self) -> &'static str {
+        self.runs().as_str()
+    }
+
+    fn runs(self) -> Mode {
         match self {
-            Self::Bootstrap => "bootstrap",
-            Self::ControlPlane => "control-plane",
-            Self::Infrastructure => "infrastructure",
-            Self::Standalone => "standalone",
+            Self::Bootstrap => Mode::Bootstrap,
+            Self::ControlPlane => Mode::ControlPlane,
+            Self::Infrastructure => Mode::Infrastructure,
+            Self::Standalone => Mode::Standalone,
         }
     }
 
@@ -66,27 +74,12 @@ impl Bundle {
 
     /// The suffix of the names of its objects.
     fn suffix(self) -> &'static str {
-        match self {
-            Self::Bootstrap => "-bootstrap",
-            Self::ControlPlane => "-control-plane",
-            Self::Infrastructure => "-infrastructure",
-            Self::Standalone => "",
-        }
+        self.runs().suffix()
     }
 
     /// Whether it is a provider, which clusterctl installs.
     fn is_provider(self) -> bool {
         self != Self::Standalone
-    }
-
-    /// Whether it contains the CRD of a kind.
-    fn contains(self, kind: &Kind) -> bool {
-        match self {
-            Self::Bootstrap => kind.component == Component::Bootstrap,
-            Self::ControlPlane => kind.component == Component::ControlPlane,
-            Self::Infrastructure => kind.component == Component::Infrastructure,
-            Self::Standalone => kind.standalone(),
-        }
     }
 }
 
@@ -111,12 +104,15 @@ pub fn yaml(bundle: Bundle, image: &str) -> anyhow::Result<String> {
 /// The objects of a bundle, in the order in which they are applied.
 pub fn objects(bundle: Bundle, image: &str) -> anyhow::Result<Vec<Value>> {
     let mut all = vec![objects::namespace(bundle)];
-    for kind in KINDS.iter().filter(|kind| bundle.contains(kind)) {
-        all.push(serde_json::to_value(crd::crd(kind)?).context("cannot serialise a CRD")?);
+    for kind in bundle.runs().kinds() {
+        let mut crd = serde_json::to_value(crd::crd(kind)?).context("cannot serialise a CRD")?;
+        webhooks::convert_by_own_service(&mut crd, bundle);
+        all.push(crd);
     }
     all.extend(roles::objects(bundle));
     all.extend(objects::rest(bundle));
     all.push(deployment::deployment(bundle, image));
+    all.extend(webhooks::objects(bundle));
     for object in &mut all {
         objects::label(object, bundle);
     }

@@ -3,7 +3,7 @@
 
 use serde_json::{Value, json};
 
-use super::{Bundle, NAMESPACE};
+use super::{Bundle, NAMESPACE, WebhookNames};
 
 const READ: &[&str] = &["get", "list", "watch"];
 const GET: &[&str] = &["get"];
@@ -100,6 +100,27 @@ pub(super) fn rules(bundle: Bundle) -> Vec<Rule> {
     [&[COMMON], own].concat().concat()
 }
 
+/// The rights for the CA bundles and for the migration of stored objects, limited to what the bundle has installed.
+fn for_versions(bundle: Bundle) -> Vec<Value> {
+    let crds: Vec<_> = bundle.runs().kinds().map(api::kinds::Kind::crd_name).collect();
+    let configuration = WebhookNames::of(bundle.runs()).validating;
+    let mut all = vec![
+        named(&("apiextensions.k8s.io", &["customresourcedefinitions"], &["get", "patch"]), &crds),
+        named(&("apiextensions.k8s.io", &["customresourcedefinitions/status"], PATCH), &crds),
+        named(
+            &(
+                "admissionregistration.k8s.io",
+                &["validatingwebhookconfigurations"],
+                &["list", "watch", "patch"],
+            ),
+            &[configuration],
+        ),
+    ];
+    let of_kind = |kind: &api::kinds::Kind| json!({ "apiGroups": [kind.group], "resources": [kind.plural], "verbs": ["get", "list", "patch"] });
+    all.extend(bundle.runs().kinds().map(of_kind));
+    all
+}
+
 /// ServiceAccount, roles and bindings.
 pub(super) fn objects(bundle: Bundle) -> Vec<Value> {
     let suffix = bundle.suffix();
@@ -114,6 +135,9 @@ pub(super) fn objects(bundle: Bundle) -> Vec<Value> {
             "metadata": { "name": leader, "namespace": NAMESPACE },
             "rules": [
                 rule(&("coordination.k8s.io", &["leases"], &["get", "list", "watch", "create", "update"])),
+                // The certificate of the webhooks. The right to create cannot be limited to a name.
+                named(&("", &["secrets"], &["list", "watch", "update"]), &[WebhookNames::of(bundle.runs()).secret]),
+                rule(&("", &["secrets"], CREATE)),
             ],
         }),
         json!({
@@ -125,7 +149,7 @@ pub(super) fn objects(bundle: Bundle) -> Vec<Value> {
         json!({
             "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole",
             "metadata": { "name": manager },
-            "rules": rules(bundle).iter().map(rule).collect::<Vec<_>>(),
+            "rules": rules(bundle).iter().map(rule).chain(for_versions(bundle)).collect::<Vec<_>>(),
         }),
         json!({
             "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding",
@@ -180,6 +204,12 @@ fn for_users() -> Vec<Value> {
 
 fn rule((group, resources, verbs): &Rule) -> Value {
     json!({ "apiGroups": [group], "resources": resources, "verbs": verbs })
+}
+
+fn named(what: &Rule, names: &[String]) -> Value {
+    let mut rule = rule(what);
+    rule["resourceNames"] = json!(names);
+    rule
 }
 
 #[cfg(test)]

@@ -9,9 +9,9 @@
 
 mod debug;
 mod permit;
-pub mod tls;
 
 use std::net::SocketAddr;
+use std::sync::Arc;
 
 use anyhow::Context as _;
 use axum::Router;
@@ -20,11 +20,13 @@ use axum::middleware;
 use axum::response::IntoResponse;
 use axum::routing::get;
 use reconcile::{Context, Metrics};
+use rustls::crypto::aws_lc_rs;
+use rustls::sign::{CertifiedKey, SingleCertAndKey};
 use tokio::net::TcpListener;
+use webhook::tls::{TlsListener, TlsOptions};
 
 use crate::log::Level;
 use permit::Permits;
-use tls::{TlsListener, TlsOptions};
 
 /// Where and how diagnostics are served.
 #[derive(Debug)]
@@ -47,13 +49,21 @@ pub async fn serve(context: &Context, options: Option<Options>, level: Level) ->
         tokio::spawn(async move { ended(axum::serve(listener, router).await) });
         return Ok(());
     }
-    let listener = TlsListener::new(listener, tls.config()?);
+    let listener = TlsListener::new(listener, tls.config(Arc::new(self_signed()?))?);
     let permits = Permits::new(context.client().clone());
     let router = router
         .merge(debug::router(context.metrics().clone(), level))
         .layer(middleware::from_fn_with_state(permits, permit::permitted));
     tokio::spawn(async move { ended(axum::serve(listener, router).await) });
     Ok(())
+}
+
+/// Clients need not verify this certificate: it is the server that authenticates them, by their token.
+fn self_signed() -> anyhow::Result<SingleCertAndKey> {
+    let made =
+        rcgen::generate_simple_self_signed(["localhost".to_owned()]).context("cannot make a certificate")?;
+    let key = made.signing_key.serialize_der().try_into().map_err(anyhow::Error::msg)?;
+    Ok(CertifiedKey::from_der(vec![made.cert.der().clone()], key, &aws_lc_rs::default_provider())?.into())
 }
 
 fn ended(result: std::io::Result<()>) {

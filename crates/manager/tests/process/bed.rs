@@ -57,10 +57,10 @@ impl Bed {
         self.install_all_but_crds(objects).await
     }
 
-    /// The Deployment is left out, because its pods would be another manager.
+    /// The Deployment is left out, because its pods would be another manager, and so are the webhooks that call them.
     async fn install_all_but_crds(&self, objects: &[Value]) -> Result<()> {
-        let rest =
-            |object: &&Value| object["kind"] != "CustomResourceDefinition" && object["kind"] != "Deployment";
+        let left_out = ["CustomResourceDefinition", "Deployment", "ValidatingWebhookConfiguration"];
+        let rest = |object: &&Value| !left_out.iter().any(|kind| object["kind"] == *kind);
         apply(&self.admin, &objects.iter().filter(rest).cloned().collect::<Vec<_>>()).await
     }
 
@@ -206,6 +206,8 @@ impl Manager {
             .args(args)
             .env("POD_NAME", name)
             .env("POD_NAMESPACE", NAMESPACE)
+            .env("K0SMOTRON_WEBHOOK_HOST", "127.0.0.1")
+            .env("K0SMOTRON_WEBHOOK_PORT", "0")
             .env_remove("KUBECONFIG")
             .stdin(Stdio::null())
             .stderr(File::create(&log)?)
@@ -302,7 +304,7 @@ pub struct Answer {
     pub body: String,
 }
 
-async fn ask(
+pub async fn ask(
     url: &str,
     token: Option<&str>,
     verb: &str,

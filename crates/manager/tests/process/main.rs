@@ -10,3 +10,4 @@ mod late_core;
 mod leadership;
 mod shutdown;
 mod standalone;
+mod versions;

@@ -10,16 +10,21 @@ use kube::discovery::{Scope, pinned_kind};
 use kube::{Api, ResourceExt};
 use manager::bundle::Bundle;
 use serde_json::{Value, json};
-use testbed::control_plane::ControlPlaneOptions;
+use testbed::control_plane::{ControlPlaneOptions, with_local_webhooks};
 
 use crate::bed::{Bed, account, eventually};
 
-/// Applies the file as `kubectl apply --server-side` does. Returns names and resource versions of the stored objects.
-async fn apply_file(bed: &Bed) -> Result<BTreeMap<String, String>> {
-    let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../clusterctl").join(Bundle::Standalone.file());
+fn file() -> Result<Vec<Value>> {
+    testbed::yaml::read(
+        &Path::new(env!("CARGO_MANIFEST_DIR")).join("../../clusterctl").join(Bundle::Standalone.file()),
+    )
+}
+
+/// Applies objects as `kubectl apply --server-side` does. Returns names and resource versions of the stored objects.
+async fn apply_all(bed: &Bed, objects: &[Value]) -> Result<BTreeMap<String, String>> {
     let mut stored = BTreeMap::new();
-    for object in testbed::yaml::read(&file)? {
-        let object: DynamicObject = serde_json::from_value(object)?;
+    for object in objects {
+        let object: DynamicObject = serde_json::from_value(object.clone())?;
         let types = object.types.clone().context("no kind")?;
         let kind = GroupVersionKind::try_from(&types)?;
         let (resource, capabilities): (ApiResource, _) = pinned_kind(&bed.admin, &kind).await?;
@@ -64,10 +69,10 @@ async fn exists(bed: &Bed, kind: (&str, &str, &str), name: &str) -> Result<bool>
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_standalone_file_is_accepted_and_a_second_apply_changes_nothing() -> Result<()> {
     let bed = Bed::bare(ControlPlaneOptions::default()).await?;
-    let first = apply_file(&bed).await?;
+    let first = apply_all(&bed, &file()?).await?;
     until_established(&bed).await?;
-    let settled = apply_file(&bed).await?;
-    let again = apply_file(&bed).await?;
+    let settled = apply_all(&bed, &file()?).await?;
+    let again = apply_all(&bed, &file()?).await?;
     assert_eq!(settled, again);
     // The API server adds conditions to the CRDs after the first apply; nothing else may change.
     let others = |all: &BTreeMap<String, String>| {
@@ -84,12 +89,15 @@ async fn p_14_the_rights_of_the_standalone_bundle_suffice_to_create_and_delete_a
 -> Result<()> {
     let options = ControlPlaneOptions { controller_manager: true, ..ControlPlaneOptions::default() };
     let bed = Bed::bare(options).await?;
-    apply_file(&bed).await?;
+    let reserved = testbed::Port::reserve()?;
+    let port = reserved.number();
+    apply_all(&bed, &with_local_webhooks(&file()?, port)).await?;
     until_established(&bed).await?;
     // The standalone manager must not use Cluster API, even if it is installed.
     bed.install_cluster_api().await?;
     let user = account(Bundle::Standalone);
-    let manager = bed.manager("alone", Bundle::Standalone, &["--leader-elect", "--insecure-diagnostics"])?;
+    let args = ["--leader-elect", "--insecure-diagnostics", &format!("--webhook-port={port}")];
+    let manager = bed.manager("alone", Bundle::Standalone, &args)?;
     manager.until_ready().await?;
 
     bed.namespace("alone").await?;

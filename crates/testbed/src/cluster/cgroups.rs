@@ -55,8 +55,8 @@ pub fn create() -> Result<()> {
 
 /// Gives these processes CPU time before the pods get any. Every controller and every test waits for the API server,
 /// which needs seconds for a request if it counts as one process among starting control planes.
-pub fn prefer(processes: &[&Process]) -> Result<()> {
-    processes.iter().try_for_each(|process| add("preferred", process.pid(), 100))
+pub fn prefer<'a>(mut processes: impl Iterator<Item = &'a Process>) -> Result<()> {
+    processes.try_for_each(|process| add("preferred", process.pid(), 100))
 }
 
 /// Gives this process, and those that it starts from now on, as much CPU time as all pods together.

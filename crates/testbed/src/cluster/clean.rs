@@ -41,12 +41,12 @@ pub fn clean(state: &Path) -> Result<()> {
         end_pods(&dir);
     }
     stop("kubelet", 5);
-    // The API server, etcd and remaining processes of pods are killed by their cgroup, while containerd still runs and
+    // The preferred programs and remaining processes of pods are killed by their cgroup, while containerd still runs and
     // notices it.
     attempt(cgroups::remove());
     end_shims(&dir);
     // A database of a test shuts down now that it has no clients.
-    for name in ["postgres", "kube-proxy", "containerd", "coredns"] {
+    for name in ["postgres", "containerd", "coredns"] {
         stop(name, 10);
     }
     for process in &mut processes {

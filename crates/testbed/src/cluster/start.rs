@@ -72,7 +72,9 @@ pub async fn start(options: ClusterOptions) -> Result<Cluster> {
     }
     node_ready(&client, || programs.iter().try_for_each(crate::process::Process::check)).await?;
     // With version 2, a cgroup has a weight only after the kubelet has enabled the controllers of its parent.
-    cgroups::prefer(&[&etcd, &apiserver])?;
+    let for_services =
+        programs.iter().filter(|it| ["kube-controller-manager", "kube-proxy"].contains(&it.name()));
+    cgroups::prefer(for_services.chain([&etcd, &apiserver]))?;
     log("the node is Ready");
     if options.keep.is_some() {
         fs::write(dir.join("kept"), "")?;

@@ -155,6 +155,16 @@ pub async fn install(cluster: &Cluster, providers: &[Provider]) -> Result<()> {
     Ok(())
 }
 
+/// Runs `clusterctl upgrade apply` to these versions of providers that are installed.
+pub fn upgrade(cluster: &Cluster, providers: &[Provider]) -> Result<()> {
+    let flag = |one: &Provider| {
+        format!("--{}={}:{}", one.kind.prefix().trim_end_matches('-'), one.name, one.version)
+    };
+    let flags: Vec<_> = providers.iter().map(flag).collect();
+    let args: Vec<_> = ["upgrade", "apply"].into_iter().chain(flags.iter().map(String::as_str)).collect();
+    Repository::write(cluster, providers)?.clusterctl(&args).map(drop)
+}
+
 /// Waits until the namespace is gone in which clusterctl has tested cert-manager. clusterctl does not wait for its
 /// deletion. If it runs again while the namespace is being deleted, it tries to use it, and fails.
 async fn test_namespace_is_gone(cluster: &Cluster) -> Result<()> {

@@ -15,7 +15,7 @@ use serde_json::Value;
 
 pub use audit::AuditEntry;
 pub(crate) use audit::read_audit_log;
-pub use objects::{apply, apply_crds};
+pub use objects::{apply, apply_crds, install_with_local_webhooks, with_local_webhooks, with_one_version};
 pub use reuse::Reusable;
 pub(crate) use start::{ready as wait_until_ready, write_audit_policy};
 

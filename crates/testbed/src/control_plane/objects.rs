@@ -8,7 +8,7 @@ use kube::api::{DynamicObject, Patch, PatchParams};
 use kube::core::{GroupVersionKind, TypeMeta};
 use kube::discovery::{Scope, pinned_kind};
 use kube::{Api, Client, ResourceExt as _};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 /// How long to wait until a CRD is established. On an idle computer that takes milliseconds.
 const TIMEOUT: Duration = Duration::from_mins(1);
@@ -38,8 +38,58 @@ pub async fn apply(client: &Client, objects: &[Value]) -> Result<()> {
     Ok(())
 }
 
-/// Applies those of the objects that are CRDs with server-side apply, and waits until clients can discover them.
+/// Applies those of the objects that are CRDs with server-side apply, and waits until clients can discover them. One that
+/// needs a webhook gets only its storage version, because the API server would try to convert its objects every second.
 pub async fn apply_crds(client: &Client, objects: &[Value]) -> Result<()> {
+    let is_stored = |version: &Value| version["storage"] == true;
+    let without_webhook = |crd: &Value| {
+        if crd["spec"]["conversion"]["strategy"] == "Webhook" {
+            with_one_version(crd, is_stored)
+        } else {
+            crd.clone()
+        }
+    };
+    apply_whole_crds(client, &objects.iter().map(without_webhook).collect::<Vec<_>>()).await
+}
+
+/// A CRD that serves and stores only the version that is chosen.
+pub fn with_one_version(crd: &Value, chosen: impl Fn(&Value) -> bool) -> Value {
+    let mut crd = crd.clone();
+    if let Some(versions) = crd["spec"]["versions"].as_array_mut() {
+        versions.retain(chosen);
+    }
+    crd["spec"]["versions"][0]["storage"] = true.into();
+    crd["spec"]["conversion"] = json!({"strategy": "None"});
+    crd
+}
+
+/// Applies a bundle without its Deployment, for a manager that serves its webhooks at this port of the loopback interface.
+pub async fn install_with_local_webhooks(client: &Client, bundle: &[Value], port: u16) -> Result<()> {
+    let (crds, others): (Vec<_>, Vec<_>) = with_local_webhooks(bundle, port)
+        .into_iter()
+        .partition(|object| object["kind"] == "CustomResourceDefinition");
+    apply_whole_crds(client, &crds).await?;
+    apply(client, &others).await
+}
+
+/// The objects that [`install_with_local_webhooks`] applies. Names and certificates work as with a pod.
+pub fn with_local_webhooks(bundle: &[Value], port: u16) -> Vec<Value> {
+    let mut all: Vec<_> = bundle.iter().filter(|object| object["kind"] != "Deployment").cloned().collect();
+    for object in &mut all {
+        if object["kind"] == "Service" && object["spec"]["ports"][0]["port"] == 443 {
+            object["spec"] = json!({"type": "ExternalName", "externalName": "localhost"});
+        }
+        if let Some(service) = object.pointer_mut("/spec/conversion/webhook/clientConfig/service") {
+            service["port"] = port.into();
+        }
+        for webhook in object.get_mut("webhooks").and_then(Value::as_array_mut).into_iter().flatten() {
+            webhook["clientConfig"]["service"]["port"] = port.into();
+        }
+    }
+    all
+}
+
+async fn apply_whole_crds(client: &Client, objects: &[Value]) -> Result<()> {
     let api: Api<CustomResourceDefinition> = Api::all(client.clone());
     let params = PatchParams::apply("testbed").force();
     let mut crds = Vec::new();

@@ -66,6 +66,18 @@ impl OnMachines<'_> {
         Ok(())
     }
 
+    pub(super) async fn manifests_in_v1beta2_replace_no_machine(&self) -> Result<()> {
+        let mut objects = customize(self.pool.cluster(&self.run.bed, &self.demo)?);
+        objects.truncate(objects.len() - self.spare.len());
+        let created = self.created_machines()?;
+        self.demo.apply_objects(&self.run.bed, &objects)?;
+        self.until_controllers(3).await?;
+        self.until_worker().await?;
+        ensure!(self.created_machines()? == created, "a Machine was created");
+        self.log("the manifests have changed from v1beta1 to v1beta2, and no Machine was replaced");
+        Ok(())
+    }
+
     /// The pods tolerate no taint of controllers.
     pub(super) async fn pods_run_on_all_nodes(&self) -> Result<()> {
         let labels = json!({"app": "everywhere"});

@@ -82,7 +82,7 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         }
         _ => {
             bail!(
-                "K0SMOTRON_SCENARIO={name}: use hosted, machines, operation, faults, any of {}, or unset it",
+                "K0SMOTRON_SCENARIO={name}: use hosted, machines, operation, faults, upgrade, any of {}, or unset it",
                 LONG.join(", ")
             )
         }
@@ -123,7 +123,11 @@ impl<'a> OnMachines<'a> {
         let hosts = if testbed::is_long_run() { 6 } else { 4 };
         let pool = Self::pool(run, hosts, configuration::JOIN_PORT).await?;
         pool.import_images(&run.bed.k0s).await?;
-        let this = Self::apply(run, pool, configuration::customize)?;
+        let this = Self::apply(run, pool, |objects| {
+            let mut objects = configuration::customize(objects);
+            objects.iter_mut().for_each(crate::versions::in_v1beta1);
+            objects
+        })?;
         this.explain_failure(Box::pin(this.first_steps())).await?;
         Ok(this)
     }
@@ -185,6 +189,7 @@ impl<'a> OnMachines<'a> {
         self.until_worker().await?;
         self.the_configuration_has_reached_the_hosts().await?;
         self.pods_run_on_all_nodes().await?;
+        self.manifests_in_v1beta2_replace_no_machine().await?;
         let controllers = self.controllers().await?;
         self.a_controller_without_its_etcd_data_does_not_start(&controllers[0]).await?;
         if testbed::is_long_run() {

@@ -1,6 +1,7 @@
 //! A cluster from a ClusterClass.
 
 use anyhow::{Context, Result, ensure};
+use api::kinds::Version;
 use e2e::demo::condition;
 use e2e::k0s::K0s;
 use serde_json::{Value, json};
@@ -9,14 +10,15 @@ use super::downloads::Downloads;
 use super::state::name;
 use super::updates::LONGEST_GAP;
 use super::{NAME, OnMachines};
-use crate::support::{CAPI_CLUSTER, MACHINE, TestRun, answer};
+use crate::support::{CAPI_CLUSTER, CONTROL_PLANE, MACHINE, TestRun, answer};
 
 /// `run` has the older k0s.
 pub async fn a_cluster_class_creates_scales_and_upgrades_a_cluster(run: &TestRun, next: &K0s) -> Result<()> {
     let first = &run.bed.k0s;
     let pool = OnMachines::pool_with_images(run, 5, &[first, next]).await?;
     let downloads = Downloads::of(run, &pool, &[first, next]).await?;
-    let this = OnMachines::apply(run, pool, |objects| with_class(objects, &downloads, &notation(first)))?;
+    let class = |objects, version| with_class(objects, &downloads, &notation(first), version);
+    let this = OnMachines::apply(run, pool, |objects| class(objects, Version::V1Beta1))?;
     let steps = async {
         run.apply(&this.spare).await?;
         this.until_controllers(1).await?;
@@ -32,6 +34,9 @@ pub async fn a_cluster_class_creates_scales_and_upgrades_a_cluster(run: &TestRun
             );
         }
         this.log("a ClusterClass has created a cluster, and its topology has scaled it");
+        let mut in_v1beta2 = class(this.pool.cluster(&run.bed, &this.demo)?, Version::V1Beta2);
+        in_v1beta2.retain(|one| name(one) == "class");
+        this.moves_on_to(&in_v1beta2).await?;
         if notation(first) == notation(next) {
             this.log("set K0S_BINARY_OLD to test an upgrade");
         } else {
@@ -53,7 +58,7 @@ fn notation(k0s: &K0s) -> String {
 }
 
 /// Turns the objects of the shipped template into a class, and a Cluster with one controller and one worker.
-fn with_class(mut objects: Vec<Value>, downloads: &Downloads, version: &str) -> Vec<Value> {
+fn with_class(mut objects: Vec<Value>, downloads: &Downloads, version: &str, api: Version) -> Vec<Value> {
     let find = |kind: &str| objects.iter().find(|one| one["kind"] == kind).unwrap().clone();
     let (mut control_plane, mut worker) = (find("K0sControlPlane"), find("K0sWorkerConfigTemplate"));
     let mut config = control_plane["spec"]["k0sConfigSpec"].take();
@@ -70,6 +75,9 @@ fn with_class(mut objects: Vec<Value>, downloads: &Downloads, version: &str) -> 
     let mut templates = [of(find("RemoteCluster")), of(control_plane), find("RemoteMachineTemplate"), worker];
     let [endpoint, control_plane, hosts, worker] = templates.each_mut().map(|template| {
         template["metadata"]["name"] = json!("class");
+        if api == Version::V1Beta1 {
+            crate::versions::in_v1beta1(template);
+        }
         json!({"templateRef": {"apiVersion": template["apiVersion"], "kind": template["kind"], "name": "class"}})
     });
     let mut cluster = find("Cluster");
@@ -100,6 +108,19 @@ fn with_class(mut objects: Vec<Value>, downloads: &Downloads, version: &str) -> 
 impl OnMachines<'_> {
     async fn edit_topology(&self, topology: Value) -> Result<()> {
         self.run.patch(CAPI_CLUSTER, NAME, json!({"spec": {"topology": topology}})).await
+    }
+
+    async fn moves_on_to(&self, class: &[Value]) -> Result<()> {
+        let created = self.created_machines()?;
+        self.demo.apply_objects(&self.run.bed, class)?;
+        let is_moved = |it: &Value| it["spec"]["machineTemplate"]["infrastructureRef"].is_null();
+        self.run.until(CONTROL_PLANE, NAME, "Cluster API has written it in v1beta2", is_moved).await?;
+        self.run.until_true(CAPI_CLUSTER, NAME, "TopologyReconciled").await?;
+        self.until_controllers(3).await?;
+        self.until_worker().await?;
+        ensure!(self.created_machines()? == created, "a Machine was created");
+        self.log("the ClusterClass has changed from v1beta1 to v1beta2, and no Machine was replaced");
+        Ok(())
     }
 
     async fn is_upgraded(&self, next: &K0s) -> Result<()> {

@@ -132,7 +132,11 @@ impl KillLoop {
                 let health = free_address()?;
                 let mut process = Program::new("killed-manager", &manager, Lifetime::ThisProcess)
                     .args(&args)
-                    .args(["--diagnostics-address=0", &format!("--health-probe-bind-address={health}")])
+                    .args([
+                        "--webhook-port=0",
+                        "--diagnostics-address=0",
+                        &format!("--health-probe-bind-address={health}"),
+                    ])
                     .env("KUBECONFIG", &kubeconfig)
                     .env("POD_NAMESPACE", NAMESPACE)
                     .start(&dir)?;

@@ -56,7 +56,7 @@ impl TestRun {
         let state = std::env::var_os("K0SMOTRON_TESTBED")
             .map_or_else(|| std::env::temp_dir().join("k0smotron-whole"), Into::into);
         let options = BedOptions { state, keep: None, version: k0s::VERSION.into() };
-        let bed = Bed::up(options, &progress).await?;
+        let bed = Bed::up_after(options, &progress, crate::versions::store_objects_as_v1beta1).await?;
         bed.cluster.share_cpu_with_this_process()?;
         let client = bed.cluster.client().await?;
         Ok(Self { kubeconfig: bed.cluster.kubeconfig(), bed, client, progress, namespace: "default".into() })

@@ -28,7 +28,7 @@ pub fn service(wanted: &Wanted<'_>) -> DynamicObject {
         "type": type_,
         "selector": wanted.origin.control_plane_selector(),
         "ports": [port("api", wanted.spec.api_port()), port("konnectivity", wanted.spec.konnectivity_port())],
-        "loadBalancerClass": spec.load_balancer_class.filter(|_| balanced),
+        "loadBalancerClass": spec.load_balancer_class.filter(|class| balanced && !class.is_empty()),
         "loadBalancerSourceRanges": some(&spec.load_balancer_source_ranges).filter(|_| balanced),
         "externalTrafficPolicy": spec.external_traffic_policy.filter(|_| outside),
         "ipFamilyPolicy": spec.ip_family_policy,

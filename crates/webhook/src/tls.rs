@@ -1,22 +1,26 @@
-//! TLS of the diagnostics server: versions and cipher suites by their names in Go, a self-signed certificate, and a
-//! listener.
+//! TLS of the servers of a manager: versions and cipher suites by their names in Go, and a listener.
 
-use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
 use axum::serve::Listener;
+use nix::sys::socket::setsockopt;
+use nix::sys::socket::sockopt::TcpUserTimeout;
 use rustls::crypto::{CryptoProvider, aws_lc_rs};
-use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::server::ResolvesServerCert;
 use rustls::{ServerConfig, SupportedProtocolVersion, version};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::mpsc;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::server::TlsStream;
 
+use crate::peers::{Peer, Peers};
+
 /// A connection whose handshake takes longer is closed.
 const HANDSHAKE: Duration = Duration::from_secs(5);
+/// A connection is closed if its client reads nothing of an answer for this long.
+const UNREAD_MILLIS: u32 = 30_000;
 /// Connections that may wait for the server after their handshake.
 const WAITING: usize = 16;
 
@@ -107,14 +111,8 @@ pub struct TlsOptions {
 }
 
 impl TlsOptions {
-    /// The configuration of a server with a new self-signed certificate. Clients need not verify it: it is the server
-    /// that authenticates them, by their token.
-    pub(super) fn config(&self) -> anyhow::Result<Arc<ServerConfig>> {
-        let certificate = rcgen::generate_simple_self_signed(["localhost".to_owned()])
-            .context("cannot make a certificate")?;
-        let key =
-            PrivateKeyDer::try_from(certificate.signing_key.serialize_der()).map_err(anyhow::Error::msg)?;
-        let chain = vec![CertificateDer::from(certificate.cert.der().to_vec())];
+    /// The configuration of a server. It asks `certificate` at each handshake, so that may change.
+    pub fn config(&self, certificate: Arc<dyn ResolvesServerCert>) -> anyhow::Result<Arc<ServerConfig>> {
         let mut provider: CryptoProvider = aws_lc_rs::default_provider();
         provider.cipher_suites.retain(|suite| self.suites.offer(suite));
         let versions: &[&SupportedProtocolVersion] = match self.min_version {
@@ -125,26 +123,29 @@ impl TlsOptions {
             .with_protocol_versions(versions)
             .context("no cipher suite is left for these versions of TLS")?
             .with_no_client_auth()
-            .with_single_cert(chain, key);
-        Ok(Arc::new(config.context("cannot use our own certificate")?))
+            .with_cert_resolver(certificate);
+        Ok(Arc::new(config))
     }
 }
 
 /// Accepts connections whose handshake is complete, so that a slow client delays no other.
-pub(super) struct TlsListener {
-    ready: mpsc::Receiver<(TlsStream<TcpStream>, SocketAddr)>,
-    address: std::io::Result<SocketAddr>,
+pub struct TlsListener {
+    ready: mpsc::Receiver<(TlsStream<TcpStream>, Peer)>,
 }
 
 impl TlsListener {
-    pub(super) fn new(mut listener: TcpListener, config: Arc<ServerConfig>) -> Self {
-        let address = listener.local_addr();
+    /// Accepts from `listener` until this is dropped.
+    pub fn new(mut listener: TcpListener, config: Arc<ServerConfig>) -> Self {
         let (sender, ready) = mpsc::channel(WAITING);
-        let acceptor = TlsAcceptor::from(config);
+        let (acceptor, mut peers) = (TlsAcceptor::from(config), Peers::new());
         tokio::spawn(async move {
             while !sender.is_closed() {
                 // This waits and retries if the process has too many open files.
-                let (stream, peer) = Listener::accept(&mut listener).await;
+                let (stream, address) = Listener::accept(&mut listener).await;
+                let Some(peer) = peers.admit(address.ip()) else { continue };
+                // Otherwise the end of an answer may wait 40 ms for an acknowledgement. It fails if the client is gone.
+                let _ = stream.set_nodelay(true);
+                let _ = setsockopt(&stream, TcpUserTimeout, &UNREAD_MILLIS);
                 let (acceptor, sender) = (acceptor.clone(), sender.clone());
                 tokio::spawn(async move {
                     if let Ok(Ok(stream)) = tokio::time::timeout(HANDSHAKE, acceptor.accept(stream)).await {
@@ -154,13 +155,13 @@ impl TlsListener {
                 });
             }
         });
-        Self { ready, address }
+        Self { ready }
     }
 }
 
 impl Listener for TlsListener {
     type Io = TlsStream<TcpStream>;
-    type Addr = SocketAddr;
+    type Addr = Peer;
 
     async fn accept(&mut self) -> (Self::Io, Self::Addr) {
         match self.ready.recv().await {
@@ -169,8 +170,8 @@ impl Listener for TlsListener {
         }
     }
 
-    fn local_addr(&self) -> std::io::Result<SocketAddr> {
-        self.address.as_ref().copied().map_err(|error| std::io::Error::from(error.kind()))
+    fn local_addr(&self) -> std::io::Result<Peer> {
+        Err(std::io::ErrorKind::Unsupported.into())
     }
 }
 

@@ -1,4 +1,4 @@
-//! Objects that must be refused, and a part of the message.
+//! Objects that the schemas refuse, and a part of the message.
 
 use serde_json::{Value, json};
 
@@ -193,4 +193,32 @@ pub fn objects() -> Vec<(&'static str, Value, &'static str)> {
         all.push((kind, spec, message));
     }
     all
+}
+
+/// A valid spec of a K0sControlPlane in which these fields are replaced.
+pub fn control_plane(fields: &Value) -> Value {
+    let template = json!({"apiVersion": "infrastructure.cluster.x-k8s.io/v1beta1", "kind": "RemoteMachineTemplate", "name": "t"});
+    let mut spec = json!({"version": "v1.36.3+k0s.0", "k0sConfigSpec": {}, "machineTemplate": {"infrastructureRef": template}});
+    spec.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
+    spec
+}
+
+pub fn control_planes() -> impl Iterator<Item = (&'static str, Value, &'static str)> {
+    let single = json!({"args": ["--single"]});
+    let all = [
+        (json!({"replicas": 0}), "spec.replicas: Invalid value: 0: replicas must be at least 1"),
+        (json!({"replicas": 3, "k0sConfigSpec": single}), "replicas must be 1 with --single"),
+        (
+            json!({"updateStrategy": "Recreate", "k0sConfigSpec": single}),
+            "UpdateStrategy Recreate strategy is not allowed when the cluster is running in single mode",
+        ),
+        (json!({"version": null}), "version is required"),
+        (json!({"version": ""}), "version must look like"),
+        (json!({"version": "latest"}), "\"latest\": version must look like v1.34.1+k0s.0"),
+        (json!({"k0sConfigSpec": {"provisioner": {"platform": "windows"}}}), "must not be windows"),
+        (json!({"k0sConfigSpec": {"workingDir": "k0s"}}), "workingDir must be an absolute path"),
+        (json!({"machineTemplate": {}}), "machineTemplate.spec.infrastructureRef is required"),
+        (json!({"machineNaming": {"template": "fixed"}}), "template must contain {{ .random }}"),
+    ];
+    all.into_iter().map(|(fields, message)| ("K0sControlPlane", control_plane(&fields), message))
 }

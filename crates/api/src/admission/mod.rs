@@ -1,0 +1,134 @@
+//! What admission says about an object (P-12). It knows the same errors as the controllers, and nothing but the request.
+//!
+//! Promises: only what has never worked or would lose data is refused, and only if the former object did not have the same
+//! error. A change that leaves the spec as it is passes. What cannot be judged passes with a warning.
+
+mod rules;
+mod size;
+
+use cluster_api::{Validate, ValidationError};
+use serde::Deserialize;
+use serde::de::DeserializeOwned;
+use serde_json::value::RawValue;
+
+use crate::conversion::with_names_of;
+use crate::kinds::{Kind, Version};
+use crate::{HostedCluster, K0sControlPlane, K0sWorkerConfig, K0smotronControlPlane, RemoteMachineTemplate};
+use size::Size;
+
+/// Nobody reads more refusals or warnings.
+const MOST_TEXTS: usize = 20;
+
+/// The answer to a request.
+#[derive(Debug, Default, PartialEq, Eq)]
+pub struct Verdict {
+    /// Why it is refused. It passes if there is none.
+    pub refusals: Vec<ValidationError>,
+    /// What the user should know in any case.
+    pub warnings: Vec<String>,
+}
+
+/// A kind for which the API server asks.
+#[derive(Clone, Copy, Debug)]
+pub struct Entry {
+    /// The name of the kind.
+    pub kind: &'static str,
+    /// The name of its webhook.
+    pub name: &'static str,
+    judge: fn(&str, Option<&str>) -> serde_json::Result<Verdict>,
+}
+
+/// The other kinds have only the rules of their schema, and those of their controllers.
+pub const ENTRIES: [Entry; 5] = [
+    entry::<K0sWorkerConfig>("K0sWorkerConfig", "validate-k0sworkerconfig-v1beta2.k0smotron.io"),
+    entry::<K0sControlPlane>("K0sControlPlane", "validate-k0scontrolplane-v1beta2.k0smotron.io"),
+    entry::<K0smotronControlPlane>(
+        "K0smotronControlPlane",
+        "validate-k0smotroncontrolplane-v1beta2.k0smotron.io",
+    ),
+    entry::<HostedCluster>("Cluster", "validate-k0smotron-cluster-v1beta2.k0smotron.io"),
+    entry::<RemoteMachineTemplate>(
+        "RemoteMachineTemplate",
+        "validate-remotemachinetemplate-v1beta2.k0smotron.io",
+    ),
+];
+
+const fn entry<K: Admitted>(kind: &'static str, name: &'static str) -> Entry {
+    Entry { kind, name, judge: judge::<K> }
+}
+
+/// What only admission says about a kind.
+trait Admitted: Validate + DeserializeOwned {
+    /// What is allowed but unwise.
+    fn advice(&self) -> Vec<String>;
+
+    /// What the controller finds out by comparing the spec with what exists, as far as the former object tells that.
+    fn refused_change(&self, _former: &Self) -> Option<ValidationError> {
+        None
+    }
+}
+
+impl Entry {
+    /// The path of its webhook.
+    pub fn path(&self) -> String {
+        let group = Kind::named(self.kind).map_or("", |kind| kind.group);
+        format!("/validate-{}-v1beta2-{}", group.replace('.', "-"), self.kind.to_lowercase())
+    }
+
+    /// Both objects are in v1beta2. The texts have the names of the version in which the user wrote.
+    pub fn review(&self, object: &RawValue, former: Option<&RawValue>, written_in: Version) -> Verdict {
+        let mut verdict = self.in_v1beta2(object.get(), former.map(RawValue::get));
+        let Some(kind) = Kind::named(self.kind) else { return verdict };
+        verdict.refusals.truncate(MOST_TEXTS);
+        verdict.warnings.truncate(MOST_TEXTS);
+        let errors = verdict.refusals.iter_mut().flat_map(|error| [&mut error.path, &mut error.remedy]);
+        for text in errors.chain(&mut verdict.warnings) {
+            *text = with_names_of(written_in, kind, text);
+        }
+        verdict
+    }
+
+    fn in_v1beta2(&self, object: &str, former: Option<&str>) -> Verdict {
+        let spec = spec_of(object);
+        if former.is_some_and(|former| spec_of(former) == spec) {
+            return Verdict::default();
+        }
+        let unchecked = |why: &str| Verdict {
+            warnings: vec![format!(
+                "k0smotron has not checked this object, because {why}; see its conditions"
+            )],
+            ..Verdict::default()
+        };
+        let was_too_deep = former.is_some_and(|former| Size::of(spec_of(former)).error().is_some());
+        if let Some(error) = Size::of(spec).error().filter(|_| !was_too_deep) {
+            return Verdict { refusals: vec![error], ..Verdict::default() };
+        }
+        if [Some(object), former].into_iter().flatten().any(|text| Size::of(text).is_too_large_to_decode()) {
+            return unchecked("it is too large");
+        }
+        (self.judge)(object, former)
+            .unwrap_or_else(|error| unchecked(&format!("it cannot be read ({error})")))
+    }
+}
+
+/// The API server writes equal specs as equal texts.
+fn spec_of(object: &str) -> &str {
+    #[derive(Deserialize)]
+    struct WithSpec<'a> {
+        #[serde(borrow)]
+        spec: &'a RawValue,
+    }
+    serde_json::from_str::<WithSpec>(object).map_or("", |object| object.spec.get())
+}
+
+fn judge<K: Admitted>(object: &str, former: Option<&str>) -> serde_json::Result<Verdict> {
+    let object: K = serde_json::from_str(object)?;
+    let former: Option<K> = former.map(serde_json::from_str).transpose()?;
+    let errors = match &former {
+        Some(former) => object.new_errors(former).into_iter().chain(object.refused_change(former)).collect(),
+        None => object.errors(),
+    };
+    let (tolerated, refusals): (Vec<_>, _) = errors.into_iter().partition(|error| error.tolerated);
+    let held_back = tolerated.iter().map(|error| format!("{error}; otherwise this spec is not followed"));
+    Ok(Verdict { refusals, warnings: held_back.chain(object.advice()).collect() })
+}

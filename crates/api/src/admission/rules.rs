@@ -1,0 +1,110 @@
+//! Warnings, and the rules about changes that a controller does not get from [`Validate`].
+
+use cluster_api::{Validate, ValidationError};
+use k0s::{UpgradeBlocked, UpgradeFacts, Version};
+
+use super::Admitted;
+use crate::defaults::{KineSource, PersistenceType};
+use crate::hosted::{HostedControlPlaneSpec, StorageType};
+use crate::records::ALLOW_DOWNGRADE;
+use crate::{HostedCluster, K0sControlPlane, K0sWorkerConfig, K0smotronControlPlane, RemoteMachineTemplate};
+
+impl Admitted for HostedCluster {
+    fn advice(&self) -> Vec<String> {
+        hosted(&self.spec)
+    }
+}
+
+impl Admitted for K0smotronControlPlane {
+    fn advice(&self) -> Vec<String> {
+        hosted(&self.spec)
+    }
+}
+
+fn hosted(spec: &HostedControlPlaneSpec) -> Vec<String> {
+    let mut all = Vec::from_iter(without_suffix(spec.wanted_version(), '-'));
+    match spec.kine_source() {
+        _ if spec.storage_type() != StorageType::Kine => {}
+        KineSource::Inline(_) => all.push(
+            "spec.storage.kine.dataSourceURL: everybody who may read this object can read the password; use \
+             storage.kine.dataSourceSecretName"
+                .to_owned(),
+        ),
+        KineSource::Sqlite if spec.persistence_type() == PersistenceType::EmptyDir => all.push(
+            "spec.persistence.type: sqlite on an emptyDir loses all data of the cluster when its pod is replaced; use pvc"
+                .to_owned(),
+        ),
+        _ => {}
+    }
+    all
+}
+
+/// The text is that of the Go implementation, which tests of users look for.
+fn without_suffix(version: Option<&str>, separator: char) -> Option<String> {
+    let version = version.filter(|text| !text.contains("k0s") && text.parse::<Version>().is_ok())?;
+    Some(format!(
+        "The specified version '{version}' requires a k0s suffix (k0s.<number>). Using '{version}{separator}k0s.0' instead."
+    ))
+}
+
+impl Admitted for K0sWorkerConfig {
+    fn advice(&self) -> Vec<String> {
+        let version = self.spec.version.as_deref().filter(|version| version.contains("-k0s."));
+        let advice = |version: &str| {
+            ValidationError::new(
+                "spec.version",
+                version,
+                format!("is read as {}", version.replace("-k0s.", "+k0s.")),
+            )
+        };
+        version.map(advice).iter().map(ToString::to_string).collect()
+    }
+}
+
+impl Admitted for K0sControlPlane {
+    fn advice(&self) -> Vec<String> {
+        let spec = &self.spec;
+        let url = spec.k0s_config_spec.host().own_download_url();
+        let from_registry = url.filter(|url| url.starts_with("oci://") && spec.updates_in_place()).map(|url| {
+            let remedy = "an update in place cannot download from a registry; set spec.updateStrategy to Recreate before \
+                          you change the version";
+            ValidationError::new("spec.k0sConfigSpec.downloadURL", url, remedy)
+        });
+        let others = [spec.warning(), from_registry].into_iter().flatten().map(|advice| advice.to_string());
+        without_suffix(spec.wanted_version(), '+').into_iter().chain(others).collect()
+    }
+
+    /// A version is refused only if it can follow neither the former one nor the one that runs, so that a user can take
+    /// back a change that has had no effect.
+    fn refused_change(&self, former: &Self) -> Option<ValidationError> {
+        let target = self.spec.k0s_version()?;
+        let allowed =
+            self.metadata.annotations.as_ref().and_then(|all| all.get(ALLOW_DOWNGRADE)?.parse().ok());
+        let blocked = |from: Version| {
+            let (running, allow_downgrade) = (&[from], allowed.as_ref());
+            let facts =
+                UpgradeFacts { running, served: running, target: &target, allow_downgrade, kubelets: &[] };
+            k0s::judge_upgrade(&facts).err()
+        };
+        blocked(former.spec.k0s_version()?)?;
+        let remedy = match blocked(former.status.as_ref()?.version.as_deref()?.parse().ok()?)? {
+            UpgradeBlocked::VersionSkip { from, to } if from < to => format!(
+                "upgrading more than one minor version at a time is not allowed by the Kubernetes skew policy; the \
+                 cluster runs {from}"
+            ),
+            other => other.to_string(),
+        };
+        Some(ValidationError::new("spec.version", self.spec.wanted_version()?, remedy))
+    }
+}
+
+/// A template has no effect by itself, so nothing in it is refused.
+impl cluster_api::WithoutRules for RemoteMachineTemplate {}
+
+impl Admitted for RemoteMachineTemplate {
+    fn advice(&self) -> Vec<String> {
+        let spec = serde_json::to_value(&self.spec.template.spec).and_then(serde_json::from_value);
+        let errors = spec.map(|spec: crate::RemoteMachineSpec| spec.errors()).unwrap_or_default();
+        errors.iter().map(|error| format!("spec.template.{error}")).collect()
+    }
+}

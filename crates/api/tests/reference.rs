@@ -1,0 +1,110 @@
+//! The pages in `docs/reference/` are up to date with the types. Run with `UPDATE_CRDS=1` to write them.
+
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot continue has failed")]
+
+use std::fmt::Write as _;
+use std::path::Path;
+
+use api::conversion::with_names_of;
+use api::crd::{KUBERNETES_TYPE, schema};
+use api::kinds::{KINDS, Kind, Version};
+use serde_json::Value;
+
+mod released;
+
+const GENERATED: &str =
+    "<!-- Generated from crates/api; do not edit. UPDATE_CRDS=1 cargo test -p api --test reference -->";
+
+/// The fields below `spec` and `status`, without those of types of Kubernetes.
+fn fields(schema: &Value, path: &str, all: &mut Vec<(String, Value)>) {
+    for (path, field) in released::children(schema, path) {
+        if path.starts_with("spec.") || path.starts_with("status.") {
+            all.extend((!path.ends_with([']', '}'])).then(|| (path.clone(), field.clone())));
+        }
+        if field.get(KUBERNETES_TYPE).is_none() {
+            fields(field, &path, all);
+        }
+    }
+}
+
+fn type_of(schema: &Value) -> String {
+    let values = schema["enum"].as_array().into_iter().flatten().filter_map(Value::as_str);
+    let values: Vec<_> = values.map(|value| format!("`{value}`")).collect();
+    match schema[KUBERNETES_TYPE].as_str().or(schema["type"].as_str()) {
+        _ if !values.is_empty() => values.join(", "),
+        _ if schema["additionalProperties"].is_object() => {
+            format!("map of {}", type_of(&schema["additionalProperties"]))
+        }
+        Some("array") => format!("list of {}", type_of(&schema["items"])),
+        Some(other) => other.to_owned(),
+        None => "integer or string".to_owned(),
+    }
+}
+
+fn page(kind: &Kind) -> String {
+    let of = |version| {
+        let mut all = Vec::new();
+        fields(&schema(kind, version), "", &mut all);
+        all
+    };
+    let (current, mut former) = (of(Version::V1Beta2), of(Version::V1Beta1));
+    let (released, released_former) =
+        (released::fields(kind, Version::V1Beta2), released::fields(kind, Version::V1Beta1));
+    let mut text = format!(
+        "{GENERATED}\n\n# {}\n\n`{}`. {}\n\n| field | type | default | meaning | in v1beta1 | since |\n|---|---|---|---|---|---|\n",
+        kind.kind,
+        kind.api_version(Version::V1Beta2),
+        kind.description
+    );
+    let mut row = |path: &str, field: &Value, in_v1beta1: &str, is_released: bool| {
+        let default = field.get("default").map(|value| format!("`{value}`")).unwrap_or_default();
+        let meaning = field["description"]
+            .as_str()
+            .unwrap_or_default()
+            .split_whitespace()
+            .collect::<Vec<_>>()
+            .join(" ");
+        let cells =
+            [path, &type_of(field), &default, &meaning, in_v1beta1, if is_released { "2.1" } else { "3.0" }];
+        writeln!(text, "| {} |", cells.map(|cell| cell.replace('|', "\\|")).join(" | ")).unwrap();
+    };
+    for (path, field) in &current {
+        let old = with_names_of(Version::V1Beta1, kind, path);
+        former.retain(|(path, _)| *path != old);
+        let is_released = released.contains_key(path) || released_former.contains_key(&old);
+        row(
+            &format!("`{path}`"),
+            field,
+            &if old == *path { String::new() } else { format!("`{old}`") },
+            is_released,
+        );
+    }
+    for (path, field) in &former {
+        row("only in v1beta1", field, &format!("`{path}`"), released_former.contains_key(path));
+    }
+    text
+}
+
+fn index() -> String {
+    let line =
+        |kind: &Kind| format!("| [{0}]({0}.md) | `{1}` | {2} |\n", kind.kind, kind.group, kind.description);
+    format!(
+        "{GENERATED}\n\n# Reference\n\nEach kind is served in v1beta2 and v1beta1. A field has the same path in both unless its \
+         page names another.\n\"Since 2.1\" includes earlier releases.\n\n| kind | group | |\n|---|---|---|\n{}",
+        KINDS.iter().map(line).collect::<String>()
+    )
+}
+
+#[test]
+fn the_reference_pages_are_current() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference");
+    for (name, text) in KINDS.iter().map(|kind| (kind.kind, page(kind))).chain([("README", index())]) {
+        let path = folder.join(format!("{name}.md"));
+        if std::env::var_os("UPDATE_CRDS").is_some() {
+            std::fs::create_dir_all(&folder).unwrap();
+            std::fs::write(&path, &text).unwrap();
+        }
+        let is_current = std::fs::read_to_string(&path).is_ok_and(|found| found == text);
+        assert!(is_current, "{name}.md is out of date; run UPDATE_CRDS=1 cargo test -p api --test reference");
+    }
+}

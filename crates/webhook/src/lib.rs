@@ -1,0 +1,84 @@
+//! The webhook server: conversion between the versions of our kinds, admission, and the certificate with which it serves.
+//!
+//! Promises: each answer follows from its request alone, and waits for no controller. Every process answers, whether it
+//! leads or not. No request fails because the certificate is renewed (P-17) or because the process ends (P-32).
+//!
+//! Does not know how any kind is reconciled, nor what the objects of an installation are called.
+
+mod admit;
+mod body;
+mod certificate;
+mod convert;
+mod files;
+mod metrics;
+mod peers;
+mod renewal;
+mod server;
+pub mod tls;
+mod trust;
+
+use std::net::SocketAddr;
+use std::path::PathBuf;
+use std::sync::Arc;
+
+use tokio::sync::watch;
+
+pub use convert::review as convert;
+pub use server::Server;
+pub use trust::OwnCertificate;
+
+/// The Service through which the API server calls.
+#[derive(Clone, Debug)]
+pub struct Service {
+    /// Its namespace.
+    pub namespace: String,
+    /// Its name.
+    pub name: String,
+}
+
+impl Service {
+    /// The name that the API server expects in the certificate.
+    fn host(&self) -> String {
+        format!("{}.{}.svc", self.name, self.namespace)
+    }
+}
+
+/// Where the serving certificate comes from.
+#[derive(Clone, Debug)]
+pub enum Source {
+    /// It is self-signed, and this process tells the API server to trust it.
+    Own(OwnCertificate),
+    /// Somebody else keeps `tls.crt` and `tls.key` in this directory, and the CA bundles.
+    Files(PathBuf),
+}
+
+/// Where and how the server listens.
+#[derive(Clone, Debug)]
+pub struct Options {
+    /// The address to listen on.
+    pub address: SocketAddr,
+    /// The settings of TLS.
+    pub tls: tls::TlsOptions,
+    /// The Service that leads to the address.
+    pub service: Service,
+    /// The certificate.
+    pub source: Source,
+}
+
+/// Starts the server. The receiver becomes true when the API server can call it. `client` must be able to write while
+/// another process leads.
+pub fn start(
+    client: kube::Client,
+    registry: &reconcile::Metrics,
+    options: Options,
+) -> anyhow::Result<(Server, watch::Receiver<bool>)> {
+    let metrics = metrics::Metrics::register(registry);
+    let (ready, becomes_ready) = watch::channel(false);
+    let certificate = Arc::new(certificate::Served::new(ready, metrics.expiry.clone()));
+    let server = Server::start(options.address, options.tls.config(certificate.clone())?, metrics)?;
+    match options.source {
+        Source::Own(own) => tokio::spawn(trust::keep(client, options.service, own, certificate)),
+        Source::Files(directory) => tokio::spawn(files::follow(directory, options.service, certificate)),
+    };
+    Ok((server, becomes_ready))
+}
