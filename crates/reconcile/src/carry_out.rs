@@ -57,7 +57,10 @@ impl<C: Controller> Driver<C> {
         self.record_wait(key, (!changed && !failed && step != "Settled").then_some(step));
         explain_failures(&mut plan, &failures, C::FAILURE_CONDITION);
         let live = status_of(&entry.fact)?;
-        self.publish(&reference::<C::Kind>(&entry.meta), &plan, changed, failed, &live).await;
+        let object = reference::<C::Kind>(&entry.meta);
+        if changed && !failed {
+            self.publish_changes(&object, &plan).await;
+        }
         if !failed && plan.effects.iter().any(|effect| matches!(effect, Effect::RemoveFinalizer)) {
             // If there are no finalizers of others, the object is gone. Otherwise this change triggers a reconcile.
             return Ok(Next::OnChange);
@@ -66,6 +69,7 @@ impl<C: Controller> Driver<C> {
         // there is one write less.
         let is_slow = C::REPORTS_SLOW_STEPS && plan.disruptive && clock::now() > reconcile.now + SLOW;
         if !changed || failed || is_slow {
+            self.publish_conditions(&object, &plan, &live).await;
             self.write_plan_status(key, entry, &live, &plan, failed, writer).await?;
         }
         // Only the first failure is returned. One that no condition explains needs an event, so it comes first.

@@ -27,26 +27,29 @@ pub(crate) fn reference<K: Resource<DynamicType = ()>>(meta: &ObjectMeta) -> Obj
 }
 
 impl<C: Controller> Driver<C> {
-    /// Publishes the events of a plan whose time has come.
-    pub(crate) async fn publish(
+    /// Publishes the events about what a plan has changed.
+    pub(crate) async fn publish_changes(&self, object: &ObjectReference, plan: &Plan<C::Status, C::Action>) {
+        for event in plan.events.iter().filter(|event| matches!(event.publish, PublishWhen::Changed)) {
+            self.send(object, plan.step, event).await;
+        }
+    }
+
+    /// Publishes the events about conditions that differ from `live`, and are about to be written.
+    pub(crate) async fn publish_conditions(
         &self,
         object: &ObjectReference,
         plan: &Plan<C::Status, C::Action>,
-        changed: bool,
-        failed: bool,
         live: &Value,
     ) {
-        // Whether `carry_out` writes the conditions.
-        let written = !changed || failed;
         let now = |type_| plan.conditions.iter().find(|condition| condition.type_ == type_);
         for event in &plan.events {
             let publish = match event.publish {
-                PublishWhen::Changed => changed && !failed,
+                PublishWhen::Changed => false,
                 PublishWhen::ConditionChanged(type_) => {
-                    written && now(type_).is_some_and(|now| status::condition_changed(now, live))
+                    now(type_).is_some_and(|now| status::condition_changed(now, live))
                 }
                 PublishWhen::MessageChanged(type_) => {
-                    written && now(type_).is_some_and(|now| status::message_changed(now, live))
+                    now(type_).is_some_and(|now| status::message_changed(now, live))
                 }
             };
             if publish {
