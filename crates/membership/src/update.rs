@@ -63,10 +63,19 @@ fn repeat(members: &Members, plan: &PlanFact) -> Result<Step, Cause> {
     if let Some(stuck) = stuck(members, plan) {
         return Err(Cause::UpdateStuck(stuck.name()));
     }
+    if has_succeeded(members, plan) {
+        return Ok(Step::StartUpdate(0));
+    }
     match next_attempt(plan) {
         Some(at) if members.facts.now < at => Err(Cause::UpdateFailed(at)),
         _ => Ok(Step::StartUpdate(plan.attempt.saturating_add(1))),
     }
+}
+
+/// Whether a Plan has updated the controllers that it names. One that has joined since may be behind nevertheless.
+fn has_succeeded(members: &Members, plan: &PlanFact) -> bool {
+    let is_behind = |(name, _): &(String, String)| members.named(name).is_some_and(|it| it.machine.behind);
+    plan.state == "Completed" && !plan.controllers.is_empty() && !plan.controllers.iter().any(is_behind)
 }
 
 /// A controller that has had its time to end the update of this Plan.

@@ -29,8 +29,13 @@ impl Observed {
                 || self.parts.iter().any(|part| part.deleting || !part.ours),
         });
         let compared: Vec<_> = self.machines.iter().zip(up_to_date::compare(self)).collect();
-        let updates = spec.updates_in_place()
-            && compared.iter().any(|(it, found)| found.version.is_some() && !it.object.is_deleting());
+        // A Machine with the present version and URL that has started an older k0s is no sign of a change of the spec.
+        let awaits_update = |(it, found): &(&OwnMachine, Comparison)| {
+            found.version.is_some()
+                && (found.download || it.version() != spec.k0s_version())
+                && !it.object.is_deleting()
+        };
+        let updates = spec.updates_in_place() && compared.iter().any(awaits_update);
         Facts {
             now: self.now,
             replicas: usize::try_from(spec.effective_replicas())

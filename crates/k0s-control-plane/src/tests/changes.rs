@@ -182,6 +182,17 @@ fn a_url_that_is_corrected_halfway_through_an_update_replaces_no_machine() {
 }
 
 #[test]
+fn a_replacement_that_has_downloaded_an_older_k0s_leaves_the_other_machines_outdated() {
+    let mut observed = after(json!({"k0sConfigSpec": {"downloadURL": "https://files/k0s"}}));
+    let hash = config_hash(&observed.object.spec.k0s_config_spec);
+    machine(&mut observed, 2).annotations_mut().insert(CONFIG_HASH.into(), hash);
+    shown(&mut observed).control_nodes[2].version = "v1.36.2+k0s.0".into();
+    let found: Vec<_> = observed.facts().machines.iter().map(|it| (it.outdated, it.updated)).collect();
+    assert_eq!(found, [(true, false), (true, false), (false, false)]);
+    assert_eq!(plan(&observed).effects, [Effect::Act(Action::StartUpdate(0))]);
+}
+
+#[test]
 fn nothing_is_replaced_or_updated_before_the_topology_has_set_its_version() {
     for change in [
         json!({"version": "v1.36.4"}),

@@ -15,15 +15,16 @@ fn behind(mut facts: Facts) -> Facts {
 /// Three controllers are behind, and a Plan for them has just been made.
 fn with_plan(id: &str, state: &str) -> Facts {
     let mut facts = behind(healthy(L3, 3, 3));
-    shown(&mut facts).plan = Some(PlanFact {
+    let plan = PlanFact {
         id: id.into(),
         state: state.into(),
         started: facts.now,
         digest: facts.update.clone().unwrap(),
         targets_controllers: true,
-        controllers: vec![Default::default(); 3],
+        controllers: facts.machines.iter().map(|it| (it.name.clone(), String::new())).collect(),
         ..PlanFact::default()
-    });
+    };
+    shown(&mut facts).plan = Some(plan);
     facts
 }
 
@@ -49,6 +50,15 @@ fn a_failed_plan_is_repeated_later_and_at_once_if_the_spec_is_corrected() {
     assert_eq!(decide(&facts), Step::Wait(Cause::UpdateFailed(again)));
     assert_eq!(decide(&Facts { now: again, ..facts.clone() }), Step::StartUpdate(1));
     facts.update = Some("corrected".into());
+    assert_eq!(decide(&facts), Step::StartUpdate(0));
+}
+
+#[test]
+fn a_controller_that_joins_after_a_completed_plan_is_updated_at_once() {
+    let mut facts = with_plan("ours", "Completed");
+    facts.machines[..2].iter_mut().for_each(|machine| machine.behind = false);
+    assert!(matches!(decide(&facts), Step::Wait(Cause::UpdateFailed(_))));
+    shown(&mut facts).plan.as_mut().unwrap().controllers.pop();
     assert_eq!(decide(&facts), Step::StartUpdate(0));
 }
 

@@ -27,7 +27,7 @@ fn plan(plan: &Plan) -> PlanFact {
             .map_or("", |succeeded| if succeeded { "Completed" } else { "ApplyFailed" })
             .into(),
         targets_controllers: true,
-        controllers: vec![Default::default(); plan.targets.len()],
+        controllers: plan.targets.iter().map(|name| (name.clone(), String::new())).collect(),
         ..PlanFact::default()
     }
 }
