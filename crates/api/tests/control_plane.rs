@@ -35,7 +35,15 @@ fn each_error_names_field_value_and_remedy() {
         ),
         (json!({"version": null}), "spec.version: is required"),
         (json!({"version": "v1.36"}), r#"spec.version: "v1.36": must look like"#),
-        (json!({"version": "v1.31.1"}), r#"spec.version: "v1.31.1": this release"#),
+        (
+            json!({"version": "v1.31.1"}),
+            r#"spec.version: "v1.31.1": version v1.31.1+k0s.0 is not compatible"#,
+        ),
+        (json!({"version": format!("v1.34.1-{}", "a".repeat(200))}), r#"spec.version: "v1.34.1-aaa"#),
+        (
+            json!({"k0sConfigSpec": {"downloadURL": format!("https://h/{}", "{version}".repeat(1000))}}),
+            "spec.k0sConfigSpec.downloadURL: downloadURL has 9010 characters",
+        ),
         (
             json!({"k0sConfigSpec": {"k0s": {"spec": {"netwrok": {}}}}}),
             "spec.k0sConfigSpec.k0s.spec.netwrok: k0s v1.36.3+k0s.0 does not know",

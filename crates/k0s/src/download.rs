@@ -7,6 +7,9 @@ use crate::{Version, names};
 /// The architectures for which k0s is released, as Go names them.
 pub const ARCHITECTURES: [&str; 3] = ["amd64", "arm64", "arm"];
 
+/// Web servers refuse longer URLs, and placeholders multiply the length.
+const LONGEST_URL: usize = 8192;
+
 /// The SHA-256 of the binary for each architecture.
 pub type Checksums = BTreeMap<String, String>;
 
@@ -83,6 +86,9 @@ pub enum DownloadError {
         "downloadURL {0:?} is not a valid URL; it needs a host after the scheme, and must not contain blanks or control characters"
     )]
     Unparsable(String),
+    /// It has this many characters.
+    #[error("downloadURL has {0} characters; use at most {LONGEST_URL}")]
+    TooLong(usize),
     /// The reference has no digest.
     #[error("downloadURL {0:?} must end with a digest: oci://host/path@sha256:...")]
     Digest(String),
@@ -105,6 +111,9 @@ impl Download {
         }
         let dir = if install_dir.is_empty() { names::INSTALL_DIR } else { install_dir };
         let url = download_url.unwrap_or_default();
+        if url.len() > LONGEST_URL {
+            return Err(DownloadError::TooLong(url.len()));
+        }
         let to = names::binary(dir);
         let choice = |url| {
             let binaries = binaries(url, checksums, version.ok_or(DownloadError::NoVersion)?);

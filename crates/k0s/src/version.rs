@@ -30,6 +30,10 @@ pub struct VersionError {
 }
 
 impl Version {
+    /// As for the tag of an image. A version is copied into any number of URLs and messages, so without a limit a small
+    /// object could use up the memory of the manager.
+    pub const LONGEST: usize = 128;
+
     /// A stable version.
     pub fn new(major: u32, minor: u32, patch: u32, build: Option<u32>) -> Self {
         Self { numbers: [major, minor, patch], prerelease: None, build, metadata: None }
@@ -142,6 +146,9 @@ fn parse(text: &str, fewest: usize) -> Result<Version, VersionError> {
     let error = |why| VersionError { text: text.to_owned(), why };
     if text.is_empty() {
         return Err(error("it is empty"));
+    }
+    if text.len() > Version::LONGEST {
+        return Err(error("it has more than 128 characters"));
     }
     if !text.bytes().all(|byte| byte.is_ascii_alphanumeric() || b"+.-".contains(&byte)) {
         return Err(error("it may only contain letters, digits, '+', '.' and '-'"));

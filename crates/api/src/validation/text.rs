@@ -2,7 +2,7 @@
 
 /// Whether this is a version of k0s: `v?X.Y.Z[-pre]`, optionally followed by `+k0s`, `+k0s.N` or `-k0s.N`.
 pub(super) fn is_version(text: &str) -> bool {
-    numbers(text).is_some()
+    text.len() <= k0s::Version::LONGEST && numbers(text).is_some()
 }
 
 /// Major, minor and patch of a version of k0s.
@@ -109,6 +109,7 @@ mod tests {
             "v1.34.1-",
             "v1..1",
             "v1.034.1",
+            &format!("v1.34.1-{}", "a".repeat(200)),
         ] {
             assert!(!is_version(bad), "{bad}");
         }
