@@ -2644,4 +2644,3 @@ metadata:
     app.kubernetes.io/managed-by: kustomize
     app.kubernetes.io/version: "3.0.0"
     cluster.x-k8s.io/provider: k0sproject-k0smotron
-webhooks: []

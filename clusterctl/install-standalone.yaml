@@ -8140,4 +8140,3 @@ metadata:
     app.kubernetes.io/part-of: k0smotron
     app.kubernetes.io/managed-by: kustomize
     app.kubernetes.io/version: "3.0.0"
-webhooks: []

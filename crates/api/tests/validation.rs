@@ -292,7 +292,7 @@ fn h_3_errors_of_a_worker_config_name_field_value_and_remedy() {
         (json!({"files": [{"path": "/a", "content": "x", "permissions": "0o600"}]}), ""),
         (
             json!({"provisioner": {"type": "ignition", "ignition": {"variant": "fcos", "version": "1.0.0"}}}),
-            "spec.provisioner.type: has no effect in this release yet; use cloud-config",
+            "spec.provisioner.type: has no effect in this release yet; use cloud-config instead of provisioner.ignition",
         ),
         (
             json!({"provisioner": {"platform": "windows"}}),

@@ -62,10 +62,10 @@ pub(super) fn objects(bundle: Bundle) -> Vec<Value> {
     ];
     if bundle != Bundle::Infrastructure {
         // Nothing is mutated. This replaces the configuration of the Go implementation, which would still be called.
+        // With an empty list in place of none, the second server-side apply would count as a change.
         all.push(json!({
             "apiVersion": "admissionregistration.k8s.io/v1", "kind": "MutatingWebhookConfiguration",
             "metadata": { "name": format!("k0smotron-mutating-webhook-configuration{}", bundle.suffix()) },
-            "webhooks": [],
         }));
     }
     all
