@@ -5,15 +5,19 @@ use cluster_api::Reason;
 use cluster_api::conditions::{HEALTH_CHECK_SUCCEEDED, find};
 use cluster_api::names::ANNOTATION_REMEDIATE_MACHINE;
 use kube::ResourceExt;
-use membership::{Facts, JOIN_TIMEOUT, Trouble};
+use membership::{Cause, Facts, JOIN_TIMEOUT, Trouble};
 
 use super::{differences, of_cause};
 use crate::decide::Step;
-use crate::objects;
 use crate::observe::Observed;
+use crate::{in_place, objects};
 
 pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, String) {
     use membership::Step as Members;
+    let progress = || {
+        let plan = facts.own_plan().filter(|plan| plan.is_running());
+        plan.map(|plan| format!("; {}", in_place::progress(observed, plan))).unwrap_or_default()
+    };
     let message = match step {
         Step::Wait(reason, message) => return (*reason, message.clone()),
         Step::AddFinalizer => "adding the finalizer".to_owned(),
@@ -35,9 +39,13 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
             }
             Members::RecordDangling(name) => format!("Machine {name} has never joined"),
             Members::ClearDangling => "forgetting the joins that have failed".to_owned(),
+            // A controller that restarts for its update has not failed.
+            Members::RecordUnhealthy(name) | Members::RecordHealthy(name) if is_updating(facts, name) => {
+                return of_cause(observed, &Cause::Updating(name.clone()));
+            }
             Members::RecordUnhealthy(name) => format!("Machine {name} has failed"),
-            Members::RecordHealthy(name) => format!("Machine {name} has recovered"),
-            Members::RecordVersion(name) => format!("Machine {name} was updated"),
+            Members::RecordHealthy(name) => format!("Machine {name} has recovered{}", progress()),
+            Members::RecordVersion(name) => format!("Machine {name} was updated{}", progress()),
             Members::Delete(name) | Members::Replace(name)
                 if facts.machines.iter().any(|it| it.name == *name && it.outdated) =>
             {
@@ -80,6 +88,10 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
         },
     };
     (reasons::PROGRESSING, message)
+}
+
+fn is_updating(facts: &Facts, name: &str) -> bool {
+    membership::Members::of(facts).is_some_and(|all| all.named(name).is_some_and(|one| one.updating))
 }
 
 /// Why a Machine is to be replaced.

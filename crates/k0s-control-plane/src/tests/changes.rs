@@ -301,6 +301,16 @@ fn a_lost_machine_that_cannot_be_cleaned_does_not_keep_the_old_version_in_the_st
 }
 
 #[test]
+fn a_controller_that_restarts_for_its_update_is_not_reported_as_failed() {
+    let mut observed = after(json!({"version": "v1.36.4"}));
+    shown(&mut observed).leases[1].liveness = k0s::Liveness::Stale;
+    assert_eq!(plan(&observed).message, "Machine m0 has failed");
+    let signal = k0s::Signal { status: "Restart".into(), at: observed.now, ..k0s::Signal::default() };
+    shown(&mut observed).control_nodes[0].signal = Some(signal);
+    assert!(plan(&observed).message.starts_with("Machine m0 is being updated"));
+}
+
+#[test]
 fn a_controller_that_has_completed_an_update_which_was_taken_back_is_not_up_to_date() {
     let mut observed = after(json!({"replicas": 3}));
     let node = &mut shown(&mut observed).control_nodes[0];

@@ -23,6 +23,7 @@ const JOINING: Phrases = &[
     "Machine {} begins to join",
     "waiting for Machine {} to join",
     "Machine {} has not joined yet",
+    "Machine {} has joined",
 ];
 const DELETED: Phrases = &[
     "deleting Machine {}, because",
@@ -36,7 +37,14 @@ const DELETED: Phrases = &[
     "Machine {} is being deleted",
 ];
 /// Before its k0s restarts, the state of each controller in the Plan is shown.
-const UPDATED: Phrases = &["Machine {} is being updated", "{}: Pending", "{}: Sent", "{}: Downloading"];
+const UPDATED: Phrases = &[
+    "Machine {} is being updated",
+    "Machine {} has recovered",
+    "Machine {} was updated",
+    "{}: Pending",
+    "{}: Sent",
+    "{}: Downloading",
+];
 const LOST: Phrases = &["Machine {} does not renew its lease", "Machine {} has failed"];
 
 /// clusterctl wraps messages, and draws its tree between their lines.
