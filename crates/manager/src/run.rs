@@ -69,8 +69,8 @@ async fn serve(flags: &Flags, level: Level) -> anyhow::Result<()> {
 
     let (server, mut can_be_called) = start_webhooks(flags, config, context.metrics())?.unzip();
     let ready = Ready::new(server.is_some());
-    reconcile::serve_health(&context, flags.health_probe_bind_address, ready.clone()).await?;
-    diagnostics::serve(&context, flags.diagnostics()?, level).await?;
+    reconcile::serve_health(&context, flags.health_probe_bind_address, ready.clone())?;
+    diagnostics::serve(&context, flags.diagnostics()?, level)?;
 
     let lease = flags.leader_elect.then(|| lease(flags, &namespaces)).transpose()?;
     let mut election = None;

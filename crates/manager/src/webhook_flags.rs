@@ -20,7 +20,7 @@ pub struct WebhookFlags {
     /// start and the migration of stored objects.
     #[arg(long = "webhook-port", env = "K0SMOTRON_WEBHOOK_PORT", default_value_t = 9443)]
     port: u16,
-    /// IP address on which the webhooks are served.
+    /// IP address on which the webhooks are served; 0.0.0.0 means all addresses, also those of IPv6.
     #[arg(long = "webhook-host", env = "K0SMOTRON_WEBHOOK_HOST", default_value = "0.0.0.0")]
     host: IpAddr,
     /// self: make a certificate, keep it in a Secret, and add it to the CA bundles. files: use the one in

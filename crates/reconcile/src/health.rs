@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
-use anyhow::Context as _;
 use axum::Router;
 use axum::extract::RawQuery;
 use axum::http::StatusCode;
@@ -44,7 +43,7 @@ impl Ready {
 }
 
 /// Serves `/healthz` and `/readyz` over plain HTTP until the process ends.
-pub async fn serve_health(context: &Context, address: SocketAddr, ready: Ready) -> anyhow::Result<()> {
+pub fn serve_health(context: &Context, address: SocketAddr, ready: Ready) -> anyhow::Result<()> {
     let beat = Beat::new(clock::instant());
     context.spawn(beat.clone().keep(context.clone()));
     let all = context.clone();
@@ -70,9 +69,7 @@ pub async fn serve_health(context: &Context, address: SocketAddr, ready: Ready) 
         (code, text)
     };
     let router = Router::new().route("/healthz", get(healthz)).route("/readyz", get(readyz));
-    let listener = tokio::net::TcpListener::bind(address)
-        .await
-        .with_context(|| format!("cannot listen on {address}"))?;
+    let listener = crate::listen(address)?;
     // The end of the process waits for tasks of the context, so an idle connection would hold it up if this was one.
     tokio::spawn(async move {
         if let Err(error) = axum::serve(listener, router).await {

@@ -18,7 +18,6 @@ use hyper::{Request, Response, StatusCode};
 use hyper_util::rt::{TokioIo, TokioTimer};
 use reconcile::clock;
 use rustls::ServerConfig;
-use tokio::net::TcpListener;
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
 
@@ -50,12 +49,9 @@ impl Server {
         metrics: Metrics,
     ) -> anyhow::Result<Self> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
-        let listener = std::net::TcpListener::bind(address)
-            .with_context(|| format!("--webhook-port: cannot listen on {address}"))?;
-        listener.set_nonblocking(true)?;
         let listener = {
             let _entered = runtime.enter();
-            TlsListener::new(TcpListener::from_std(listener)?, tls)
+            TlsListener::new(reconcile::listen(address).context("--webhook-port")?, tls)
         };
         let draining = CancellationToken::new();
         let handler = Arc::new(Handler { metrics, draining: draining.clone() });

@@ -22,7 +22,6 @@ use axum::routing::get;
 use reconcile::{Context, Metrics};
 use rustls::crypto::aws_lc_rs;
 use rustls::sign::{CertifiedKey, SingleCertAndKey};
-use tokio::net::TcpListener;
 use webhook::tls::{TlsListener, TlsOptions};
 
 use crate::log::Level;
@@ -40,9 +39,9 @@ pub struct Options {
 }
 
 /// Starts the server, which runs until the process ends. Without options there is none.
-pub async fn serve(context: &Context, options: Option<Options>, level: Level) -> anyhow::Result<()> {
+pub fn serve(context: &Context, options: Option<Options>, level: Level) -> anyhow::Result<()> {
     let Some(Options { address, plain, tls }) = options else { return Ok(()) };
-    let listener = TcpListener::bind(address).await.with_context(|| format!("cannot listen on {address}"))?;
+    let listener = reconcile::listen(address)?;
     let router = metrics(context.metrics().clone());
     // These tasks do not belong to the context: an idle connection must not delay the end of the process.
     if plain {
