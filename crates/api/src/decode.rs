@@ -20,6 +20,24 @@ pub(crate) fn quantities<'de, D: Deserializer<'de>, T: DeserializeOwned>(
     serde_json::from_value(value).map_err(D::Error::custom)
 }
 
+/// The greatest length of a list of volumes. A decoded one needs 3 KiB, however short its text is. The schema has no
+/// such limit, because that of the Go implementation has none.
+const MOST_VOLUMES: usize = 1000;
+
+/// Decodes a list of volumes: as [`quantities`], unless it is too long.
+pub(crate) fn volumes<'de, D: Deserializer<'de>, T: DeserializeOwned>(
+    deserializer: D,
+) -> Result<Vec<T>, D::Error> {
+    let all = Vec::<Value>::deserialize(deserializer)?;
+    if all.len() > MOST_VOLUMES {
+        return Err(D::Error::custom(format!(
+            "{} volumes are too many; use at most {MOST_VOLUMES}",
+            all.len()
+        )));
+    }
+    quantities(Value::Array(all)).map_err(D::Error::custom)
+}
+
 /// Decodes a PVC: as [`quantities`], and without the `apiVersion` and `kind` that the user may have written, since
 /// only one value of them makes sense.
 pub(crate) fn pvc<'de, D: Deserializer<'de>, T: DeserializeOwned>(deserializer: D) -> Result<T, D::Error> {

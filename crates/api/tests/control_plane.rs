@@ -41,7 +41,7 @@ fn each_error_names_field_value_and_remedy() {
         ),
         (json!({"version": format!("v1.34.1-{}", "a".repeat(200))}), r#"spec.version: "v1.34.1-aaa"#),
         (
-            json!({"k0sConfigSpec": {"downloadURL": format!("https://h/{}", "{version}".repeat(1000))}}),
+            json!({"k0sConfigSpec": {"preInstalledK0s": true, "downloadURL": format!("https://h/{}", "{version}".repeat(1000))}}),
             "spec.k0sConfigSpec.downloadURL: downloadURL has 9010 characters",
         ),
         (

@@ -17,6 +17,7 @@ pub mod ownership;
 pub mod reason;
 pub mod reference;
 pub mod sets;
+mod text;
 pub mod validation;
 
 pub use cluster::{ApiEndpoint, Cluster, ClusterNetwork, ClusterSpec, ClusterStatus};
@@ -25,6 +26,7 @@ pub use ownership::{cluster_name_label, cluster_owner, is_paused, machine_owner,
 pub use reason::Reason;
 pub use reference::ContractVersionedObjectReference;
 pub use sets::{MachineDeployment, MachinePool, MachineSet};
+pub use text::shortened;
 pub use validation::{Validate, ValidationError, WithoutRules};
 
 /// The API group of Cluster API.

@@ -23,9 +23,16 @@ pub struct ValidationError {
 }
 
 impl ValidationError {
+    /// Nobody reads more errors of one object. A spec of a megabyte can have hundreds of thousands.
+    pub const MOST: usize = 100;
+    /// The greatest length of each text. They contain what users have written, and grow sixfold when they are quoted.
+    pub const LONGEST_TEXT: usize = 1024;
+
     /// An error of a field.
     pub fn new(path: impl Into<String>, value: impl fmt::Display, remedy: impl Into<String>) -> Self {
-        Self { path: path.into(), value: value.to_string(), remedy: remedy.into(), tolerated: false }
+        let [path, value, remedy] = [path.into(), value.to_string(), remedy.into()]
+            .map(|text| crate::shortened(&text, Self::LONGEST_TEXT));
+        Self { path, value, remedy, tolerated: false }
     }
 
     /// The same error as one about which admission only warns.
@@ -67,6 +74,14 @@ pub trait Validate {
 
     /// The errors of the change from the former object to this one.
     fn errors_of_change(&self, former: &Self) -> Vec<ValidationError>;
+
+    /// As many of its errors as are worth keeping and showing.
+    fn first_errors(&self) -> Vec<ValidationError> {
+        let mut errors = self.errors();
+        errors.truncate(ValidationError::MOST);
+        errors.shrink_to_fit();
+        errors
+    }
 
     /// Why this object must not replace the former one: the errors of the change, and those that the former object does
     /// not have. An error that was there before is no reason to refuse another change (H-3).

@@ -10,11 +10,14 @@ pub fn plan_prefix(observed: &Observed) -> String {
     format!("id-{}-", observed.object.name_any())
 }
 
-/// `None` if versions are not changed in place.
+/// `None` if versions are not changed in place, or if the URL is too long to be filled in.
 pub fn update(observed: &Observed) -> Option<Update> {
     let spec = &observed.object.spec;
     let (host, version) =
         (spec.k0s_config_spec.host(), spec.k0s_version().filter(|_| spec.updates_in_place())?);
+    if host.own_download_url().is_some_and(|url| url.len() > k0s::LONGEST_URL) {
+        return None;
+    }
     let binaries = k0s::binaries(host.own_download_url(), host.checksums, &version);
     Some(Update { version: version.to_string(), binaries })
 }

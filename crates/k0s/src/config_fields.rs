@@ -1,6 +1,7 @@
 //! The fields of ClusterConfig in each version of k0s. k0s does not start with an unknown field, so such a field is
 //! reported before any object is changed (K0S-7).
 
+use cluster_api::ValidationError;
 use serde_json::{Map, Value};
 
 use crate::{ConfigError, Feature, Version};
@@ -141,7 +142,7 @@ fn respell_keys(found: &mut Map<String, Value>, known: &[(&str, Field)]) {
     }
 }
 
-/// An error for every field under `spec` that this version of k0s does not know. Some deeper fields, such as those of
+/// An error for each of the first fields under `spec` that this version of k0s does not know. Some deeper fields, such as those of
 /// `calico` and `extensions.helm`, are not checked here, but only by k0s at its start.
 pub fn unknown_fields(spec: &Map<String, Value>, version: &Version) -> Vec<ConfigError> {
     let mut errors = Vec::new();
@@ -157,6 +158,9 @@ fn judge_keys(
     errors: &mut Vec<ConfigError>,
 ) {
     for (key, value) in found {
+        if errors.len() >= ValidationError::MOST {
+            return;
+        }
         let path = format!("{path}.{key}");
         match known.iter().find(|(name, _)| name.eq_ignore_ascii_case(key)) {
             Some((name, _)) if name != key && found.contains_key(*name) => {
@@ -181,6 +185,9 @@ fn judge(path: &str, value: &Value, field: &'static Field, version: &Version, er
         (Keys(known), Value::Object(found)) => judge_keys(path, found, known, version, errors),
         (List(known), Value::Array(items)) => {
             for (index, item) in items.iter().enumerate() {
+                if errors.len() >= ValidationError::MOST {
+                    return;
+                }
                 let path = format!("{path}[{index}]");
                 match item {
                     Value::Object(found) => judge_keys(&path, found, known, version, errors),
@@ -259,6 +266,14 @@ mod tests {
             error.to_string(),
             "spec.netwrok: k0s v1.36.3+k0s.1 does not know this field; check its spelling, or remove it"
         );
+    }
+
+    #[test]
+    fn the_number_of_errors_is_limited() {
+        let keys: Map<_, _> = (0..1000).map(|number| (number.to_string(), json!(0))).collect();
+        for spec in [json!({ "workerProfiles": vec![0; 1000] }), json!({ "api": keys })] {
+            assert_eq!(errors(&spec, "v1.36.3+k0s.0").len(), ValidationError::MOST);
+        }
     }
 
     #[test]

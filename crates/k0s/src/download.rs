@@ -8,7 +8,7 @@ use crate::{Version, names};
 pub const ARCHITECTURES: [&str; 3] = ["amd64", "arm64", "arm"];
 
 /// Web servers refuse longer URLs, and placeholders multiply the length.
-const LONGEST_URL: usize = 8192;
+pub const LONGEST_URL: usize = 8192;
 
 /// The SHA-256 of the binary for each architecture.
 pub type Checksums = BTreeMap<String, String>;
@@ -106,14 +106,15 @@ impl Download {
         version: Option<&Version>,
         install_dir: &str,
     ) -> Result<Self, DownloadError> {
+        let url = download_url.unwrap_or_default();
+        // An update in place downloads from it, too.
+        if url.len() > LONGEST_URL {
+            return Err(DownloadError::TooLong(url.len()));
+        }
         if pre_installed {
             return Ok(Self::PreInstalled);
         }
         let dir = if install_dir.is_empty() { names::INSTALL_DIR } else { install_dir };
-        let url = download_url.unwrap_or_default();
-        if url.len() > LONGEST_URL {
-            return Err(DownloadError::TooLong(url.len()));
-        }
         let to = names::binary(dir);
         let choice = |url| {
             let binaries = binaries(url, checksums, version.ok_or(DownloadError::NoVersion)?);

@@ -309,7 +309,7 @@ impl<C: Controller> Driver<C> {
         let mut reconcile = Reconcile {
             key: key.clone(),
             object: Arc::new(entry.fact.clone()),
-            errors: Validate::errors(&entry.fact),
+            errors: entry.fact.first_errors(),
             reads: Reads::Cached,
             now: clock::now(),
             seed: clock::seed(),
@@ -329,7 +329,7 @@ impl<C: Controller> Driver<C> {
             // With the same time and random number, the effects can only differ because something has changed.
             reconcile = Reconcile {
                 object: Arc::new(entry.fact.clone()),
-                errors: Validate::errors(&entry.fact),
+                errors: entry.fact.first_errors(),
                 reads: Reads::Live,
                 ..reconcile
             };

@@ -81,12 +81,7 @@ impl<C: Controller> Driver<C> {
     pub(crate) async fn send(&self, object: &ObjectReference, action: &str, event: &Event) {
         /// The API server accepts no longer messages.
         const MOST_BYTES: usize = 1024;
-        let mut note = event.message.clone();
-        if note.len() > MOST_BYTES {
-            let cut = (0..=MOST_BYTES - 3).rev().find(|at| note.is_char_boundary(*at)).unwrap_or(0);
-            note.truncate(cut);
-            note.push_str("...");
-        }
+        let note = cluster_api::shortened(&event.message, MOST_BYTES);
         let recorder = self.context.recorder(&note);
         let event = KubeEvent {
             type_: if event.warning { EventType::Warning } else { EventType::Normal },

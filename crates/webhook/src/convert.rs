@@ -92,6 +92,12 @@ mod tests {
     }
 
     #[test]
+    fn the_answer_about_an_unknown_kind_is_short() {
+        let answer = ask("apiextensions.k8s.io/v1", &[&"k".repeat(100_000)]).to_string();
+        assert!(answer.contains("cannot be converted") && answer.len() < 4096, "{}", answer.len());
+    }
+
+    #[test]
     fn p_20_both_versions_of_a_review_are_answered_and_may_mix_kinds() {
         for version in ["apiextensions.k8s.io/v1", "apiextensions.k8s.io/v1beta1"] {
             let kinds = ["Cluster", "JoinTokenRequest"];

@@ -6,7 +6,7 @@
 mod rules;
 mod size;
 
-use cluster_api::{Validate, ValidationError};
+use cluster_api::{Validate, ValidationError, shortened};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
@@ -83,14 +83,14 @@ impl Entry {
         verdict.warnings.truncate(MOST_TEXTS);
         let errors = verdict.refusals.iter_mut().flat_map(|error| [&mut error.path, &mut error.remedy]);
         for text in errors.chain(&mut verdict.warnings) {
-            *text = with_names_of(written_in, kind, text);
+            *text = with_names_of(written_in, kind, &shortened(text, ValidationError::LONGEST_TEXT));
         }
         verdict
     }
 
     fn in_v1beta2(&self, object: &str, former: Option<&str>) -> Verdict {
-        let spec = spec_of(object);
-        if former.is_some_and(|former| spec_of(former) == spec) {
+        let (spec, former_spec) = (spec_of(object), former.map(spec_of));
+        if former_spec == Some(spec) {
             return Verdict::default();
         }
         let unchecked = |why: &str| Verdict {
@@ -99,7 +99,7 @@ impl Entry {
             )],
             ..Verdict::default()
         };
-        let was_too_deep = former.is_some_and(|former| Size::of(spec_of(former)).error().is_some());
+        let was_too_deep = former_spec.is_some_and(|former| Size::of(former).error().is_some());
         if let Some(error) = Size::of(spec).error().filter(|_| !was_too_deep) {
             return Verdict { refusals: vec![error], ..Verdict::default() };
         }
@@ -131,4 +131,32 @@ fn judge<K: Admitted>(object: &str, former: Option<&str>) -> serde_json::Result<
     let (tolerated, refusals): (Vec<_>, _) = errors.into_iter().partition(|error| error.tolerated);
     let held_back = tolerated.iter().map(|error| format!("{error}; otherwise this spec is not followed"));
     Ok(Verdict { refusals, warnings: held_back.chain(object.advice()).collect() })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+    use serde_json::value::to_raw_value;
+
+    use super::*;
+
+    #[test]
+    fn a_refusal_is_short_however_long_the_values_are() {
+        let long = "\u{7f}".repeat(100_000);
+        let mounts = ["/", "-"].map(|it| json!({"path": format!("/{long}{it}a"), "emptyDir": {}}));
+        let object = json!({"metadata": {"name": "c"}, "spec": {"mounts": mounts, "externalAddress": format!("/{long}")}});
+        let entry = ENTRIES.iter().find(|entry| entry.kind == "Cluster").unwrap();
+        let verdict = entry.review(&to_raw_value(&object).unwrap(), None, Version::V1Beta2);
+        let length = ValidationError::join(&verdict.refusals).len();
+        assert!((1..64 * 1024).contains(&length), "{length}");
+    }
+
+    #[test]
+    fn too_many_volumes_are_not_decoded() {
+        for field in ["manifests", "mounts"] {
+            let object = json!({"metadata": {"name": "c"}, "spec": {field: vec![json!({"name": "a", "path": "/a"}); 1001]}});
+            let error = serde_json::from_value::<HostedCluster>(object).unwrap_err().to_string();
+            assert_eq!(error, "1001 volumes are too many; use at most 1000");
+        }
+    }
 }

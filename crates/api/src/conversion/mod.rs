@@ -60,12 +60,10 @@ pub fn convert(object: &RawValue, api_version: &str, out: &mut String) -> Result
     let known =
         Kind::named(&name).and_then(|kind| Some((kind, version(kind, &from)?, version(kind, api_version)?)));
     let Some((kind, from, to)) = known else {
-        return Err(Error::Unknown {
-            kind: name,
-            name: text("metadata.name")?,
-            from,
-            to: api_version.to_owned(),
-        });
+        // These texts come from any client, and grow when they are quoted.
+        let [kind, name, from, to] =
+            [&*name, &text("metadata.name")?, &from, api_version].map(|it| cluster_api::shortened(it, 256));
+        return Err(Error::Unknown { kind, name, from, to });
     };
     object.retain("metadata", |key| METADATA.contains(&key))?;
     // Server-side apply may have removed all metadata, but the API server refuses an answer without any.

@@ -3,6 +3,7 @@
 
 mod customise;
 mod exposure;
+mod former_service;
 mod persistence;
 mod spec;
 mod status;
@@ -10,6 +11,7 @@ mod storage;
 
 pub use customise::*;
 pub use exposure::*;
+pub use former_service::*;
 pub use persistence::*;
 pub use spec::*;
 pub use status::*;

@@ -3,11 +3,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use cluster_api::{Validate, ValidationError};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde_json::Value;
 
 use crate::{
     defaults::{KineSource, PersistenceType},
-    hosted::{HostedControlPlaneSpec, PortAllocation, ServiceSpec, ServiceType, StorageType},
+    hosted::{
+        HostedControlPlaneSpec, PortAllocation, ServiceSpec, ServiceType, StorageType,
+        is_former_service_annotation,
+    },
 };
 
 use super::{not_yet, text};
@@ -25,6 +29,18 @@ fn is_own_volume(name: &str) -> bool {
 
 /// The port on which k0s serves joining controllers, inside the same pod.
 const K0S_JOIN_PORT: i64 = 9443;
+
+/// The errors of an object with this spec.
+pub(super) fn errors(spec: &HostedControlPlaneSpec, metadata: &ObjectMeta) -> Vec<ValidationError> {
+    let annotations = metadata.annotations.as_ref();
+    let Some(annotations) = annotations.filter(|all| all.keys().any(|key| is_former_service_annotation(key)))
+    else {
+        return spec.errors();
+    };
+    let mut spec = spec.clone();
+    let errors = spec.add_former_service(annotations);
+    [spec.errors(), errors].concat()
+}
 
 impl Validate for HostedControlPlaneSpec {
     fn errors(&self) -> Vec<ValidationError> {

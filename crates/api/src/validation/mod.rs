@@ -19,12 +19,13 @@ use crate::{
     K0smotronControlPlane, RemoteCluster, RemoteMachine,
 };
 
-/// An object of these kinds is valid if its spec is.
-macro_rules! validate_spec {
-    ($($kind:ty),*) => {$(
+/// Validates objects of these kinds. `$errors` finds the errors of one by itself.
+macro_rules! validate {
+    ($($kind:ty),* => |$object:ident| $errors:expr) => {$(
         impl Validate for $kind {
             fn errors(&self) -> Vec<ValidationError> {
-                self.spec.errors()
+                let $object = self;
+                $errors
             }
 
             fn errors_of_change(&self, former: &Self) -> Vec<ValidationError> {
@@ -34,14 +35,10 @@ macro_rules! validate_spec {
     )*};
 }
 
-validate_spec!(
-    K0sControlPlane,
-    HostedCluster,
-    K0smotronControlPlane,
-    K0sControllerConfig,
-    K0sWorkerConfig,
-    RemoteMachine,
-    JoinTokenRequest
+validate!(
+    K0sControlPlane, K0sControllerConfig, K0sWorkerConfig, RemoteMachine, JoinTokenRequest
+    => |object| object.spec.errors()
 );
+validate!(HostedCluster, K0smotronControlPlane => |object| hosted::errors(&object.spec, &object.metadata));
 
 impl WithoutRules for RemoteCluster {}

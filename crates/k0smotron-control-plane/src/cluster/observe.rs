@@ -252,6 +252,8 @@ async fn read_objects(hosted: &Hosted, reconcile: &Reconcile<HostedCluster>) -> 
         claims: all(reconcile.list_here(&hosted.claims, &ours).await?),
         ..Observed::default()
     };
+    // Its errors are among those of the reconcile.
+    seen.spec.add_former_service(&origin.annotations);
     let pods = all(reconcile.list_here(&hosted.pods, &ours).await?);
     let is_etcd = |pod: &Seen<_>| pod.labels.get("component").is_some_and(|component| component == "etcd");
     (seen.etcd_pods, seen.pods) = pods.into_iter().partition(is_etcd);

@@ -32,6 +32,7 @@ pub fn hosted(observed: &Observed, cluster: &ClusterFacts) -> anyhow::Result<Dyn
     if let Some(filter) = &observed.watch_filter {
         object.labels_mut().insert(cluster_api::names::LABEL_WATCH_FILTER.into(), filter.clone());
     }
+    object.metadata.annotations = Some(observed.former_service.clone()).filter(|all| !all.is_empty());
     if keeps_data_here(observed) {
         object.annotations_mut().insert(cluster_api::names::ANNOTATION_BLOCK_MOVE.into(), DATA_STAYS.into());
     }

@@ -1,5 +1,8 @@
 //! Everything that a decision looks at, and the reads that find it out.
 
+use std::collections::BTreeMap;
+
+use api::hosted::is_former_service_annotation;
 use api::hosted::{
     HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlane, K0smotronControlPlaneStatus,
 };
@@ -40,6 +43,8 @@ pub struct Observed {
     pub delete_without_workers: bool,
     /// Its spec.
     pub spec: HostedControlPlaneSpec,
+    /// Its annotations with settings of the Service.
+    pub former_service: BTreeMap<String, String>,
     /// Its status as written before: once initialized, it stays so.
     pub status: K0smotronControlPlaneStatus,
     /// The Cluster that owns it.
@@ -151,6 +156,12 @@ pub(super) async fn observe(
             .get(DELETE_WITHOUT_WORKERS)
             .is_some_and(|value| value == "true"),
         spec: object.spec.clone(),
+        former_service: object
+            .annotations()
+            .iter()
+            .filter(|(key, _)| is_former_service_annotation(key))
+            .map(|(key, text)| (key.clone(), text.clone()))
+            .collect(),
         status: object.status.clone().unwrap_or_default(),
         cluster,
         workers,

@@ -64,8 +64,14 @@ fn without_an_owning_cluster_nothing_is_written() {
 fn h_44_it_becomes_one_hosted_cluster_with_the_name_of_its_cluster() {
     let mut observed = owned();
     observed.watch_filter = Some("blue".into());
+    let labels = "k0smotron.io/conversion-dropped-service.labels";
+    observed.former_service.insert(labels.into(), "not JSON".into());
     let object = &applied(&observed)[0];
     assert_eq!(object["metadata"]["name"], "c");
+    assert_eq!(
+        object["metadata"]["annotations"][labels], "not JSON",
+        "that Cluster reads it, and reports the error"
+    );
     assert_eq!(object["metadata"]["labels"]["cluster.x-k8s.io/cluster-name"], "c");
     assert_eq!(object["metadata"]["labels"]["cluster.x-k8s.io/watch-filter"], "blue");
     let owner = &object["metadata"]["ownerReferences"][0];

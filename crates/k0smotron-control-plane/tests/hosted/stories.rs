@@ -276,3 +276,25 @@ async fn a_manager_killed_after_any_write_of_the_creation_ends_with_the_same_obj
     }
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn settings_that_the_go_implementation_keeps_in_annotations_reach_the_service() -> Result<()> {
+    let world = World::new().await?;
+    let key = |field: &str| format!("k0smotron.io/conversion-dropped-service.{field}");
+    let annotate = |annotations| world.patch("one", json!({"metadata": {"annotations": annotations}}));
+    let mut spec = sqlite();
+    spec["service"]["labels"] = json!({"from": "field"});
+    world.create("one", spec).await?;
+    annotate(json!({key("labels"): r#"{"from":"annotation"}"#, key("annotations"): "internal"})).await?;
+    let _manager = world.manager(&FaultHandle::new())?;
+    let names_it = |one: &HostedCluster| json!(one.status).to_string().contains(&key("annotations"));
+    world.until("one", "the annotation that is no JSON is named", names_it).await?;
+    let services = world.api::<k8s_openapi::api::core::v1::Service>();
+    assert!(services.get_opt("kmc-one").await?.is_none());
+
+    annotate(json!({key("annotations"): r#"{"internal":"true"}"#})).await?;
+    world.until("one", "available", available).await?;
+    let service = services.get("kmc-one").await?;
+    assert_eq!((&*service.annotations()["internal"], &*service.labels()["from"]), ("true", "field"));
+    Ok(())
+}

@@ -38,12 +38,7 @@ pub fn redact(line: &str, secrets: &[&str]) -> String {
     }
     let mut shown = words.join(" ");
     shown.retain(|letter| !letter.is_control());
-    if shown.len() > MOST {
-        let cut = (0..=MOST - 3).rev().find(|at| shown.is_char_boundary(*at)).unwrap_or(0);
-        shown.truncate(cut);
-        shown.push_str("...");
-    }
-    shown
+    cluster_api::shortened(&shown, MOST)
 }
 
 /// The same for several lines. A private key extends over many of them.

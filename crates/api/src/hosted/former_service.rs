@@ -1,0 +1,74 @@
+//! Settings of the Service that the Go implementation keeps in annotations, because its v1beta2 has no fields for them.
+//! Without them, an internal load balancer could become a public one.
+
+use std::collections::BTreeMap;
+
+use cluster_api::ValidationError;
+use serde::de::DeserializeOwned;
+
+use super::HostedControlPlaneSpec;
+
+const PREFIX: &str = "k0smotron.io/conversion-dropped-service.";
+/// The API server stores no longer annotations, but anybody can send them to the webhook.
+const LONGEST: usize = 256 * 1024;
+
+/// Whether this is the key of such an annotation.
+pub fn is_former_service_annotation(key: &str) -> bool {
+    key.starts_with(PREFIX)
+}
+
+impl HostedControlPlaneSpec {
+    /// Fills the fields that are not set from the annotations of the object. Returns an error for each of these that
+    /// cannot be read.
+    pub fn add_former_service(&mut self, annotations: &BTreeMap<String, String>) -> Vec<ValidationError> {
+        let mut errors = Vec::new();
+        for (key, text) in annotations {
+            let Some(field) = key.strip_prefix(PREFIX) else { continue };
+            let service = self.service.get_or_insert_default();
+            let is_usable = match field {
+                "labels" => fill(&mut service.labels, text),
+                "annotations" => fill(&mut service.annotations, text),
+                "externalTrafficPolicy" => fill(&mut service.external_traffic_policy, text),
+                "loadBalancerClass" => fill(&mut service.load_balancer_class, text),
+                _ => true,
+            };
+            if !is_usable {
+                let remedy =
+                    format!("is not the JSON of a value for spec.service.{field}; set that field instead");
+                errors.push(
+                    ValidationError::new(format!("metadata.annotations[{key}]"), "", remedy).tolerated(),
+                );
+            }
+        }
+        errors
+    }
+}
+
+/// Returns false if the text is needed and cannot be read.
+fn fill<T: DeserializeOwned + Default + PartialEq>(field: &mut T, text: &str) -> bool {
+    *field != T::default()
+        || (text.len() <= LONGEST && serde_json::from_str(text).map(|value| *field = value).is_ok())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    fn service(texts: &[(&str, &str)]) -> (serde_json::Value, String) {
+        let mut spec = HostedControlPlaneSpec::default();
+        let annotations = texts.iter().map(|(field, text)| (format!("{PREFIX}{field}"), (*text).to_owned()));
+        let errors = spec.add_former_service(&annotations.collect());
+        (json!(spec.service), ValidationError::join(&errors))
+    }
+
+    #[test]
+    fn each_setting_is_read_as_json_of_a_limited_length() {
+        let texts = [("externalTrafficPolicy", r#""Local""#), ("loadBalancerClass", r#""internal""#)];
+        let expected = json!({"externalTrafficPolicy": "Local", "loadBalancerClass": "internal"});
+        assert_eq!(service(&texts), (expected, String::new()));
+        let long = json!({"a": "b".repeat(LONGEST)}).to_string();
+        assert!(service(&[("labels", &long)]).1.ends_with("spec.service.labels; set that field instead"));
+    }
+}
