@@ -160,7 +160,7 @@ pub struct MachineFact {
     pub arrived_outdated: bool,
     /// It needs an update in place.
     pub behind: bool,
-    /// It has had one, which is not recorded on it yet.
+    /// The version or the download of an update in place is not recorded on it yet.
     pub updated: bool,
     /// Its infrastructure machine is being deleted, or the API server has said that there is none.
     pub host_gone: bool,

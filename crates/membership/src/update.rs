@@ -12,14 +12,21 @@ use crate::step::{Cause, Step};
 const RETRY: (SignedDuration, SignedDuration) = (SignedDuration::from_mins(5), SignedDuration::from_hours(1));
 
 impl Facts {
+    /// Whether the Machine of this name needs an update in place.
+    pub fn is_behind(&self, name: &str) -> bool {
+        self.machines.iter().any(|machine| machine.name == name && machine.behind)
+    }
+
     /// The Plan, if we have made it.
     pub fn own_plan(&self) -> Option<&PlanFact> {
         self.workload.as_ref()?.plan.as_ref().filter(|plan| plan.id.starts_with(&self.plan_prefix))
     }
 }
 
+/// Machines that are behind come last, because their former record shows which others belong to the update.
 pub fn record(facts: &Facts) -> Option<Step> {
-    let machine = facts.machines.iter().find(|machine| machine.updated && machine.hook && !machine.paused)?;
+    let due = facts.machines.iter().filter(|machine| machine.updated && machine.hook && !machine.paused);
+    let machine = due.min_by_key(|machine| machine.behind)?;
     Some(Step::RecordVersion(machine.name.clone()))
 }
 
@@ -74,7 +81,7 @@ fn repeat(members: &Members, plan: &PlanFact) -> Result<Step, Cause> {
 
 /// Whether a Plan has updated the controllers that it names. One that has joined since may be behind nevertheless.
 fn has_succeeded(members: &Members, plan: &PlanFact) -> bool {
-    let is_behind = |(name, _): &(String, String)| members.named(name).is_some_and(|it| it.machine.behind);
+    let is_behind = |(name, _): &(String, String)| members.facts.is_behind(name);
     plan.state == "Completed" && !plan.controllers.is_empty() && !plan.controllers.iter().any(is_behind)
 }
 

@@ -45,6 +45,9 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
             }
             Members::RecordUnhealthy(name) => format!("Machine {name} has failed"),
             Members::RecordHealthy(name) => format!("Machine {name} has recovered{}", progress()),
+            Members::RecordVersion(name) if facts.is_behind(name) => {
+                format!("Machine {name} will be updated with the changed download")
+            }
             Members::RecordVersion(name) => format!("Machine {name} was updated{}", progress()),
             Members::Delete(name) | Members::Replace(name)
                 if facts.machines.iter().any(|it| it.name == *name && it.outdated) =>

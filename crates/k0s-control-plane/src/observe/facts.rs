@@ -13,7 +13,9 @@ use kube::ResourceExt;
 use membership::{Cause, Creating, Deletion, Facts, Limits, MachineFact, Record, Storage, Strategy};
 
 use super::{Observed, OwnMachine};
-use crate::annotations::{self, PAUSE_ROLLOUT, RETRIED_JOIN, RETRY_JOIN, SKIP_LEAVE, UNHEALTHY_SINCE};
+use crate::annotations::{
+    self, CONFIG_HASH, PAUSE_ROLLOUT, RETRIED_JOIN, RETRY_JOIN, SKIP_LEAVE, UNHEALTHY_SINCE,
+};
 use crate::up_to_date::{self, Comparison};
 use crate::{decide, in_place, refused};
 
@@ -29,18 +31,13 @@ impl Observed {
                 || self.parts.iter().any(|part| part.deleting || !part.ours),
         });
         let compared: Vec<_> = self.machines.iter().zip(up_to_date::compare(self)).collect();
-        // A Machine with the present version and URL that has started an older k0s is no sign of a change of the spec.
-        let awaits_update = |(it, found): &(&OwnMachine, Comparison)| {
-            found.version.is_some()
-                && (found.download || it.version() != spec.k0s_version())
-                && !it.object.is_deleting()
+        let is_valid = decide::spec_obstacle(self).is_none();
+        let fact_of = |(machine, found): &(&OwnMachine, Comparison)| {
+            self.fact_of(machine, found, self.takes_part_in_update(machine, &compared), is_valid)
         };
-        let updates = spec.updates_in_place() && compared.iter().any(awaits_update);
         Facts {
             now: self.now,
-            replicas: usize::try_from(spec.effective_replicas())
-                .ok()
-                .filter(|_| decide::spec_obstacle(self).is_none()),
+            replicas: usize::try_from(spec.effective_replicas()).ok().filter(|_| is_valid),
             storage: self.storage(),
             deleting: self.is_deleting(),
             workers: self.workers,
@@ -62,7 +59,7 @@ impl Observed {
             limits: self.limits(),
             remediation: annotations::remediation(recorded, ANNOTATION_REMEDIATION_IN_PROGRESS),
             former_names: self.former_names(),
-            machines: compared.iter().map(|(machine, found)| self.fact_of(machine, found, updates)).collect(),
+            machines: compared.iter().map(fact_of).collect(),
             workload: self.controllers().cloned(),
         }
     }
@@ -138,14 +135,34 @@ impl Observed {
         names.filter(|name| self.machine(name).is_none() && is_ours(name)).cloned().collect()
     }
 
-    /// While an update in place is under way (`updates`), a new URL belongs to it. That also holds for Machines that
-    /// have the new version already, because a URL may be corrected halfway.
-    fn fact_of(&self, machine: &OwnMachine, found: &Comparison, updates: bool) -> MachineFact {
+    /// Whether a new URL belongs to an update in place, and so is no reason to replace this Machine. That also holds if the
+    /// Machine has been updated already, because a URL may be corrected halfway.
+    fn takes_part_in_update(&self, machine: &OwnMachine, all: &[(&OwnMachine, Comparison)]) -> bool {
+        let spec = &self.object.spec;
+        let mut waiting =
+            all.iter().filter(|(it, found)| found.version.is_some() && !it.object.is_deleting());
+        // One with the present version has started an older k0s, which says nothing about Machines of another spec.
+        spec.updates_in_place()
+            && waiting.any(|(it, _)| {
+                it.version() != spec.k0s_version()
+                    || it.annotation(CONFIG_HASH) == machine.annotation(CONFIG_HASH)
+            })
+    }
+
+    fn fact_of(
+        &self,
+        machine: &OwnMachine,
+        found: &Comparison,
+        updates: bool,
+        spec_is_valid: bool,
+    ) -> MachineFact {
         let object = &machine.object;
         // Autopilot reaches only controllers that have joined.
         let in_place = self.object.spec.updates_in_place()
             && matches!(machine.record(), Record::Joined(_) | Record::Left);
         let behind = in_place && found.version.is_some();
+        // Such a Machine gets no new version with which the URL could be recorded afterwards.
+        let will_download = behind && machine.version() == self.object.spec.k0s_version();
         let at_hook = object.deletion_reason() == Some(WAITING_FOR_PRE_TERMINATE_HOOK)
             && machine.other_hook().is_none();
         let addresses = machine.addresses().map(|it| it.address.as_str()).chain(object.node_name());
@@ -174,7 +191,7 @@ impl Observed {
             arrived_outdated: found.arrived_outdated,
             behind,
             updated: in_place::new_version(self, machine).is_some()
-                || (found.download && updates && found.version.is_none()),
+                || (found.download && updates && spec_is_valid && (found.version.is_none() || will_download)),
             host_gone: machine.is_host_gone(),
             host_stops: machine.is_host_gone() && !machine.is_remote(),
             unhealthy_since: annotations::time(object.annotations(), UNHEALTHY_SINCE),

@@ -181,15 +181,59 @@ fn a_url_that_is_corrected_halfway_through_an_update_replaces_no_machine() {
     );
 }
 
+/// Records the present `k0sConfigSpec` on a Machine.
+fn record_config(observed: &mut Observed, at: usize) {
+    let records = crate::objects::config_records(&observed.object.spec.k0s_config_spec);
+    machine(observed, at).annotations_mut().extend(records.map(|(key, it)| (key.into(), it.unwrap())));
+}
+
+fn outdated_and_updated(observed: &Observed) -> Vec<(bool, bool)> {
+    observed.facts().machines.iter().map(|it| (it.outdated, it.updated)).collect()
+}
+
 #[test]
 fn a_replacement_that_has_downloaded_an_older_k0s_leaves_the_other_machines_outdated() {
     let mut observed = after(json!({"k0sConfigSpec": {"downloadURL": "https://files/k0s"}}));
-    let hash = config_hash(&observed.object.spec.k0s_config_spec);
-    machine(&mut observed, 2).annotations_mut().insert(CONFIG_HASH.into(), hash);
+    record_config(&mut observed, 2);
     shown(&mut observed).control_nodes[2].version = "v1.36.2+k0s.0".into();
-    let found: Vec<_> = observed.facts().machines.iter().map(|it| (it.outdated, it.updated)).collect();
-    assert_eq!(found, [(true, false), (true, false), (false, false)]);
+    assert_eq!(outdated_and_updated(&observed), [(true, false), (true, false), (false, false)]);
     assert_eq!(plan(&observed).effects, [Effect::Act(Action::StartUpdate(0))]);
+}
+
+#[test]
+fn a_url_that_is_corrected_for_such_a_replacement_is_recorded_only_on_that() {
+    let mut observed = after(json!({"k0sConfigSpec": {"downloadURL": "https://files/older"}}));
+    record_config(&mut observed, 2);
+    shown(&mut observed).control_nodes[2].version = "v1.36.2+k0s.0".into();
+    edit(&mut observed, json!({"k0sConfigSpec": {"downloadURL": "https://files/k0s"}}));
+    assert_eq!(outdated_and_updated(&observed), [(true, false), (true, false), (false, true)]);
+}
+
+#[test]
+fn a_url_for_the_update_of_an_older_pre_installed_k0s_replaces_no_machine() {
+    let mut observed = after(json!({"k0sConfigSpec": {"downloadURL": "https://files/k0s"}}));
+    shown(&mut observed).control_nodes[0].version = "v1.36.2+k0s.0".into();
+    shown(&mut observed).control_nodes[1].version = "v1.36.2+k0s.0".into();
+    observed.errors.push(cluster_api::ValidationError::new("spec.k0sConfigSpec.k0s", "", "is wrong"));
+    assert_eq!(outdated_and_updated(&observed), [(false, false); 3], "an invalid spec is not recorded");
+    observed.errors.clear();
+    let ahead = "will be updated with the changed download";
+    for (at, text) in [(2, "was updated"), (0, ahead), (1, ahead)] {
+        let plan = plan(&observed);
+        assert_eq!(plan.message, format!("Machine m{at} {text}"));
+        let [Effect::Patch { patch, .. }] = &plan.effects[..] else { panic!("the URL is not recorded") };
+        assert!(patch["metadata"]["annotations"][CONFIG_HASH].is_string());
+        record_config(&mut observed, at);
+    }
+    assert_eq!(plan(&observed).effects, [Effect::Act(Action::StartUpdate(0))]);
+    shown(&mut observed).control_nodes = (0..3).map(|at| control_node(at, "v1.36.3+k0s.0")).collect();
+    assert_eq!(plan(&observed).step, "Settled");
+}
+
+#[test]
+fn a_url_that_is_too_long_is_not_filled_in() {
+    let url = format!("https://h/{}", "{version}".repeat(1000));
+    assert_eq!(after(json!({"k0sConfigSpec": {"downloadURL": url}})).facts().update, None);
 }
 
 #[test]
