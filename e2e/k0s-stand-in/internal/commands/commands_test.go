@@ -45,6 +45,7 @@ func TestWhatAVersionDoesNotKnowIsRefused(t *testing.T) {
 		{"v1.32.1+k0s.0", "unknown flag: --init-only", []string{"controller", "--init-only"}},
 		{"v1.33.1+k0s.0", "unknown flag: --feature-gates", []string{"controller", "--feature-gates", "x=true"}},
 		{"v1.34.9+k0s.0", "unknown flag: --start", []string{"install", "worker", "--start"}},
+		{"v1.35.2+k0s.0", "unknown flag: --ignore-pre-flight-checks", []string{"install", "controller", "--ignore-pre-flight-checks"}},
 		{"v1.35.7+k0s.0", "unknown flag: --api-server-stop-timeout", []string{"controller", "--api-server-stop-timeout", "1s"}},
 		{"v1.36.3+k0s.0", "unknown component nonsense", []string{"controller", "--disable-components", "nonsense", "--data-dir", dir}},
 		{"v1.31.14+k0s.0", "unknown component update-prober", []string{"controller", "--disable-components", "update-prober", "--data-dir", dir}},

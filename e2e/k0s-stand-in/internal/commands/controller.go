@@ -29,7 +29,7 @@ func controllerCommand(g *global, v version.Version) *cobra.Command {
 	cmd := &cobra.Command{Use: "controller [join-token]", Short: "Run controller", Args: cobra.MaximumNArgs(1),
 		RunE: func(c *cobra.Command, args []string) error { return runController(c, g, f, v, args) }}
 	g.add(cmd)
-	f.add(cmd, v)
+	f.add(cmd, v, false)
 	return cmd
 }
 
@@ -153,7 +153,7 @@ func workerCommand(g *global, v version.Version) *cobra.Command {
 			return worker.Run(c.Context(), o)
 		}}
 	g.add(cmd)
-	f.add(cmd, v)
+	f.add(cmd, v, false)
 	return cmd
 }
 

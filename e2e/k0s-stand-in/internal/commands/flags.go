@@ -34,7 +34,7 @@ type workerFlags struct {
 	cloudProvider, ignorePreFlight                                        bool
 }
 
-func (w *workerFlags) add(c *cobra.Command, v version.Version) {
+func (w *workerFlags) add(c *cobra.Command, v version.Version, installs bool) {
 	f := c.Flags()
 	f.StringVar(&w.tokenFile, "token-file", "", "Path to the file containing join-token.")
 	f.StringVar(&w.profile, "profile", "default", "worker profile to use on the node")
@@ -46,7 +46,9 @@ func (w *workerFlags) add(c *cobra.Command, v version.Version) {
 	}
 	f.StringVar(&w.criSocket, "cri-socket", "", "container runtime socket to use, default to internal containerd. Format: [remote|docker]:[path-to-socket]")
 	f.BoolVar(&w.cloudProvider, "enable-cloud-provider", false, "Whether or not to enable cloud provider support in kubelet")
-	f.BoolVar(&w.ignorePreFlight, "ignore-pre-flight-checks", false, "continue even if pre-flight checks fail")
+	if !installs || v.Has(version.InstallIgnorePreFlight) {
+		f.BoolVar(&w.ignorePreFlight, "ignore-pre-flight-checks", false, "continue even if pre-flight checks fail")
+	}
 	f.StringVar(&w.iptablesMode, "iptables-mode", "", "iptables mode (valid values: nft, legacy, auto). default: auto")
 	f.StringToStringVarP(&w.logging, "logging", "l", nil, "Logging Levels for the different components")
 }
@@ -160,8 +162,8 @@ type controllerFlags struct {
 	enableWorker, noTaints, single, dynamic, metricsScraper, cloudProviderK0s, initOnly bool
 }
 
-func (k *controllerFlags) add(c *cobra.Command, v version.Version) {
-	k.workerFlags.add(c, v)
+func (k *controllerFlags) add(c *cobra.Command, v version.Version, installs bool) {
+	k.workerFlags.add(c, v, installs)
 	f := c.Flags()
 	f.StringVarP(&k.config, "config", "c", constants.ConfigFile, "config file, use '-' to read the config from stdin")
 	f.BoolVar(&k.enableWorker, "enable-worker", false, "enable worker (default false)")

@@ -61,8 +61,8 @@ func installCommand(g *global, v version.Version) *cobra.Command {
 			c.Flags().Bool("start", false, "start the service after installing it")
 		}
 	}
-	kf.add(controller, v)
-	wf.add(worker, v)
+	kf.add(controller, v, true)
+	wf.add(worker, v, true)
 	cmd.AddCommand(controller, worker)
 	return cmd
 }

@@ -55,6 +55,8 @@ func (c *Controller) apiserverArgs() []string {
 		"tls-cipher-suites":                  ciphers,
 		"profiling":                          "false",
 		"v":                                  c.level("kube-apiserver"),
+		// Unlike k0s, to save CPU: no test has enough clients to need it.
+		"enable-priority-and-fairness": "false",
 	}
 	// k0s disables anonymous requests, unless an authentication configuration file decides about them. Versions
 	// without AnonymousByFile always disable them.
@@ -118,7 +120,7 @@ func (c *Controller) startAPIServer(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return supervise.Until(ctx, "kube-apiserver", 100*time.Millisecond, func(ctx context.Context) error { return get(ctx, "/readyz") })
+	return supervise.Until(ctx, "kube-apiserver", 250*time.Millisecond, func(ctx context.Context) error { return get(ctx, "/readyz") })
 }
 
 // localURL is the URL at which the components of this host reach the API.

@@ -59,7 +59,9 @@ func (c *Controller) startEtcd(ctx context.Context, join *joinapi.EtcdAnswer) er
 		"trusted-ca-file": c.pki("etcd/ca.crt"), "cert-file": c.pki("etcd/server.crt"), "key-file": c.pki("etcd/server.key"),
 		"peer-trusted-ca-file": c.pki("etcd/ca.crt"), "peer-cert-file": c.pki("etcd/peer.crt"), "peer-key-file": c.pki("etcd/peer.key"),
 		"log-level": c.level("etcd"), "enable-pprof": "false",
-		"auth-token": fmt.Sprintf("jwt,pub-key=%s,priv-key=%s,sign-method=RS512,ttl=10m", c.pki("etcd/jwt.pub"), c.pki("etcd/jwt.key")),
+		// Unlike k0s: hosts of the test bed share a kernel, so one that is killed loses nothing that it has written.
+		"unsafe-no-fsync": "true",
+		"auth-token":      fmt.Sprintf("jwt,pub-key=%s,priv-key=%s,sign-method=RS512,ttl=10m", c.pki("etcd/jwt.pub"), c.pki("etcd/jwt.key")),
 	}
 	if join != nil {
 		args["initial-cluster"] = strings.Join(join.InitialCluster, ",")

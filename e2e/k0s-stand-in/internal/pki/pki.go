@@ -14,6 +14,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 )
 
@@ -88,12 +89,16 @@ type Leaf struct {
 	Owner  string // the user that must be able to read the key
 }
 
-// Issue creates a key and a certificate that the CA signs.
+// leafKey is the key of all certificates that this process issues. A controller needs ten of them, and a key for each
+// would cost a second of CPU at each start.
+var leafKey = sync.OnceValues(func() (*rsa.PrivateKey, error) { return rsa.GenerateKey(rand.Reader, 2048) })
+
+// Issue creates a certificate that the CA signs, and returns it with its key.
 func (a *Authority) Issue(l Leaf, life time.Duration) (certPEM, keyPEM []byte, err error) {
 	if a.Key == nil {
 		return nil, nil, fmt.Errorf("cannot sign %s: the key of %q is missing", l.Name, a.Cert.Subject.CommonName)
 	}
-	key, err := rsa.GenerateKey(rand.Reader, 2048)
+	key, err := leafKey()
 	if err != nil {
 		return nil, nil, err
 	}

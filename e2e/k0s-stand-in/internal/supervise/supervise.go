@@ -101,7 +101,8 @@ func (c *Child) spawn() error {
 
 // environment returns the environment of k0s without the variables that are meant for k0s alone.
 func environment(name string) []string {
-	var out []string
+	// Dozens of these programs share a few processors, where a second thread only spins.
+	out := []string{"GOMAXPROCS=1"}
 	for _, e := range os.Environ() {
 		if strings.HasPrefix(e, "NOTIFY_SOCKET=") || strings.HasPrefix(e, "KUBECONFIG=") || strings.HasPrefix(e, "K0S_TOKEN=") {
 			continue

@@ -17,6 +17,7 @@ const (
 	FeatureGatesFlag        Feature = "--feature-gates"
 	TokenEnv                Feature = "K0S_TOKEN"
 	InstallStart            Feature = "install --start"
+	InstallIgnorePreFlight  Feature = "install --ignore-pre-flight-checks"
 	RejectCgroupV1          Feature = "cgroup v1 rejected"
 	LearnerJoin             Feature = "learner joins"
 	Patches                 Feature = "patches"
@@ -48,6 +49,7 @@ var since = map[Feature][]string{
 	LeaseLabel:              {"1.34.5", "1.35.2"},
 	TokenEnv:                {"1.35.0"},
 	InstallStart:            {"1.35.0"},
+	InstallIgnorePreFlight:  {"1.34.8", "1.35.5", "1.36.1"},
 	RejectCgroupV1:          {"1.35.4", "1.36.1"},
 	LearnerJoin:             {"1.35.5", "1.36.1"},
 	SelfRemoval:             {"1.35.5", "1.36.1"},
