@@ -88,6 +88,18 @@ pub fn upgrade(cluster: &Cluster) -> Result<()> {
     cluster_api::upgrade(cluster, &cluster_api::our_providers(&bundles(cluster, &repo::manager()?)?, &next))
 }
 
+/// Writes the file of the standalone installation, and imports its image.
+pub fn standalone_file(cluster: &Cluster) -> Result<PathBuf> {
+    let (manager, file) = (repo::manager()?, cluster.dir().join("standalone.yaml"));
+    cluster.import(&images::manager(&manager)?)?;
+    fs::write(&file, bundle(&manager, "standalone")?)?;
+    Ok(file)
+}
+
+fn bundle(manager: &Path, name: &str) -> Result<String> {
+    run::output(&manager.display().to_string(), &["bundle", name, "--image", images::MANAGER])
+}
+
 fn installed(cluster: &Cluster) -> Result<bool> {
     let names =
         cluster.kubectl(&["get", "deployments", "-n", NAMESPACE, "-o", "name", "--ignore-not-found"])?;
@@ -98,10 +110,8 @@ fn installed(cluster: &Cluster) -> Result<bool> {
 fn bundles(cluster: &Cluster, manager: &Path) -> Result<PathBuf> {
     let folder = cluster.dir().join("components");
     fs::create_dir_all(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
-    let program = manager.display().to_string();
     for name in ["bootstrap", "control-plane", "infrastructure"] {
-        let text = run::output(&program, &["bundle", name, "--image", images::MANAGER])?;
-        fs::write(folder.join(format!("{name}-components.yaml")), text)?;
+        fs::write(folder.join(format!("{name}-components.yaml")), bundle(manager, name)?)?;
     }
     fs::copy(repo::root().join("metadata.yaml"), folder.join("metadata.yaml"))
         .context("cannot copy metadata.yaml")?;

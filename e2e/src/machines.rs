@@ -21,6 +21,10 @@ const NEXT_VERSION: &str = "v1.36.3+k0s.1";
 /// A version that stops an etcd member before it removes it.
 const STOPS_FIRST: &str = "v1.35.2+k0s.0";
 
+/// The minor version before the one with which the tests begin. Its first releases cannot be installed with
+/// `--ignore-pre-flight-checks`, which the next minor version needs on hosts with cgroup v1.
+const PREVIOUS_MINOR: &str = "v1.35.7+k0s.0";
+
 /// Options of a host with k0s and its own containerd.
 pub(crate) fn options(k0s: &K0s, images: &HostImages) -> MachineOptions {
     MachineOptions {
@@ -66,6 +70,11 @@ pub(crate) async fn import_images(machine: &Machine, k0s: &K0s) -> Result<()> {
 /// `K0S_BINARY` it is that program, whatever its version.
 pub fn old_version() -> Result<K0s> {
     named_by("K0S_BINARY_OLD").unwrap_or_else(|| K0s::find(STOPS_FIRST))
+}
+
+/// The k0s from which a cluster is upgraded by one minor version: `K0S_BINARY_PREVIOUS`, or one that is found as usual.
+pub fn previous_minor_version() -> Result<K0s> {
+    named_by("K0S_BINARY_PREVIOUS").unwrap_or_else(|| K0s::find(PREVIOUS_MINOR))
 }
 
 /// A k0s that removes a dead etcd member at once, and its successor. With `K0S_BINARY` they are that program and

@@ -9,7 +9,7 @@ use anyhow::{Context, Result, ensure};
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{Api, ListParams, ObjectMeta, PostParams};
 use kube::{Client, ResourceExt};
-use tokio::task::JoinHandle;
+use tokio::task::{JoinHandle, JoinSet};
 
 /// Writes to a workload cluster every 100 ms, and records which writes were acknowledged.
 #[derive(Debug)]
@@ -67,16 +67,21 @@ async fn write(api: Api<ConfigMap>, shared: Arc<Shared>) -> BTreeSet<String> {
     // A cluster may still have the objects of an earlier writer.
     static WRITES: AtomicU64 = AtomicU64::new(0);
     let (mut acknowledged, mut last) = (BTreeSet::new(), Instant::now());
+    let mut pending = JoinSet::new();
     while !shared.stop.load(Ordering::Relaxed) {
         let name = format!("write-{}", WRITES.fetch_add(1, Ordering::Relaxed));
         let metadata = ObjectMeta { name: Some(name.clone()), ..Default::default() };
         let object = ConfigMap { metadata, ..Default::default() };
-        let sent =
-            tokio::time::timeout(Duration::from_secs(2), api.create(&PostParams::default(), &object)).await;
+        let api = api.clone();
+        pending.spawn(async move { api.create(&PostParams::default(), &object).await.map(|_| name) });
+        // A write that hangs does not hold up the next one, and still counts if it is acknowledged later.
+        let first = tokio::time::timeout(Duration::from_secs(2), pending.join_next()).await.ok().flatten();
         // A gap also counts while it lasts.
         let millis = u64::try_from(last.elapsed().as_millis()).unwrap_or(u64::MAX);
         shared.longest_gap_millis.fetch_max(millis, Ordering::Relaxed);
-        if matches!(sent, Ok(Ok(_))) {
+        for name in
+            first.into_iter().chain(std::iter::from_fn(|| pending.try_join_next())).flatten().flatten()
+        {
             last = Instant::now();
             acknowledged.insert(name);
         }

@@ -12,6 +12,7 @@ mod machines;
 mod rights;
 mod shown;
 mod silence;
+mod standalone;
 mod storage;
 mod support;
 mod template;
@@ -32,8 +33,10 @@ use tokio::try_join;
 async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
     let run = &TestRun::start().await?;
     versions::stored_objects_are_migrated(run).await?;
-    match std::env::var("K0SMOTRON_SCENARIO").unwrap_or_default().as_str() {
+    match support::scenario().as_str() {
         "" => Box::pin(all_scenarios(run)).await?,
+        // It is a part of the start.
+        "standalone" => {}
         "hosted" => Box::pin(hosted(run)).await?,
         "machines" => Box::pin(on_machines(run)).await?,
         "faults" => with_other_namespaces_left_alone(run, &[], Box::pin(faults(run))).await?,

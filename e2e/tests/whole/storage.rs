@@ -163,7 +163,8 @@ async fn write(run: &TestRun, name: &str) -> Result<()> {
     let note = ConfigMap { metadata, data: Some(data), ..ConfigMap::default() };
     // When a cluster is Available its API answers, but the default namespace may be created a moment later.
     eventually(&format!("{name} accepts a ConfigMap"), || async {
-        Ok(api.create(&PostParams::default(), &note).await.is_ok())
+        // The answer to a former attempt may have been lost.
+        Ok(api.create(&PostParams::default(), &note).await.is_ok() || api.get_opt(NOTE).await?.is_some())
     })
     .await
 }

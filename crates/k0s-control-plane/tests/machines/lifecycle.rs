@@ -93,8 +93,10 @@ async fn controllers_join_one_at_a_time(world: &mut World<'_>) -> Result<()> {
     let waiting = format!("waiting for Machine {} to join", world.machine(1));
     world.says("ScalingUp", &["1 of 3", &waiting]).await?;
     world.stays(&[Voting, Joining]).await?;
-    let table = world.kubectl("get k0scontrolplane")?;
-    assert!(table.contains(&waiting), "{table}");
+    // A slow step may show its own message in between.
+    let is_in_table =
+        |world: &World<'_>, _: &_| world.kubectl("get k0scontrolplane").unwrap().contains(&waiting);
+    world.until("the message in the table", is_in_table).await?;
     world.actor.held.joins = false;
     world.settles(3).await?;
     world.has_event("MachineJoined").await
@@ -126,21 +128,21 @@ async fn a_stopped_kubelet_lowers_the_ready_replicas(world: &mut World<'_>) -> R
 
 async fn nothing_is_sent_at_rest_and_nothing_is_written_after_a_restart(world: &mut World<'_>) -> Result<()> {
     world.stays(&[Voting; 3]).await?;
-    assert_eq!(world.requests().await?, []);
+    let at_rest = world.audit_position()?;
+    world.pass(Duration::from_secs(2)).await?;
+    assert_eq!(world.requests_since(at_rest)?, []);
     // A lease that has just been created counts as renewed, which would make the restart too easy.
     let lease = world.objects.get("Lease", &world.actor.hosts[0].lease()).await?;
     let created: jiff::Timestamp = serde_json::from_value(lease["metadata"]["creationTimestamp"].clone())?;
     world.until("an old lease", |_, _| reconcile::clock::now() > created + Duration::from_secs(11)).await?;
+    let restarted = world.audit_position()?;
     world.restart().await?;
-    let mut requests = Vec::new();
-    for _ in 0..30 {
-        requests.extend(world.requests().await?);
-        if requests.iter().any(|one| one.resource == "leases") {
-            break;
-        }
-    }
-    requests.extend(world.requests().await?);
-    assert!(requests.iter().any(|one| one.resource == "leases"), "the new manager has not looked");
+    let has_looked = |world: &World<'_>, _: &_| {
+        world.requests_since(restarted).unwrap().iter().any(|one| one.resource == "leases")
+    };
+    world.until("the new manager to read the leases", has_looked).await?;
+    world.pass(Duration::from_secs(2)).await?;
+    let mut requests = world.requests_since(at_rest)?;
     requests.retain(testbed::control_plane::AuditEntry::is_write);
     assert_eq!((requests, world.faults.writes()), (vec![], vec![]));
     Ok(())

@@ -56,6 +56,8 @@ async fn a_deleted_infrastructure_machine_leads_to_one_replacement(world: &mut W
 async fn the_limit_of_retries_survives_a_restart(world: &mut World<'_>) -> Result<()> {
     world.health_check(4, false).await?;
     world.reaches(&[Gone, Gone, Voting, Voting, Gone, Voting]).await?;
+    let name = world.machine(4);
+    world.until("the report", |_, it| it["status"]["lastRemediation"]["machine"] == name).await?;
     let last = &world.settles(3).await?["status"]["lastRemediation"];
     assert_eq!((&last["machine"], &last["retryCount"]), (&json!(world.machine(4)), &json!(1)));
     world.restart().await?;

@@ -277,12 +277,14 @@ impl<'a> World<'a> {
         self.server.kubectl(&words)
     }
 
-    /// The requests of the manager to both clusters in the next two seconds, without watches.
-    pub async fn requests(&mut self) -> Result<Vec<testbed::control_plane::AuditEntry>> {
-        let from = clock::now();
-        self.pass(Duration::from_secs(2)).await?;
-        let mut all = self.server.audit()?;
-        all.retain(|one| USERS.contains(&one.user.as_str()) && one.verb != "watch" && one.at > from);
+    pub fn audit_position(&self) -> Result<u64> {
+        self.server.audit_position()
+    }
+
+    /// The requests of the manager to both clusters since a position of the audit log, without watches.
+    pub fn requests_since(&self, position: u64) -> Result<Vec<testbed::control_plane::AuditEntry>> {
+        let mut all = self.server.audit_since(position)?;
+        all.retain(|one| USERS.contains(&one.user.as_str()) && one.verb != "watch");
         Ok(all)
     }
 

@@ -1,7 +1,6 @@
 //! The test bed: an API server with the objects of a bundle, and managers that run as child processes.
 
 use std::fs::{self, File};
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
 use std::time::{Duration, Instant};
@@ -17,6 +16,7 @@ use manager::bundle::{self, Bundle, NAMESPACE, PLACEHOLDER_IMAGE};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::{Value, json};
+use testbed::Port;
 use testbed::control_plane::{ControlPlaneOptions, apply};
 use testbed::{ControlPlaneOnly, Reusable, cluster_api};
 
@@ -179,6 +179,7 @@ pub struct Manager {
     log: PathBuf,
     pub health: u16,
     pub diagnostics: u16,
+    _ports: [Port; 2],
     plain: bool,
 }
 
@@ -193,7 +194,8 @@ pub const SHORT_LEASE: [&str; 4] = [
 impl Manager {
     fn start(dir: &Path, name: &str, bundle: Bundle, kubeconfig: &Path, args: &[&str]) -> Result<Self> {
         let log = dir.join(format!("manager-{name}.log"));
-        let (health, diagnostics) = (free_port()?, free_port()?);
+        let ports = [Port::reserve()?, Port::reserve()?];
+        let [health, diagnostics] = ports.each_ref().map(Port::number);
         let given = std::env::var_os("K0SMOTRON_MANAGER").filter(|path| !path.is_empty());
         // The kernel kills the manager if this test is killed.
         let child = Command::new("setpriv")
@@ -214,7 +216,7 @@ impl Manager {
             .spawn()
             .context("setpriv")?;
         let plain = args.contains(&"--insecure-diagnostics");
-        Ok(Self { child, log, health, diagnostics, plain })
+        Ok(Self { child, log, health, diagnostics, _ports: ports, plain })
     }
 
     pub fn signal(&self, signal: Signal) -> Result<()> {
@@ -330,8 +332,4 @@ pub async fn ask(
         answer.headers().get("content-type").and_then(|v| v.to_str().ok()).unwrap_or_default().to_owned();
     let body = String::from_utf8(answer.into_body().collect_bytes().await?.to_vec())?;
     Ok(Answer { status, form, body })
-}
-
-fn free_port() -> Result<u16> {
-    Ok(TcpListener::bind(("127.0.0.1", 0))?.local_addr()?.port())
 }

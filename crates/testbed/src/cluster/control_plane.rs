@@ -12,6 +12,9 @@ use crate::control_plane::write_audit_policy;
 use crate::process::{Lifetime, Process, Program};
 use crate::tools::{Tool, ToolPaths};
 
+/// The groups of the administrator. The second keeps its reads out of the audit log.
+pub const ADMINISTRATORS: &[&str] = &["system:masters", "testbed-pollers"];
+
 /// The name of the CA.
 pub const CA: &str = "testbed-ca";
 
@@ -41,8 +44,8 @@ pub fn credentials(dir: &Path) -> Result<Access> {
     write_audit_policy(&dir.join("audit-policy.yaml"))?;
     let node = format!("system:node:{NODE}");
     let users: [(&str, &str, &[&str]); 7] = [
-        ("kubeconfig", "testbed-admin", &["system:masters"]),
-        ("agent.kubeconfig", "testbed-agent", &["system:masters"]),
+        ("kubeconfig", "testbed-admin", ADMINISTRATORS),
+        ("agent.kubeconfig", "testbed-agent", ADMINISTRATORS),
         ("controller-manager.kubeconfig", "system:kube-controller-manager", &[]),
         ("scheduler.kubeconfig", "system:kube-scheduler", &[]),
         ("kube-proxy.kubeconfig", "system:kube-proxy", &[]),
@@ -56,7 +59,7 @@ pub fn credentials(dir: &Path) -> Result<Access> {
     for (file, user, groups) in users {
         access(user, groups)?.write(&dir.join(file))?;
     }
-    access("testbed-admin", &["system:masters"])
+    access("testbed-admin", ADMINISTRATORS)
 }
 
 pub fn etcd(dir: &Path, tools: &ToolPaths) -> Result<Process> {

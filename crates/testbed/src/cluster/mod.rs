@@ -121,7 +121,7 @@ impl Cluster {
 
     /// A client with the rights of an administrator.
     pub async fn client(&self) -> Result<Client> {
-        self.access("testbed-admin", &["system:masters"])?.client().await
+        self.access("testbed-admin", control_plane::ADMINISTRATORS)?.client().await
     }
 
     /// A client with this user name, for RBAC and the audit log.
@@ -139,9 +139,19 @@ impl Cluster {
         run_kubectl(&self.kubeconfig(), args)
     }
 
-    /// All requests that the API server has answered so far.
+    /// All requests that the API server has answered so far, except the reads of the administrator.
     pub fn audit(&self) -> Result<Vec<AuditEntry>> {
-        read_audit_log(&self.audit_log(), 0)
+        self.audit_since(0)
+    }
+
+    /// The present end of the audit log.
+    pub fn audit_position(&self) -> Result<u64> {
+        Ok(std::fs::metadata(self.audit_log())?.len())
+    }
+
+    /// The requests since a position of the audit log.
+    pub fn audit_since(&self, position: u64) -> Result<Vec<AuditEntry>> {
+        read_audit_log(&self.audit_log(), position)
     }
 
     /// The audit log's file.

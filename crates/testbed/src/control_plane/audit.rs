@@ -56,7 +56,8 @@ pub fn read_audit_log(path: &Path, start: u64) -> Result<Vec<AuditEntry>> {
     let mut entries = Vec::new();
     // The API server may be writing the last line, so an incomplete one is ignored.
     let complete = text.rfind('\n').map_or("", |end| &text[..end]);
-    for line in complete.lines() {
+    // So may it have been when the start was chosen.
+    for line in complete.lines().skip_while(|line| !line.starts_with(r#"{"kind":"Event""#)) {
         let event: Event = serde_json::from_str(line).with_context(|| format!("audit log line {line:?}"))?;
         // A watch has two lines: one when it begins and one when it ends.
         if seen.insert(event.audit_id.clone()) {

@@ -141,7 +141,17 @@ impl ControlPlaneOnly {
 
     /// All requests so far, in order: those that the API server has answered, and watches that have begun.
     pub fn audit(&self) -> Result<Vec<AuditEntry>> {
-        read_audit_log(&self.audit_log(), self.audit_start)
+        self.audit_since(self.audit_start)
+    }
+
+    /// The present end of the audit log.
+    pub fn audit_position(&self) -> Result<u64> {
+        Ok(std::fs::metadata(self.audit_log())?.len())
+    }
+
+    /// The requests since a position of the audit log.
+    pub fn audit_since(&self, position: u64) -> Result<Vec<AuditEntry>> {
+        read_audit_log(&self.audit_log(), position)
     }
 
     fn audit_log(&self) -> PathBuf {
@@ -197,6 +207,7 @@ impl Drop for ControlPlaneOnly {
 /// Runs kubectl with a kubeconfig file and returns its standard output; an error contains its standard error.
 pub fn run_kubectl(kubeconfig: &Path, args: &[&str]) -> Result<String> {
     let mut command = std::process::Command::new(tools::path(Tool::Kubectl)?);
+    command.env("GOGC", crate::process::GOGC);
     let out = command.arg("--kubeconfig").arg(kubeconfig).args(args).env_remove("KUBECONFIG").output()?;
     if !out.status.success() {
         anyhow::bail!("kubectl {}: {}", args.join(" "), String::from_utf8_lossy(&out.stderr));

@@ -84,6 +84,8 @@ pub fn with_local_webhooks(bundle: &[Value], port: u16) -> Vec<Value> {
         }
         for webhook in object.get_mut("webhooks").and_then(Value::as_array_mut).into_iter().flatten() {
             webhook["clientConfig"]["service"]["port"] = port.into();
+            // After its time limit the API server admits an object, and a busy machine may need that long.
+            webhook["timeoutSeconds"] = 30.into();
         }
     }
     all

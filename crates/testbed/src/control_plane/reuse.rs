@@ -73,7 +73,7 @@ impl Prepared {
             let deletions: Vec<_> = some.iter().map(|key| format!("del {key:?}")).collect();
             etcdctl(&self.server, &["txn"], &format!("\n{}\n\n\n", deletions.join("\n")))?;
         }
-        self.server.audit_start = std::fs::metadata(self.server.audit_log())?.len();
+        self.server.audit_start = self.server.audit_position()?;
         Ok(())
     }
 }

@@ -20,13 +20,14 @@ use crate::tools::{self, Tool};
 const TIMEOUT: Duration = Duration::from_mins(2);
 
 /// Logs the metadata of each request, once it is answered or, for a watch, when it begins. Kubernetes and Cluster API
-/// themselves make most requests, and no test counts those.
+/// themselves make most requests, and no test counts those, nor the reads with which it waits for a management cluster.
 const AUDIT_POLICY: &str = r#"{
   "apiVersion": "audit.k8s.io/v1", "kind": "Policy",
   "omitStages": ["RequestReceived"],
   "rules": [
     {"level": "None", "users": ["system:apiserver", "system:kube-controller-manager", "system:kube-scheduler"]},
     {"level": "None", "userGroups": ["system:nodes", "system:serviceaccounts:kube-system", "system:serviceaccounts:capi-system"]},
+    {"level": "None", "userGroups": ["testbed-pollers"], "verbs": ["get", "list", "watch"]},
     {"level": "Metadata"}
   ]
 }

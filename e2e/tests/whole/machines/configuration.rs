@@ -69,12 +69,22 @@ impl OnMachines<'_> {
     pub(super) async fn manifests_in_v1beta2_replace_no_machine(&self) -> Result<()> {
         let mut objects = customize(self.pool.cluster(&self.run.bed, &self.demo)?);
         objects.truncate(objects.len() - self.spare.len());
-        let created = self.created_machines()?;
-        self.demo.apply_objects(&self.run.bed, &objects)?;
-        self.until_controllers(3).await?;
-        self.until_worker().await?;
-        ensure!(self.created_machines()? == created, "a Machine was created");
+        self.no_machine_is_replaced_by(async { self.demo.apply_objects(&self.run.bed, &objects).map(drop) })
+            .await?;
         self.log("the manifests have changed from v1beta1 to v1beta2, and no Machine was replaced");
+        Ok(())
+    }
+
+    /// Checks that three controllers and a worker are the same after a change.
+    pub(super) async fn no_machine_is_replaced_by(
+        &self,
+        change: impl Future<Output = Result<()>>,
+    ) -> Result<()> {
+        let (created, worker) = (self.created_machines()?, self.until_worker().await?);
+        change.await?;
+        self.until_controllers(3).await?;
+        ensure!(self.created_machines()? == created, "a controller was replaced");
+        ensure!(name(&self.until_worker().await?) == name(&worker), "the worker was replaced");
         Ok(())
     }
 

@@ -18,15 +18,20 @@ impl OnMachines<'_> {
         let worker = self.until_worker().await?;
         let unreachable = self.host_of(&worker).await?;
         self.set_replicas("k0scontrolplane", NAME, 3).await?;
-        answer("a second controller has started etcd", || async {
+        // k0s is held, because this test may be slower than the rest of the join.
+        let signal = |name| format!("systemctl kill --kill-who=main --signal {name} k0scontroller");
+        let hold = format!(
+            "timeout 20 sh -c 'until [ -e /run/k0s/etcd.pid ]; do sleep 0.2; done' && {}",
+            signal("STOP")
+        );
+        let joining = answer("a second controller has started etcd", || async {
             let machines = self.controllers().await?;
-            self.host_of(machines.get(1).context("it has no Machine")?)
-                .await?
-                .exec("test -e /run/k0s/etcd.pid")
-                .await
+            let host = self.host_of(machines.get(1).context("it has no Machine")?).await?;
+            host.exec(&hold).await.map(|_| host)
         })
         .await?;
         self.pool.balancer.cut_off()?;
+        joining.exec(&signal("CONT")).await?;
         let joiner = self.controllers().await?.swap_remove(1);
         ensure!(
             joiner["metadata"]["annotations"][JOINED_AT].is_null(),

@@ -58,7 +58,7 @@ pub const KILLED: &str = "killed-operation";
 
 pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
     let k0s = match name {
-        "topology" => e2e::machines::old_version()?,
+        "topology" => e2e::machines::previous_minor_version()?,
         KILLED => e2e::machines::versions_for_repairs()?.0,
         _ => shared.bed.k0s.clone(),
     };
@@ -82,7 +82,7 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         }
         _ => {
             bail!(
-                "K0SMOTRON_SCENARIO={name}: use hosted, machines, operation, faults, upgrade, any of {}, or unset it",
+                "K0SMOTRON_SCENARIO={name}: use hosted, machines, operation, faults, upgrade, standalone, any of {}, or unset it",
                 LONG.join(", ")
             )
         }
@@ -106,7 +106,8 @@ pub struct OnMachines<'a> {
     run: &'a TestRun,
     demo: Demo,
     pool: Pool,
-    began: jiff::Timestamp,
+    /// The position of the audit log before the template was applied.
+    audit_start: u64,
     /// PooledRemoteMachines that are created only for five controllers. Until then no host is free, so a new Machine
     /// must take a host that has been used before.
     spare: Vec<Value>,
@@ -174,9 +175,10 @@ impl<'a> OnMachines<'a> {
         let demo = Demo { name: NAME.into(), namespace: run.namespace.clone() };
         let mut objects = edit(pool.cluster(&run.bed, &demo)?);
         let spare = objects.split_off(objects.len() - pool.hosts.len().saturating_sub(4));
-        let began = reconcile::clock::now();
+        let audit_start = run.bed.cluster.audit_position()?;
         demo.apply_objects(&run.bed, &objects)?;
-        let this = Self { run, demo, pool, began, spare, samples: Cell::new(0), destroyed: Cell::new(None) };
+        let this =
+            Self { run, demo, pool, audit_start, spare, samples: Cell::new(0), destroyed: Cell::new(None) };
         this.log(&format!("the template is applied, with {}", run.bed.k0s.describe()));
         Ok(this)
     }

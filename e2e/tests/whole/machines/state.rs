@@ -54,8 +54,8 @@ impl OnMachines<'_> {
 
     /// How many Machines the manager has created in this scenario, including any that are gone again.
     pub(super) fn created_machines(&self) -> Result<usize> {
-        let mut all = self.run.bed.cluster.audit()?;
-        all.retain(|one| one.namespace == self.run.namespace && one.at > self.began);
+        let mut all = self.run.bed.cluster.audit_since(self.audit_start)?;
+        all.retain(|one| one.namespace == self.run.namespace && one.name.starts_with(NAME));
         Ok(all.iter().filter(|one| one.resource == "machines" && one.code == 201).count())
     }
 

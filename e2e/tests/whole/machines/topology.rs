@@ -38,7 +38,7 @@ pub async fn a_cluster_class_creates_scales_and_upgrades_a_cluster(run: &TestRun
         in_v1beta2.retain(|one| name(one) == "class");
         this.moves_on_to(&in_v1beta2).await?;
         if notation(first) == notation(next) {
-            this.log("set K0S_BINARY_OLD to test an upgrade");
+            this.log("set K0S_BINARY_PREVIOUS to test an upgrade");
         } else {
             this.observed_with_gaps_of(
                 LONGEST_GAP,
@@ -111,14 +111,14 @@ impl OnMachines<'_> {
     }
 
     async fn moves_on_to(&self, class: &[Value]) -> Result<()> {
-        let created = self.created_machines()?;
-        self.demo.apply_objects(&self.run.bed, class)?;
         let is_moved = |it: &Value| it["spec"]["machineTemplate"]["infrastructureRef"].is_null();
-        self.run.until(CONTROL_PLANE, NAME, "Cluster API has written it in v1beta2", is_moved).await?;
-        self.run.until_true(CAPI_CLUSTER, NAME, "TopologyReconciled").await?;
-        self.until_controllers(3).await?;
-        self.until_worker().await?;
-        ensure!(self.created_machines()? == created, "a Machine was created");
+        ensure!(!is_moved(&self.run.get(CONTROL_PLANE, NAME).await?), "it was not written in v1beta1");
+        self.no_machine_is_replaced_by(async {
+            self.demo.apply_objects(&self.run.bed, class)?;
+            self.run.until(CONTROL_PLANE, NAME, "Cluster API has written it in v1beta2", is_moved).await?;
+            self.run.until_true(CAPI_CLUSTER, NAME, "TopologyReconciled").await.map(drop)
+        })
+        .await?;
         self.log("the ClusterClass has changed from v1beta1 to v1beta2, and no Machine was replaced");
         Ok(())
     }

@@ -34,9 +34,16 @@ pub use workload::{workload_client, workload_config};
 const TIMEOUT: Duration = Duration::from_mins(5);
 /// The interval between checks.
 const INTERVAL: Duration = Duration::from_millis(300);
+/// A check that takes long, such as a run of kubectl, waits as long again, up to this time.
+const LONGEST_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The flag of k0s for a control plane that never gets a Node. These components would only use CPU there.
 pub const WITHOUT_NODES: &str = "--disable-components=kube-controller-manager,kube-scheduler,metrics-server";
+
+/// The part of the test that is to run; empty for all of it.
+pub fn scenario() -> String {
+    std::env::var("K0SMOTRON_SCENARIO").unwrap_or_default()
+}
 
 /// The state of the test run: the test bed, a client for it, and a clock.
 pub struct TestRun {
@@ -56,7 +63,13 @@ impl TestRun {
         let state = std::env::var_os("K0SMOTRON_TESTBED")
             .map_or_else(|| std::env::temp_dir().join("k0smotron-whole"), Into::into);
         let options = BedOptions { state, keep: None, version: k0s::VERSION.into() };
-        let bed = Bed::up_after(options, &progress, crate::versions::store_objects_as_v1beta1).await?;
+        let before_the_providers = async |cluster: &Cluster| {
+            if scenario() == "standalone" || (scenario().is_empty() && testbed::is_long_run()) {
+                crate::standalone::v1beta1_is_served_as_soon_as_it_is_ready(cluster, &progress).await?;
+            }
+            crate::versions::store_objects_as_v1beta1(cluster).await
+        };
+        let bed = Bed::up_after(options, &progress, before_the_providers).await?;
         bed.cluster.share_cpu_with_this_process()?;
         let client = bed.cluster.client().await?;
         Ok(Self { kubeconfig: bed.cluster.kubeconfig(), bed, client, progress, namespace: "default".into() })
@@ -114,12 +127,13 @@ pub async fn eventually<F: Future<Output = Result<bool>>>(what: &str, holds: imp
 pub async fn answer<T, F: Future<Output = Result<T>>>(what: &str, ask: impl Fn() -> F) -> Result<T> {
     let began = Instant::now();
     loop {
+        let asked = Instant::now();
         match ask().await {
             Ok(answer) => return Ok(answer),
             Err(error) if began.elapsed() > TIMEOUT => {
                 bail!("timed out after {TIMEOUT:?}: {what}: {error:#}")
             }
-            Err(_) => tokio::time::sleep(INTERVAL).await,
+            Err(_) => tokio::time::sleep(asked.elapsed().clamp(INTERVAL, LONGEST_INTERVAL)).await,
         }
     }
 }

@@ -14,17 +14,6 @@ pub struct Traffic {
 }
 
 impl Traffic {
-    pub fn all(run: &TestRun) -> Result<Self> {
-        let ours = format!("system:serviceaccount:{NAMESPACE}:");
-        let requests = run
-            .bed
-            .cluster
-            .audit()?
-            .into_iter()
-            .filter(|entry| entry.user.starts_with(&ours) && entry.resource != "leases");
-        Ok(Self { requests: requests.collect() })
-    }
-
     pub async fn during(run: &TestRun, time: Duration) -> Result<Self> {
         Self::of(run, async {
             tokio::time::sleep(time).await;
@@ -34,9 +23,12 @@ impl Traffic {
     }
 
     pub async fn of(run: &TestRun, act: impl Future<Output = Result<()>>) -> Result<Self> {
-        let before = Self::all(run)?.requests.len();
+        let (start, ours) =
+            (run.bed.cluster.audit_position()?, format!("system:serviceaccount:{NAMESPACE}:"));
         act.await?;
-        Ok(Self { requests: Self::all(run)?.requests.split_off(before) })
+        let mut requests = run.bed.cluster.audit_since(start)?;
+        requests.retain(|entry| entry.user.starts_with(&ours) && entry.resource != "leases");
+        Ok(Self { requests })
     }
 
     /// Without the requests for objects in these namespaces.

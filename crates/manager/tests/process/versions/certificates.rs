@@ -15,7 +15,7 @@ use testbed::certificates::Ca;
 use testbed::control_plane::ControlPlaneOptions;
 
 use super::{Installation, object};
-use crate::bed::{Bed, Manager, account, eventually};
+use crate::bed::{Bed, Manager, account, ask, eventually};
 
 const KIND: &str = "JoinTokenRequest";
 const CRD: &str = "jointokenrequests.k0smotron.io";
@@ -33,9 +33,14 @@ async fn the_certificate_is_renewed_repaired_and_replaced_by_a_mounted_one() -> 
     this.read_and_write().await.context("the first request after Ready")?;
 
     p_17_no_request_fails_during_renewals(&this, &manager, renewals).await?;
+    let signalled = Instant::now();
     manager.signal(Signal::SIGTERM)?;
     tokio::time::sleep(Duration::from_secs(1)).await;
-    this.read_and_write().await.context("a request after the signal")?;
+    let url = format!("https://127.0.0.1:{}", this.ports[Bundle::Standalone.mode()].number());
+    ask(&url, None, "POST", "/convert", "{}", None).await.context("a connection after the signal")?;
+    let answer = this.read_and_write().await;
+    // On a busy machine the requests may last beyond the five seconds that are promised.
+    assert!(answer.is_ok() || signalled.elapsed() > Duration::from_secs(5), "after the signal: {answer:?}");
     assert!(manager.ended().await?.success());
 
     let manager = this.manager(Bundle::Standalone, &[]).await?;

@@ -45,11 +45,12 @@ pub async fn bad_requests_get_an_answer_and_delay_nobody(this: &Installation) ->
         stream.write_all(&[0x16, 3, 1, 2, 0, 1]).await?;
         stopped.push(stream);
     }
-    let began = Instant::now();
-    this.get("Cluster", V1Beta1, "client-v1beta1", "etcd").await?;
+    let (url, began) = (format!("https://127.0.0.1:{port}"), Instant::now());
+    // The API server would use a connection that it has already.
+    ask(&url, None, "POST", "/convert", "{}", None).await?;
     assert!(began.elapsed() < Duration::from_secs(4), "the handshakes of others are waited for");
+    this.get("Cluster", V1Beta1, "client-v1beta1", "etcd").await?;
 
-    let url = format!("https://127.0.0.1:{port}");
     let toy = json!({"apiVersion": "apiextensions.k8s.io/v1", "request": {"uid": "u", "desiredAPIVersion": "toys.io/v2",
         "objects": [{"apiVersion": "toys.io/v1", "kind": "Toy", "metadata": {"name": "ball"}}]}});
     for (path, body, status, text) in [

@@ -4,6 +4,7 @@ use anyhow::Result;
 use api::kinds::Kind;
 use api::kinds::Version::{V1Beta1, V1Beta2};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use kube::ResourceExt as _;
 use kube::api::{DeleteParams, ListParams, PostParams};
 use manager::bundle::Bundle;
 use serde_json::json;
@@ -50,6 +51,8 @@ async fn p_21_stored_objects_are_rewritten_although_the_manager_is_killed_and_th
     drop(first);
     assert_eq!(stored(CRD)?, r#"["v1beta1","v1beta2"]"#);
     let second = this.manager(Bundle::Standalone, &[]).await?;
+    // The gauge is 0 until the objects are listed.
+    until_pending(&second, count, 1.0).await?;
     for left in (0..count).step_by(250).rev() {
         until_pending(&second, left, 0.0).await?;
     }
@@ -64,7 +67,10 @@ async fn p_21_stored_objects_are_rewritten_although_the_manager_is_killed_and_th
             all.iter().filter(|object| object.metadata.generation == Some(1)).count(),
             usize::from(count)
         );
-        api.delete_collection(&DeleteParams::default(), &ListParams::default()).await?;
+        // A single request for all of them could exceed the time limit of the API server.
+        let delete = async |name: String| api.delete(&name, &DeleteParams::default()).await.map(drop);
+        let deletions = all.iter().map(|object| delete(object.name_any()));
+        stream::iter(deletions).buffer_unordered(8).try_collect::<()>().await?;
         assert!(api.list(&ListParams::default()).await?.items.is_empty());
     }
     Ok(())
