@@ -112,7 +112,10 @@ async fn conversions(port: u16) -> Result<Vec<f64>> {
 async fn lists(client: &Client) -> Result<[f64; 2]> {
     for number in 0..LISTED {
         let name = format!("request-{number}");
-        let request = json!({"apiVersion": "k0smotron.io/v1beta2", "kind": "JoinTokenRequest", "spec": {"clusterName": "c"}});
+        let request = json!({
+            "apiVersion": "k0smotron.io/v1beta2", "kind": "JoinTokenRequest", "metadata": {"name": name},
+            "spec": {"clusterName": "c"},
+        });
         api(client, "v1beta2", "JoinTokenRequest")
             .patch(&name, &PatchParams::apply("bench"), &Patch::Apply(request))
             .await?;
