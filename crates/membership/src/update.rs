@@ -23,10 +23,11 @@ impl Facts {
     }
 }
 
-/// Machines that are behind come last, because their former record shows which others belong to the update.
+/// Machines that are behind come last, even after a paused one, because their former record shows which others belong to the update.
 pub fn record(facts: &Facts) -> Option<Step> {
-    let due = facts.machines.iter().filter(|machine| machine.updated && machine.hook && !machine.paused);
-    let machine = due.min_by_key(|machine| machine.behind)?;
+    let due = facts.machines.iter().filter(|machine| machine.updated && machine.hook);
+    let machine =
+        due.min_by_key(|machine| (machine.behind, machine.paused)).filter(|machine| !machine.paused)?;
     Some(Step::RecordVersion(machine.name.clone()))
 }
 
