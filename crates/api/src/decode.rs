@@ -22,7 +22,7 @@ pub(crate) fn quantities<'de, D: Deserializer<'de>, T: DeserializeOwned>(
 
 /// The greatest length of a list of volumes. A decoded one needs 3 KiB, however short its text is. The schema has no
 /// such limit, because that of the Go implementation has none.
-const MOST_VOLUMES: usize = 1000;
+pub(crate) const MOST_VOLUMES: usize = 1000;
 
 /// Decodes a list of volumes: as [`quantities`], unless it is too long.
 pub(crate) fn volumes<'de, D: Deserializer<'de>, T: DeserializeOwned>(

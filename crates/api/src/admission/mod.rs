@@ -14,7 +14,7 @@ use serde_json::value::RawValue;
 use crate::conversion::with_names_of;
 use crate::kinds::{Kind, Version};
 use crate::{HostedCluster, K0sControlPlane, K0sWorkerConfig, K0smotronControlPlane, RemoteMachineTemplate};
-use size::Size;
+use size::{Size, exceeded_limit};
 
 /// Nobody reads more refusals or warnings.
 const MOST_TEXTS: usize = 20;
@@ -99,8 +99,8 @@ impl Entry {
             )],
             ..Verdict::default()
         };
-        let was_too_deep = former_spec.is_some_and(|former| Size::of(former).error().is_some());
-        if let Some(error) = Size::of(spec).error().filter(|_| !was_too_deep) {
+        let was_unreadable = former_spec.and_then(exceeded_limit).is_some();
+        if let Some(error) = exceeded_limit(spec).filter(|_| !was_unreadable) {
             return Verdict { refusals: vec![error], ..Verdict::default() };
         }
         if [Some(object), former].into_iter().flatten().any(|text| Size::of(text).is_too_large_to_decode()) {
@@ -140,21 +140,29 @@ mod tests {
 
     use super::*;
 
+    fn review_of_cluster(object: &serde_json::Value) -> Verdict {
+        let entry = ENTRIES.iter().find(|entry| entry.kind == "Cluster").unwrap();
+        entry.review(&to_raw_value(object).unwrap(), None, Version::V1Beta2)
+    }
+
     #[test]
     fn a_refusal_is_short_however_long_the_values_are() {
         let long = "\u{7f}".repeat(100_000);
         let mounts = ["/", "-"].map(|it| json!({"path": format!("/{long}{it}a"), "emptyDir": {}}));
         let object = json!({"metadata": {"name": "c"}, "spec": {"mounts": mounts, "externalAddress": format!("/{long}")}});
-        let entry = ENTRIES.iter().find(|entry| entry.kind == "Cluster").unwrap();
-        let verdict = entry.review(&to_raw_value(&object).unwrap(), None, Version::V1Beta2);
-        let length = ValidationError::join(&verdict.refusals).len();
+        let length = ValidationError::join(&review_of_cluster(&object).refusals).len();
         assert!((1..64 * 1024).contains(&length), "{length}");
     }
 
     #[test]
-    fn too_many_volumes_are_not_decoded() {
+    fn too_many_volumes_are_refused_and_not_decoded() {
         for field in ["manifests", "mounts"] {
             let object = json!({"metadata": {"name": "c"}, "spec": {field: vec![json!({"name": "a", "path": "/a"}); 1001]}});
+            let refusals = review_of_cluster(&object).refusals;
+            assert_eq!(
+                ValidationError::join(&refusals),
+                format!("spec.{field}: has 1001 items; use at most 1000")
+            );
             let error = serde_json::from_value::<HostedCluster>(object).unwrap_err().to_string();
             assert_eq!(error, "1001 volumes are too many; use at most 1000");
         }

@@ -1,11 +1,34 @@
 //! How deep and how large a JSON text is, found out without decoding it.
 
 use cluster_api::ValidationError;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+
+use crate::decode::MOST_VOLUMES;
 
 /// Controllers read 100 levels of an object, of which the object itself is one and a plain value another.
 const DEEPEST: usize = 98;
 /// A decoded value needs about a hundred bytes, however short its text is.
 const MOST_VALUES: usize = 50_000;
+
+/// Why controllers could not read an object with this spec.
+pub(super) fn exceeded_limit(spec: &str) -> Option<ValidationError> {
+    #[derive(Default, Deserialize)]
+    #[serde(default)]
+    struct Volumes {
+        manifests: Vec<IgnoredAny>,
+        mounts: Vec<IgnoredAny>,
+    }
+    let depth = Size::of(spec).depth;
+    if depth > DEEPEST {
+        let remedy = format!("is nested {depth} levels deep; use at most {DEEPEST}");
+        return Some(ValidationError::new("spec", "", remedy));
+    }
+    let Volumes { manifests, mounts } = serde_json::from_str(spec).ok()?;
+    let lists = [("spec.manifests", manifests.len()), ("spec.mounts", mounts.len())];
+    let (path, count) = lists.into_iter().find(|(_, count)| *count > MOST_VOLUMES)?;
+    Some(ValidationError::new(path, "", format!("has {count} items; use at most {MOST_VOLUMES}")))
+}
 
 #[derive(Default)]
 pub(super) struct Size {
@@ -32,14 +55,6 @@ impl Size {
             }
         }
         size
-    }
-
-    /// The error of a spec of this size.
-    pub(super) fn error(&self) -> Option<ValidationError> {
-        (self.depth > DEEPEST).then(|| {
-            let remedy = format!("is nested {} levels deep; use at most {DEEPEST}", self.depth);
-            ValidationError::new("spec", "", remedy)
-        })
     }
 
     pub(super) fn is_too_large_to_decode(&self) -> bool {

@@ -12,29 +12,33 @@ const PREFIX: &str = "k0smotron.io/conversion-dropped-service.";
 /// The API server stores no longer annotations, but anybody can send them to the webhook.
 const LONGEST: usize = 256 * 1024;
 
-/// Whether this is the key of such an annotation.
-pub fn is_former_service_annotation(key: &str) -> bool {
-    key.starts_with(PREFIX)
+/// Those of the annotations of an object that have such settings.
+pub fn former_service_annotations(all: &BTreeMap<String, String>) -> BTreeMap<String, String> {
+    all.iter()
+        .filter(|(key, _)| key.starts_with(PREFIX))
+        .map(|(key, text)| (key.clone(), text.clone()))
+        .collect()
 }
 
 impl HostedControlPlaneSpec {
-    /// Fills the fields that are not set from the annotations of the object. Returns an error for each of these that
+    /// Adds what the fields do not set from the annotations of the object. Returns an error for each of these that
     /// cannot be read.
     pub fn add_former_service(&mut self, annotations: &BTreeMap<String, String>) -> Vec<ValidationError> {
         let mut errors = Vec::new();
         for (key, text) in annotations {
             let Some(field) = key.strip_prefix(PREFIX) else { continue };
             let service = self.service.get_or_insert_default();
-            let is_usable = match field {
-                "labels" => fill(&mut service.labels, text),
-                "annotations" => fill(&mut service.annotations, text),
+            let added = match field {
+                "labels" => add(&mut service.labels, text),
+                "annotations" => add(&mut service.annotations, text),
                 "externalTrafficPolicy" => fill(&mut service.external_traffic_policy, text),
                 "loadBalancerClass" => fill(&mut service.load_balancer_class, text),
-                _ => true,
+                _ => Some(()),
             };
-            if !is_usable {
-                let remedy =
-                    format!("is not the JSON of a value for spec.service.{field}; set that field instead");
+            if added.is_none() {
+                let remedy = format!(
+                    "is not the JSON of a value for spec.service.{field}; remove it and set that field"
+                );
                 errors.push(
                     ValidationError::new(format!("metadata.annotations[{key}]"), "", remedy).tolerated(),
                 );
@@ -44,10 +48,22 @@ impl HostedControlPlaneSpec {
     }
 }
 
-/// Returns false if the text is needed and cannot be read.
-fn fill<T: DeserializeOwned + Default + PartialEq>(field: &mut T, text: &str) -> bool {
-    *field != T::default()
-        || (text.len() <= LONGEST && serde_json::from_str(text).map(|value| *field = value).is_ok())
+fn read<T: DeserializeOwned>(text: &str) -> Option<T> {
+    serde_json::from_str(Some(text).filter(|text| text.len() <= LONGEST)?).ok()
+}
+
+fn fill<T: DeserializeOwned>(field: &mut Option<T>, text: &str) -> Option<()> {
+    let value = read(text)?;
+    *field = field.take().or(value);
+    Some(())
+}
+
+/// Key by key, so that a user who adds one to the field does not lose the others.
+fn add(field: &mut BTreeMap<String, String>, text: &str) -> Option<()> {
+    for (key, value) in read::<BTreeMap<_, _>>(text)? {
+        field.entry(key).or_insert(value);
+    }
+    Some(())
 }
 
 #[cfg(test)]
@@ -69,6 +85,8 @@ mod tests {
         let expected = json!({"externalTrafficPolicy": "Local", "loadBalancerClass": "internal"});
         assert_eq!(service(&texts), (expected, String::new()));
         let long = json!({"a": "b".repeat(LONGEST)}).to_string();
-        assert!(service(&[("labels", &long)]).1.ends_with("spec.service.labels; set that field instead"));
+        assert!(
+            service(&[("labels", &long)]).1.ends_with("spec.service.labels; remove it and set that field")
+        );
     }
 }

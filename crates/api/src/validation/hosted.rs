@@ -10,7 +10,7 @@ use crate::{
     defaults::{KineSource, PersistenceType},
     hosted::{
         HostedControlPlaneSpec, PortAllocation, ServiceSpec, ServiceType, StorageType,
-        is_former_service_annotation,
+        former_service_annotations,
     },
 };
 
@@ -32,13 +32,12 @@ const K0S_JOIN_PORT: i64 = 9443;
 
 /// The errors of an object with this spec.
 pub(super) fn errors(spec: &HostedControlPlaneSpec, metadata: &ObjectMeta) -> Vec<ValidationError> {
-    let annotations = metadata.annotations.as_ref();
-    let Some(annotations) = annotations.filter(|all| all.keys().any(|key| is_former_service_annotation(key)))
-    else {
+    let annotations = metadata.annotations.as_ref().map(former_service_annotations).unwrap_or_default();
+    if annotations.is_empty() {
         return spec.errors();
-    };
+    }
     let mut spec = spec.clone();
-    let errors = spec.add_former_service(annotations);
+    let errors = spec.add_former_service(&annotations);
     [spec.errors(), errors].concat()
 }
 

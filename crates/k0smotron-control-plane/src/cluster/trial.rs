@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 
 use api::HostedCluster;
+use api::hosted::former_service_annotations;
 use cluster_api::ValidationError;
 use jiff::{SignedDuration, Timestamp};
 use kube::api::DynamicObject;
@@ -27,11 +28,17 @@ const RETRY: SignedDuration = SignedDuration::from_mins(5);
 /// The same if the cause often ends soon: a taken node port, or a webhook that does not answer.
 const RETRY_SOON: SignedDuration = SignedDuration::from_mins(1);
 
+/// The generation of a spec, and the annotations that add to it.
+type Revision = (Option<i64>, BTreeMap<String, String>);
+
+fn revision(seen: &Observed) -> Revision {
+    (seen.generation, former_service_annotations(&seen.origin.annotations))
+}
+
 /// What the API server answered about a spec.
 #[derive(Clone, Debug)]
 pub struct Trial {
-    /// The generation of the spec.
-    generation: Option<i64>,
+    of: Revision,
     /// Why the spec cannot be followed.
     pub refusal: Option<ValidationError>,
     /// Until when the answer counts, unless the spec changes.
@@ -46,9 +53,7 @@ impl Hosted {
         reconcile: &Reconcile<HostedCluster>,
     ) -> anyhow::Result<Option<Trial>> {
         let known = self.remember(&reconcile.key, |memory| memory.trial.clone());
-        if let Some(known) =
-            known.filter(|known| known.generation == seen.generation && known.until > seen.now)
-        {
+        if let Some(known) = known.filter(|known| known.of == revision(seen) && known.until > seen.now) {
             return Ok(Some(known));
         }
         let Ok(wanted) = wanted(seen) else { return Ok(None) };
@@ -58,7 +63,7 @@ impl Hosted {
             }
         }
         let until = seen.now.checked_add(RETRY).unwrap_or(seen.now);
-        let trial = Trial { generation: seen.generation, refusal: None, until };
+        let trial = Trial { of: revision(seen), refusal: None, until };
         self.remember(&reconcile.key, |memory| memory.trial = Some(trial.clone()));
         Ok(Some(trial))
     }
@@ -77,7 +82,7 @@ impl Hosted {
             ),
         };
         let until = seen.now.checked_add(delay).unwrap_or(seen.now);
-        let trial = Trial { generation: seen.generation, refusal: Some(error), until };
+        let trial = Trial { of: revision(seen), refusal: Some(error), until };
         let key = Key::new(&*origin.namespace, &*origin.name);
         self.remember(&key, |memory| memory.trial = Some(trial.clone()));
         trial

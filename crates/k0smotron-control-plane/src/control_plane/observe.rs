@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use api::hosted::is_former_service_annotation;
+use api::hosted::former_service_annotations;
 use api::hosted::{
     HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlane, K0smotronControlPlaneStatus,
 };
@@ -156,12 +156,7 @@ pub(super) async fn observe(
             .get(DELETE_WITHOUT_WORKERS)
             .is_some_and(|value| value == "true"),
         spec: object.spec.clone(),
-        former_service: object
-            .annotations()
-            .iter()
-            .filter(|(key, _)| is_former_service_annotation(key))
-            .map(|(key, text)| (key.clone(), text.clone()))
-            .collect(),
+        former_service: former_service_annotations(object.annotations()),
         status: object.status.clone().unwrap_or_default(),
         cluster,
         workers,

@@ -285,7 +285,10 @@ async fn settings_that_the_go_implementation_keeps_in_annotations_reach_the_serv
     let mut spec = sqlite();
     spec["service"]["labels"] = json!({"from": "field"});
     world.create("one", spec).await?;
-    annotate(json!({key("labels"): r#"{"from":"annotation"}"#, key("annotations"): "internal"})).await?;
+    annotate(
+        json!({key("labels"): r#"{"from":"annotation","other":"stays"}"#, key("annotations"): "internal"}),
+    )
+    .await?;
     let _manager = world.manager(&FaultHandle::new())?;
     let names_it = |one: &HostedCluster| json!(one.status).to_string().contains(&key("annotations"));
     world.until("one", "the annotation that is no JSON is named", names_it).await?;
@@ -296,5 +299,14 @@ async fn settings_that_the_go_implementation_keeps_in_annotations_reach_the_serv
     world.until("one", "available", available).await?;
     let service = services.get("kmc-one").await?;
     assert_eq!((&*service.annotations()["internal"], &*service.labels()["from"]), ("true", "field"));
+    assert_eq!(service.labels()["other"], "stays");
+
+    // An annotation does not change the generation, by which the answers about a spec are remembered.
+    let is_refused = |one: &HostedCluster| json!(one.status).to_string().contains("the API server refuses");
+    annotate(json!({key("labels"): r#"{"other":"no label value"}"#})).await?;
+    world.until("one", "the label is refused", is_refused).await?;
+    annotate(json!({key("labels"): r#"{"other":"corrected"}"#})).await?;
+    let is_corrected = || async { Ok(services.get("kmc-one").await?.labels()["other"] == "corrected") };
+    world.eventually("the corrected label is applied", is_corrected).await?;
     Ok(())
 }
