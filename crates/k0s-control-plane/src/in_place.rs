@@ -15,10 +15,7 @@ pub fn update(observed: &Observed) -> Option<Update> {
     let spec = &observed.object.spec;
     let (host, version) =
         (spec.k0s_config_spec.host(), spec.k0s_version().filter(|_| spec.updates_in_place())?);
-    if host.own_download_url().is_some_and(|url| url.len() > k0s::LONGEST_URL) {
-        return None;
-    }
-    let binaries = k0s::binaries(host.own_download_url(), host.checksums, &version);
+    let binaries = k0s::binaries(host.own_download_url(), host.checksums, &version).ok()?;
     Some(Update { version: version.to_string(), binaries })
 }
 

@@ -34,7 +34,7 @@ pub fn plan(observed: &Observed) -> OwnPlan {
         Step::Adopt(machine) => vec![adopt(observed, machine)],
         Step::GenerateCas => Vec::from_iter(observed.keys.action.clone().map(Action::Keys).map(Effect::Act)),
         Step::Members(step) => {
-            plan.events.extend(event(&facts, step).map(|reason| Event::normal(reason, &message)));
+            plan.events.extend(event(step).map(|reason| Event::normal(reason, &message)));
             effects(observed, &facts, step).unwrap_or_default()
         }
         Step::Wait(..) => Vec::new(),
@@ -112,7 +112,7 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
         }
         Step::RecordUnhealthy(name) => vec![annotate(machine(name)?, &json!({ UNHEALTHY_SINCE: now }))],
         Step::RecordHealthy(name) => vec![annotate(machine(name)?, &json!({ UNHEALTHY_SINCE: null }))],
-        Step::RecordVersion(name) => vec![record_version(observed, name)?],
+        Step::RecordVersion(name) | Step::RecordDownload(name) => vec![record_version(observed, name)?],
         Step::Delete(name) | Step::Replace(name) => vec![delete(machine(name)?)],
         Step::Remediate(name, retries) => {
             let text = annotations::remediation_text(name, &now, *retries);
@@ -145,7 +145,7 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
     })
 }
 
-fn event(facts: &Facts, step: &membership::Step) -> Option<Reason> {
+fn event(step: &membership::Step) -> Option<Reason> {
     use membership::Step;
     match step {
         Step::Create(_) => Some(events::MACHINE_CREATED),
@@ -155,7 +155,7 @@ fn event(facts: &Facts, step: &membership::Step) -> Option<Reason> {
         }
         Step::StartUpdate(_) => Some(events::UPDATE_STARTED),
         Step::CancelUpdate => Some(events::UPDATE_CANCELLED),
-        Step::RecordVersion(name) if !facts.is_behind(name) => Some(events::MACHINE_UPDATED),
+        Step::RecordVersion(_) => Some(events::MACHINE_UPDATED),
         Step::AskToLeave(_) | Step::SignalLeave(_) | Step::RemoveMember(_) => Some(events::LEAVE_REQUESTED),
         Step::WithdrawLeave(..) => Some(events::LEAVE_WITHDRAWN),
         Step::CleanUp(_) | Step::Release(_) => Some(events::MACHINE_RELEASED),

@@ -8,7 +8,7 @@ use crate::{Version, names};
 pub const ARCHITECTURES: [&str; 3] = ["amd64", "arm64", "arm"];
 
 /// Web servers refuse longer URLs, and placeholders multiply the length.
-pub const LONGEST_URL: usize = 8192;
+const LONGEST_URL: usize = 8192;
 
 /// The SHA-256 of the binary for each architecture.
 pub type Checksums = BTreeMap<String, String>;
@@ -26,7 +26,12 @@ pub struct Binary {
 
 /// The binaries at a URL with the placeholders `{version}` and `{arch}`, or else those of the release. If there are
 /// checksums, architectures without one are left out, so that nothing is installed unchecked.
-pub fn binaries(url: Option<&str>, checksums: &Checksums, version: &Version) -> Vec<Binary> {
+pub fn binaries(
+    url: Option<&str>,
+    checksums: &Checksums,
+    version: &Version,
+) -> Result<Vec<Binary>, DownloadError> {
+    check_length(url.unwrap_or_default())?;
     let known =
         ARCHITECTURES.into_iter().filter(|name| checksums.is_empty() || checksums.contains_key(*name));
     let binary = |architecture| Binary {
@@ -37,7 +42,11 @@ pub fn binaries(url: Option<&str>, checksums: &Checksums, version: &Version) -> 
         },
         sha256: checksums.get(architecture).map(|sum| sum.to_ascii_lowercase()),
     };
-    known.map(binary).collect()
+    Ok(known.map(binary).collect())
+}
+
+fn check_length(url: &str) -> Result<(), DownloadError> {
+    if url.len() > LONGEST_URL { Err(DownloadError::TooLong(url.len())) } else { Ok(()) }
 }
 
 /// How the k0s binary gets onto a host.
@@ -108,16 +117,14 @@ impl Download {
     ) -> Result<Self, DownloadError> {
         let url = download_url.unwrap_or_default();
         // An update in place downloads from it, too.
-        if url.len() > LONGEST_URL {
-            return Err(DownloadError::TooLong(url.len()));
-        }
+        check_length(url)?;
         if pre_installed {
             return Ok(Self::PreInstalled);
         }
         let dir = if install_dir.is_empty() { names::INSTALL_DIR } else { install_dir };
         let to = names::binary(dir);
         let choice = |url| {
-            let binaries = binaries(url, checksums, version.ok_or(DownloadError::NoVersion)?);
+            let binaries = binaries(url, checksums, version.ok_or(DownloadError::NoVersion)?)?;
             Ok(Self::Choose { binaries, to: to.clone() })
         };
         if url.is_empty() || url == names::INSTALL_SCRIPT {

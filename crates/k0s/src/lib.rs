@@ -35,7 +35,7 @@ pub use controller_flags::{FlagError, controller_flags, dynamic_config_enabled};
 pub use controllers::{
     CONTROLLER_LEASE_PREFIX, ControlNodeFact, Controllers, LEADER_LEASE, LeaseFact, Liveness, MemberFact,
 };
-pub use download::{ARCHITECTURES, Binary, Checksums, Download, DownloadError, LONGEST_URL, binaries};
+pub use download::{ARCHITECTURES, Binary, Checksums, Download, DownloadError, binaries};
 pub use etcd_member::LeaveLevel;
 pub use features::Feature;
 pub use flags::{Flag, data_dir, flags, is_workerish};

@@ -162,6 +162,8 @@ pub struct MachineFact {
     pub behind: bool,
     /// The version or the download of an update in place is not recorded on it yet.
     pub updated: bool,
+    /// It is behind although it has the desired version in its spec, so its download is recorded before the update.
+    pub will_download: bool,
     /// Its infrastructure machine is being deleted, or the API server has said that there is none.
     pub host_gone: bool,
     /// Its provider then destroys the host without waiting for our hook.

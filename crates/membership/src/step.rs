@@ -31,6 +31,8 @@ pub enum Step {
     RecordHealthy(String),
     /// Record the version that it runs after an update in place.
     RecordVersion(String),
+    /// Record the download with which it will be updated in place.
+    RecordDownload(String),
     /// Delete it, because there are too many.
     Delete(String),
     /// Delete it to make room for its replacement, because it is outdated.

@@ -13,7 +13,7 @@ const RETRY: (SignedDuration, SignedDuration) = (SignedDuration::from_mins(5), S
 
 impl Facts {
     /// Whether the Machine of this name needs an update in place.
-    pub fn is_behind(&self, name: &str) -> bool {
+    fn is_behind(&self, name: &str) -> bool {
         self.machines.iter().any(|machine| machine.name == name && machine.behind)
     }
 
@@ -28,7 +28,8 @@ pub fn record(facts: &Facts) -> Option<Step> {
     let due = facts.machines.iter().filter(|machine| machine.updated && machine.hook);
     let machine =
         due.min_by_key(|machine| (machine.behind, machine.paused)).filter(|machine| !machine.paused)?;
-    Some(Step::RecordVersion(machine.name.clone()))
+    let step = if machine.will_download { Step::RecordDownload } else { Step::RecordVersion };
+    Some(step(machine.name.clone()))
 }
 
 /// The next step; `None` if no controller is behind:

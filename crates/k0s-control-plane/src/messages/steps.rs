@@ -45,7 +45,7 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
             }
             Members::RecordUnhealthy(name) => format!("Machine {name} has failed"),
             Members::RecordHealthy(name) => format!("Machine {name} has recovered{}", progress()),
-            Members::RecordVersion(name) if facts.is_behind(name) => {
+            Members::RecordDownload(name) => {
                 format!("Machine {name} will be updated with the changed download")
             }
             Members::RecordVersion(name) => format!("Machine {name} was updated{}", progress()),

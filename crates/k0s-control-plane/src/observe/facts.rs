@@ -192,6 +192,7 @@ impl Observed {
             behind,
             updated: in_place::new_version(self, machine).is_some()
                 || (found.download && updates && spec_is_valid && (found.version.is_none() || will_download)),
+            will_download,
             host_gone: machine.is_host_gone(),
             host_stops: machine.is_host_gone() && !machine.is_remote(),
             unhealthy_since: annotations::time(object.annotations(), UNHEALTHY_SINCE),

@@ -231,6 +231,15 @@ fn a_url_for_the_update_of_an_older_pre_installed_k0s_replaces_no_machine() {
 }
 
 #[test]
+fn a_controller_that_runs_the_new_version_is_reported_as_updated() {
+    let mut observed = after(json!({"version": "v1.36.4+k0s.0"}));
+    shown(&mut observed).control_nodes[1].version = "v1.36.4+k0s.0".into();
+    let plan = plan(&observed);
+    assert_eq!(plan.message, "Machine m1 was updated");
+    assert!(plan.events.iter().any(|event| event.reason == "MachineUpdated"), "{:?}", plan.events);
+}
+
+#[test]
 fn a_url_that_is_too_long_is_not_filled_in() {
     let url = format!("https://h/{}", "{version}".repeat(1000));
     assert_eq!(after(json!({"k0sConfigSpec": {"downloadURL": url}})).facts().update, None);

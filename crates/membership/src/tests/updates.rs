@@ -157,8 +157,9 @@ fn no_controller_restarts_beside_a_member_that_may_vote_and_never_started() {
 #[test]
 fn a_download_is_recorded_last_on_machines_that_are_behind() {
     let mut facts = behind(healthy(L3, 3, 3));
-    facts.machines.iter_mut().for_each(|machine| machine.updated = true);
-    facts.machines[2].behind = false;
+    facts.machines.iter_mut().for_each(|machine| (machine.updated, machine.will_download) = (true, true));
+    assert_eq!(decide(&facts), Step::RecordDownload("m1".into()));
+    (facts.machines[2].behind, facts.machines[2].will_download) = (false, false);
     assert_eq!(decide(&facts), Step::RecordVersion("m3".into()));
     facts.machines[2].paused = true;
     assert_eq!(decide(&facts), Step::Wait(Cause::Paused("m3".into())));

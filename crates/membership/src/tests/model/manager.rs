@@ -104,7 +104,7 @@ impl Manager {
             Step::ClearDangling => (world.dangling, world.retry_join) = (Vec::new(), false),
             Step::RecordUnhealthy(name) => machine(world, name, |it| it.unhealthy_since = Some(now)),
             Step::RecordHealthy(name) => machine(world, name, |it| it.unhealthy_since = None),
-            Step::RecordVersion(name) => {
+            Step::RecordVersion(name) | Step::RecordDownload(name) => {
                 let version = world.node(name).and_then(|node| node.control_node).unwrap();
                 machine(world, name, |it| it.version = version);
             }

@@ -90,6 +90,7 @@ impl World {
             arrived_outdated: false,
             behind: self.spec.strategy == Strategy::InPlace && machine.version != self.spec.version,
             updated: node.control_node.is_some_and(|version| version != machine.version),
+            will_download: false,
             host_gone: machine.host_gone,
             host_stops: false,
             unhealthy_since: machine.unhealthy_since.map(time),
