@@ -138,6 +138,20 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
         self.0.unreadable.read().unwrap_or_else(PoisonError::into_inner).get(key).cloned()
     }
 
+    /// The object with this uid, if it cannot be decoded. Its fact says why.
+    pub fn unreadable_with_uid(&self, uid: &str) -> Option<Arc<Entry<String>>> {
+        let all = self.0.unreadable.read().unwrap_or_else(PoisonError::into_inner);
+        all.values().find(|entry| entry.uid() == uid).cloned()
+    }
+
+    /// One object. One that cannot be decoded is an error, as in a live read.
+    pub(crate) fn get_readable(&self, key: &Key) -> anyhow::Result<Option<Arc<Entry<F>>>> {
+        match self.get(key) {
+            None => self.unreadable(key).map_or(Ok(None), |entry| Err(self.cannot_read(&entry))),
+            found => Ok(found),
+        }
+    }
+
     /// The keys of all objects, including those that cannot be decoded.
     pub(crate) fn keys(&self) -> Vec<Key> {
         let unreadable = self.0.unreadable.read().unwrap_or_else(PoisonError::into_inner);
@@ -188,9 +202,11 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
     }
 
     fn entry_or_error(&self, stored: Stored) -> anyhow::Result<Entry<F>> {
-        let of =
-            |entry: Arc<Unreadable>| anyhow!("cannot read {} {}: {}", self.kind(), entry.key(), entry.fact);
-        self.entry(stored).map_err(of)
+        self.entry(stored).map_err(|entry| self.cannot_read(&entry))
+    }
+
+    fn cannot_read(&self, entry: &Unreadable) -> anyhow::Error {
+        anyhow!("cannot read {} {}: {}", self.kind(), entry.key(), entry.fact)
     }
 
     /// What is kept of an object.

@@ -164,14 +164,14 @@ impl<K> Reconcile<K> {
         self.writer.delete(what, uid).await
     }
 
-    /// One object of a watched kind in any namespace.
+    /// One object of a watched kind in any namespace. One that cannot be decoded is an error, because it is not absent.
     pub async fn get<F: Clone + Send + Sync + 'static>(
         &self,
         cache: &Cache<F>,
         key: &Key,
     ) -> anyhow::Result<Option<Arc<Entry<F>>>> {
         match self.reads {
-            Reads::Cached => Ok(cache.get(key)),
+            Reads::Cached => cache.get_readable(key),
             // Both reads must find the same, so this one leaves out what the cache does not contain.
             Reads::Live => {
                 let found = cache.get_live(key).await?;

@@ -186,8 +186,7 @@ impl Condition {
         reason: impl Into<String>,
         message: impl Into<String>,
     ) -> Self {
-        let mut message = message.into();
-        message.truncate(message.floor_char_boundary(LONGEST_MESSAGE));
+        let message = cluster_api::shortened(&message.into(), LONGEST_MESSAGE);
         Self { type_, status: status.into(), reason: reason.into(), message }
     }
 }

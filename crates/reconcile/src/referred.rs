@@ -90,13 +90,10 @@ impl<F: Clone + Send + Sync + 'static> Referred<F> {
             ));
         };
         let key = Key::new(&*reconcile.key.namespace, &*reference.name);
-        if reconcile.reads == Reads::Cached {
-            if let Err(why) = first_list(&cache, started).await {
-                return Lookup::Unknown(Missing::of(cache.resource(), why).to_string());
-            }
-            if let Some(unreadable) = cache.unreadable(&key) {
-                return Lookup::Unknown(format!("cannot read {} {key}: {}", reference.kind, unreadable.fact));
-            }
+        if reconcile.reads == Reads::Cached
+            && let Err(why) = first_list(&cache, started).await
+        {
+            return Lookup::Unknown(Missing::of(cache.resource(), why).to_string());
         }
         match reconcile.get(&cache, &key).await {
             Ok(Some(entry)) => Lookup::Found(cache.resource().clone(), entry),

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use api::hosted::HostedControlPlaneSpec;
 use api::{HostedCluster, JoinTokenRequest, JoinTokenRequestStatus};
 use cluster_api::ValidationError;
 use cluster_api::names::SECRET_KEY_CERTIFICATE;
@@ -57,7 +58,7 @@ pub(super) async fn observe(
 ) -> anyhow::Result<Observed> {
     let request = RequestFacts::new(&reconcile.object);
     let status = reconcile.object.status.clone().unwrap_or_default();
-    let cluster = controller.cluster(reconcile, &request, &status).await?;
+    let cluster = controller.cluster(&request, &status);
     let namespace = cluster.as_ref().map_or(request.cluster_namespace.clone(), |entry| entry.key().namespace);
     let granted = !controller.cross_namespace_grants
         || request.namespace == namespace
@@ -92,18 +93,25 @@ pub(super) async fn observe(
 }
 
 impl JoinTokens {
-    async fn cluster(
+    /// A Cluster that cannot be decoded counts as absent, because an error would tell other namespaces that it exists. Only
+    /// for a deletion does it count, since a token can be revoked without its spec.
+    fn cluster(
         &self,
-        reconcile: &Reconcile<JoinTokenRequest>,
         request: &RequestFacts,
         status: &JoinTokenRequestStatus,
-    ) -> anyhow::Result<Option<Arc<Entry<HostedCluster>>>> {
-        let named = reconcile.get(&self.clusters, &request.cluster_key()).await?;
-        let Some(uid) = issued_for(status) else { return Ok(named) };
+    ) -> Option<Arc<Entry<HostedCluster>>> {
+        let named = self.clusters.get(&request.cluster_key());
+        let Some(uid) = issued_for(status) else { return named };
         if named.as_ref().is_some_and(|entry| entry.uid() == uid) {
-            return Ok(named);
+            return named;
         }
-        Ok(self.clusters.all().into_iter().find(|entry| entry.uid() == uid).or(named))
+        let without_spec = || {
+            let entry =
+                self.clusters.unreadable_with_uid(uid).filter(|_| request.deleting_since.is_some())?;
+            let fact = HostedCluster::new(entry.name(), HostedControlPlaneSpec::default());
+            Some(Arc::new(Entry { meta: entry.meta.clone(), owned: entry.owned.clone(), fact }))
+        };
+        self.clusters.all().into_iter().find(|entry| entry.uid() == uid).or_else(without_spec).or(named)
     }
 
     async fn ca(

@@ -111,6 +111,26 @@ async fn a_request_leads_to_one_token_that_works_and_is_deleted_with_it() -> Res
 }
 
 #[tokio::test]
+async fn h46_a_token_is_revoked_although_its_cluster_cannot_be_decoded() -> Result<()> {
+    let world = World::new().await?;
+    world.cluster("a").await?;
+    let context = world.start(world.client.clone(), "a");
+    world.request("a", "j", json!({"clusterName": "c1"})).await?;
+    world.reason("a", "j", "Created").await?;
+    let mount = json!({"path": "/a", "projected": {"sources": vec![json!({}); 3000]}});
+    let clusters: Api<api::HostedCluster> = Api::namespaced(world.client.clone(), "a");
+    let patch = Patch::Merge(json!({"spec": {"mounts": [mount]}}));
+    clusters.patch_metadata("c1", &PatchParams::default(), &patch).await?;
+    world.reason("a", "j", "ClusterNotFound").await?;
+
+    world.requests("a").delete("j", &DeleteParams::default()).await?;
+    until(async || Ok(world.requests("a").get_opt("j").await?.is_none().then_some(()))).await?;
+    assert_eq!(world.tokens("a").await?, Vec::<String>::new());
+    stop(context).await;
+    Ok(())
+}
+
+#[tokio::test]
 async fn a_request_without_a_token_says_why_and_a_secret_of_the_user_is_left_alone() -> Result<()> {
     let world = World::new().await?;
     world.cluster("a").await?;
