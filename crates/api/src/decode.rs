@@ -6,36 +6,33 @@
 use serde::{Deserialize, Deserializer, de::DeserializeOwned, de::Error as _};
 use serde_json::Value;
 
+use crate::size::Size;
+
 /// Maps whose values are quantities, wherever they appear in a pod, a volume or a PVC.
 const QUANTITY_MAPS: [&str; 5] = ["limits", "requests", "overhead", "capacity", "allocatedResources"];
 /// Fields that are quantities.
 const QUANTITY_FIELDS: [&str; 2] = ["sizeLimit", "divisor"];
 
-/// Decodes a value in which quantities may be integers.
+/// A decoded volume or container needs 3 KiB, however short its text is. The schema has no such limit, because that of
+/// the Go implementation has none.
+const MOST_VALUES: usize = 5000;
+
+/// Refuses a part of a pod or a PVC that would need too much memory.
+pub(crate) fn check_size(json: &str) -> Result<(), String> {
+    match Size::of(json).values {
+        ..=MOST_VALUES => Ok(()),
+        values => Err(format!("has {values} values; use at most {MOST_VALUES}")),
+    }
+}
+
+/// Decodes a part of a pod or a PVC, in which quantities may be integers.
 pub(crate) fn quantities<'de, D: Deserializer<'de>, T: DeserializeOwned>(
     deserializer: D,
 ) -> Result<T, D::Error> {
     let mut value = Value::deserialize(deserializer)?;
+    check_size(&value.to_string()).map_err(D::Error::custom)?;
     quantities_to_text(&mut value);
     serde_json::from_value(value).map_err(D::Error::custom)
-}
-
-/// The greatest length of a list of volumes. A decoded one needs 3 KiB, however short its text is. The schema has no
-/// such limit, because that of the Go implementation has none.
-pub(crate) const MOST_VOLUMES: usize = 1000;
-
-/// Decodes a list of volumes: as [`quantities`], unless it is too long.
-pub(crate) fn volumes<'de, D: Deserializer<'de>, T: DeserializeOwned>(
-    deserializer: D,
-) -> Result<Vec<T>, D::Error> {
-    let all = Vec::<Value>::deserialize(deserializer)?;
-    if all.len() > MOST_VOLUMES {
-        return Err(D::Error::custom(format!(
-            "{} volumes are too many; use at most {MOST_VOLUMES}",
-            all.len()
-        )));
-    }
-    quantities(Value::Array(all)).map_err(D::Error::custom)
 }
 
 /// Decodes a PVC: as [`quantities`], and without the `apiVersion` and `kind` that the user may have written, since
@@ -46,8 +43,7 @@ pub(crate) fn pvc<'de, D: Deserializer<'de>, T: DeserializeOwned>(deserializer: 
         pvc.remove("apiVersion");
         pvc.remove("kind");
     }
-    quantities_to_text(&mut value);
-    serde_json::from_value(value).map_err(D::Error::custom)
+    quantities(value).map_err(D::Error::custom)
 }
 
 /// Decodes a single quantity, which may be an integer.
@@ -65,7 +61,7 @@ fn number_to_text(value: &mut Value) {
     }
 }
 
-pub(crate) fn quantities_to_text(value: &mut Value) {
+fn quantities_to_text(value: &mut Value) {
     match value {
         Value::Object(fields) => {
             for (name, field) in fields.iter_mut() {

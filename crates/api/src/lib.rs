@@ -28,6 +28,7 @@ pub mod remote_machine;
 mod schema;
 mod sensitive;
 pub mod shared;
+mod size;
 mod validation;
 pub mod worker_config;
 

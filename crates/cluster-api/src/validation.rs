@@ -114,6 +114,21 @@ mod tests {
     use super::*;
 
     #[test]
+    fn only_the_first_of_very_many_errors_are_kept() {
+        struct Broken;
+        impl Validate for Broken {
+            fn errors(&self) -> Vec<ValidationError> {
+                (0..10_000).map(|index| ValidationError::new(format!("a[{index}]"), "x", "y")).collect()
+            }
+
+            fn errors_of_change(&self, _former: &Self) -> Vec<ValidationError> {
+                Vec::new()
+            }
+        }
+        assert_eq!(Broken.first_errors(), Broken.errors()[..ValidationError::MOST]);
+    }
+
+    #[test]
     fn a_field_that_has_an_error_gets_no_second_one() {
         let error = |path: &str, remedy: &str| ValidationError::new(path, "x", remedy);
         let errors = ValidationError::merge(vec![error("a", "1")], vec![error("a", "2"), error("b", "3")]);

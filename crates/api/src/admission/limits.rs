@@ -1,10 +1,11 @@
-//! How deep and how large a JSON text is, found out without decoding it.
+//! Objects that are too deep or too large to be decoded.
 
 use cluster_api::ValidationError;
 use serde::Deserialize;
-use serde::de::IgnoredAny;
+use serde_json::value::RawValue;
 
-use crate::decode::MOST_VOLUMES;
+use crate::decode::check_size;
+use crate::size::Size;
 
 /// Controllers read 100 levels of an object, of which the object itself is one and a plain value another.
 const DEEPEST: usize = 98;
@@ -13,11 +14,12 @@ const MOST_VALUES: usize = 50_000;
 
 /// Why controllers could not read an object with this spec.
 pub(super) fn exceeded_limit(spec: &str) -> Option<ValidationError> {
-    #[derive(Default, Deserialize)]
-    #[serde(default)]
-    struct Volumes {
-        manifests: Vec<IgnoredAny>,
-        mounts: Vec<IgnoredAny>,
+    #[derive(Deserialize)]
+    struct Volumes<'a> {
+        #[serde(borrow)]
+        manifests: Option<&'a RawValue>,
+        #[serde(borrow)]
+        mounts: Option<&'a RawValue>,
     }
     let depth = Size::of(spec).depth;
     if depth > DEEPEST {
@@ -25,39 +27,11 @@ pub(super) fn exceeded_limit(spec: &str) -> Option<ValidationError> {
         return Some(ValidationError::new("spec", "", remedy));
     }
     let Volumes { manifests, mounts } = serde_json::from_str(spec).ok()?;
-    let lists = [("spec.manifests", manifests.len()), ("spec.mounts", mounts.len())];
-    let (path, count) = lists.into_iter().find(|(_, count)| *count > MOST_VOLUMES)?;
-    Some(ValidationError::new(path, "", format!("has {count} items; use at most {MOST_VOLUMES}")))
+    [("spec.manifests", manifests), ("spec.mounts", mounts)]
+        .into_iter()
+        .find_map(|(path, list)| Some(ValidationError::new(path, "", check_size(list?.get()).err()?)))
 }
 
-#[derive(Default)]
-pub(super) struct Size {
-    depth: usize,
-    values: usize,
-}
-
-impl Size {
-    pub(super) fn of(json: &str) -> Self {
-        let (mut size, mut level, mut in_string) = (Self::default(), 0_usize, false);
-        let mut bytes = json.bytes();
-        while let Some(byte) = bytes.next() {
-            match byte {
-                b'"' => in_string = !in_string,
-                b'\\' => drop(bytes.next()),
-                _ if in_string => {}
-                b'{' | b'[' => {
-                    level += 1;
-                    size = Self { depth: size.depth.max(level), values: size.values + 1 };
-                }
-                b'}' | b']' => level = level.saturating_sub(1),
-                b',' => size.values += 1,
-                _ => {}
-            }
-        }
-        size
-    }
-
-    pub(super) fn is_too_large_to_decode(&self) -> bool {
-        self.values > MOST_VALUES
-    }
+pub(super) fn is_too_large_to_decode(object: &str) -> bool {
+    Size::of(object).values > MOST_VALUES
 }

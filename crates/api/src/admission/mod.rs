@@ -3,8 +3,8 @@
 //! Promises: only what has never worked or would lose data is refused, and only if the former object did not have the same
 //! error. A change that leaves the spec as it is passes. What cannot be judged passes with a warning.
 
+mod limits;
 mod rules;
-mod size;
 
 use cluster_api::{Validate, ValidationError, shortened};
 use serde::Deserialize;
@@ -14,7 +14,7 @@ use serde_json::value::RawValue;
 use crate::conversion::with_names_of;
 use crate::kinds::{Kind, Version};
 use crate::{HostedCluster, K0sControlPlane, K0sWorkerConfig, K0smotronControlPlane, RemoteMachineTemplate};
-use size::{Size, exceeded_limit};
+use limits::{exceeded_limit, is_too_large_to_decode};
 
 /// Nobody reads more refusals or warnings.
 const MOST_TEXTS: usize = 20;
@@ -103,7 +103,7 @@ impl Entry {
         if let Some(error) = exceeded_limit(spec).filter(|_| !was_unreadable) {
             return Verdict { refusals: vec![error], ..Verdict::default() };
         }
-        if [Some(object), former].into_iter().flatten().any(|text| Size::of(text).is_too_large_to_decode()) {
+        if [Some(object), former].into_iter().flatten().any(is_too_large_to_decode) {
             return unchecked("it is too large");
         }
         (self.judge)(object, former)
@@ -155,16 +155,16 @@ mod tests {
     }
 
     #[test]
-    fn too_many_volumes_are_refused_and_not_decoded() {
-        for field in ["manifests", "mounts"] {
-            let object = json!({"metadata": {"name": "c"}, "spec": {field: vec![json!({"name": "a", "path": "/a"}); 1001]}});
+    fn too_many_volumes_or_sources_of_one_are_refused_and_not_decoded() {
+        let many = vec![json!({"name": "a", "path": "/a"}); 2000];
+        let nested =
+            vec![json!({"name": "a", "path": "/a", "projected": {"sources": vec![json!({}); 2997]}})];
+        for (field, (list, count)) in [("manifests", (many, 6000)), ("mounts", (nested, 5999))] {
+            let object = json!({"metadata": {"name": "c"}, "spec": {field: list}});
+            let remedy = format!("has {count} values; use at most 5000");
             let refusals = review_of_cluster(&object).refusals;
-            assert_eq!(
-                ValidationError::join(&refusals),
-                format!("spec.{field}: has 1001 items; use at most 1000")
-            );
-            let error = serde_json::from_value::<HostedCluster>(object).unwrap_err().to_string();
-            assert_eq!(error, "1001 volumes are too many; use at most 1000");
+            assert_eq!(ValidationError::join(&refusals), format!("spec.{field}: {remedy}"));
+            assert_eq!(serde_json::from_value::<HostedCluster>(object).unwrap_err().to_string(), remedy);
         }
     }
 }

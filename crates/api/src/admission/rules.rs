@@ -1,7 +1,10 @@
 //! Warnings, and the rules about changes that a controller does not get from [`Validate`].
 
+use std::collections::BTreeMap;
+
 use cluster_api::{Validate, ValidationError};
 use k0s::{UpgradeBlocked, UpgradeFacts, Version};
+use kube::ResourceExt as _;
 
 use super::Admitted;
 use crate::defaults::{KineSource, PersistenceType};
@@ -11,18 +14,19 @@ use crate::{HostedCluster, K0sControlPlane, K0sWorkerConfig, K0smotronControlPla
 
 impl Admitted for HostedCluster {
     fn advice(&self) -> Vec<String> {
-        hosted(&self.spec)
+        hosted(&self.spec, self.annotations())
     }
 }
 
 impl Admitted for K0smotronControlPlane {
     fn advice(&self) -> Vec<String> {
-        hosted(&self.spec)
+        hosted(&self.spec, self.annotations())
     }
 }
 
-fn hosted(spec: &HostedControlPlaneSpec) -> Vec<String> {
+fn hosted(spec: &HostedControlPlaneSpec, annotations: &BTreeMap<String, String>) -> Vec<String> {
     let mut all = Vec::from_iter(without_suffix(spec.wanted_version(), '-'));
+    all.extend(spec.former_service_advice(annotations));
     match spec.kine_source() {
         _ if spec.storage_type() != StorageType::Kine => {}
         KineSource::Inline(_) => all.push(

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use cluster_api::ValidationError;
 use serde::de::DeserializeOwned;
 
-use super::HostedControlPlaneSpec;
+use super::{HostedControlPlaneSpec, ServiceType};
 
 const PREFIX: &str = "k0smotron.io/conversion-dropped-service.";
 /// The API server stores no longer annotations, but anybody can send them to the webhook.
@@ -21,18 +21,22 @@ pub fn former_service_annotations(all: &BTreeMap<String, String>) -> BTreeMap<St
 }
 
 impl HostedControlPlaneSpec {
-    /// Adds what the fields do not set from the annotations of the object. Returns an error for each of these that
-    /// cannot be read.
+    /// Adds what the fields do not set from the annotations of the object, as far as the type of the Service allows it.
+    /// Returns an error for each of these that cannot be read.
     pub fn add_former_service(&mut self, annotations: &BTreeMap<String, String>) -> Vec<ValidationError> {
-        let mut errors = Vec::new();
+        let (mut errors, type_) = (Vec::new(), self.service_type());
         for (key, text) in annotations {
             let Some(field) = key.strip_prefix(PREFIX) else { continue };
             let service = self.service.get_or_insert_default();
             let added = match field {
                 "labels" => add(&mut service.labels, text),
                 "annotations" => add(&mut service.annotations, text),
-                "externalTrafficPolicy" => fill(&mut service.external_traffic_policy, text),
-                "loadBalancerClass" => fill(&mut service.load_balancer_class, text),
+                "externalTrafficPolicy" if type_ != ServiceType::ClusterIp => {
+                    fill(&mut service.external_traffic_policy, text)
+                }
+                "loadBalancerClass" if type_ == ServiceType::LoadBalancer => {
+                    fill(&mut service.load_balancer_class, text)
+                }
                 _ => Some(()),
             };
             if added.is_none() {
@@ -45,6 +49,24 @@ impl HostedControlPlaneSpec {
             }
         }
         errors
+    }
+
+    /// A warning for each of these annotations that adds something. What is removed from a field would otherwise stay on
+    /// the Service without a visible cause.
+    pub(crate) fn former_service_advice(&self, annotations: &BTreeMap<String, String>) -> Vec<String> {
+        let service = self.service.clone().unwrap_or_default();
+        let advice = |field| {
+            let (key, text) = annotations.get_key_value(&format!("{PREFIX}{field}"))?;
+            let mut spec = Self { service: Some(service.clone()), ..Self::default() };
+            spec.add_former_service(&[(key.clone(), text.clone())].into());
+            (spec.service? != service).then(|| {
+                format!("metadata.annotations[{key}] adds to spec.service.{field}; move there what you need, and remove it")
+            })
+        };
+        ["labels", "annotations", "externalTrafficPolicy", "loadBalancerClass"]
+            .into_iter()
+            .filter_map(advice)
+            .collect()
     }
 }
 
@@ -68,25 +90,40 @@ fn add(field: &mut BTreeMap<String, String>, text: &str) -> Option<()> {
 
 #[cfg(test)]
 mod tests {
-    use serde_json::json;
+    use serde_json::{Value, json};
 
     use super::*;
 
-    fn service(texts: &[(&str, &str)]) -> (serde_json::Value, String) {
-        let mut spec = HostedControlPlaneSpec::default();
-        let annotations = texts.iter().map(|(field, text)| (format!("{PREFIX}{field}"), (*text).to_owned()));
-        let errors = spec.add_former_service(&annotations.collect());
+    fn spec(service: &Value) -> HostedControlPlaneSpec {
+        serde_json::from_value(json!({"service": service})).unwrap()
+    }
+
+    fn annotations(texts: &[(&str, &str)]) -> BTreeMap<String, String> {
+        texts.iter().map(|(field, text)| (format!("{PREFIX}{field}"), (*text).to_owned())).collect()
+    }
+
+    fn service(type_: &str, texts: &[(&str, &str)]) -> (Value, String) {
+        let mut spec = spec(&json!({"type": type_}));
+        let errors = spec.add_former_service(&annotations(texts));
         (json!(spec.service), ValidationError::join(&errors))
     }
 
     #[test]
-    fn each_setting_is_read_as_json_of_a_limited_length() {
+    fn each_setting_is_read_as_json_of_a_limited_length_if_the_type_allows_it() {
         let texts = [("externalTrafficPolicy", r#""Local""#), ("loadBalancerClass", r#""internal""#)];
-        let expected = json!({"externalTrafficPolicy": "Local", "loadBalancerClass": "internal"});
-        assert_eq!(service(&texts), (expected, String::new()));
+        let expected = json!({"type": "LoadBalancer", "externalTrafficPolicy": "Local", "loadBalancerClass": "internal"});
+        assert_eq!(service("LoadBalancer", &texts), (expected, String::new()));
+        assert_eq!(service("ClusterIP", &texts), (json!({"type": "ClusterIP"}), String::new()));
         let long = json!({"a": "b".repeat(LONGEST)}).to_string();
-        assert!(
-            service(&[("labels", &long)]).1.ends_with("spec.service.labels; remove it and set that field")
-        );
+        let (_, error) = service("ClusterIP", &[("labels", &long)]);
+        assert!(error.ends_with("spec.service.labels; remove it and set that field"));
+    }
+
+    #[test]
+    fn users_are_warned_about_an_annotation_that_has_more_than_its_field() {
+        let former = annotations(&[("labels", r#"{"a":"1","b":"2"}"#)]);
+        let advice = |labels: Value| spec(&json!({"labels": labels})).former_service_advice(&former).join("");
+        assert_eq!(advice(json!({"a": "1", "b": "3"})), "");
+        assert!(advice(json!({"a": "1"})).contains("dropped-service.labels] adds to spec.service.labels"));
     }
 }

@@ -64,10 +64,10 @@ pub struct HostedControlPlaneSpec {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub certificate_refs: Vec<CertificateRef>,
     /// Volumes with manifests that k0s applies in the cluster. They are mounted at `/var/lib/k0s/manifests/<name>`.
-    #[serde(default, deserialize_with = "decode::volumes", skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, deserialize_with = "decode::quantities", skip_serializing_if = "Vec::is_empty")]
     pub manifests: Vec<Volume>,
     /// Additional volumes of the control plane pods.
-    #[serde(default, deserialize_with = "decode::volumes", skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, deserialize_with = "decode::quantities", skip_serializing_if = "Vec::is_empty")]
     pub mounts: Vec<Mount>,
     /// Additional flags of `k0s controller`. Each item is split into words as a shell does it, but nothing is
     /// expanded.

@@ -19,13 +19,12 @@ use crate::{
     K0smotronControlPlane, RemoteCluster, RemoteMachine,
 };
 
-/// Validates objects of these kinds. `$errors` finds the errors of one by itself.
-macro_rules! validate {
-    ($($kind:ty),* => |$object:ident| $errors:expr) => {$(
+/// Validates objects of these kinds by their spec alone.
+macro_rules! validate_spec {
+    ($($kind:ty),*) => {$(
         impl Validate for $kind {
             fn errors(&self) -> Vec<ValidationError> {
-                let $object = self;
-                $errors
+                self.spec.errors()
             }
 
             fn errors_of_change(&self, former: &Self) -> Vec<ValidationError> {
@@ -35,10 +34,26 @@ macro_rules! validate {
     )*};
 }
 
-validate!(
-    K0sControlPlane, K0sControllerConfig, K0sWorkerConfig, RemoteMachine, JoinTokenRequest
-    => |object| object.spec.errors()
-);
-validate!(HostedCluster, K0smotronControlPlane => |object| hosted::errors(&object.spec, &object.metadata));
+validate_spec!(K0sControlPlane, K0sControllerConfig, K0sWorkerConfig, RemoteMachine, JoinTokenRequest);
+
+impl Validate for HostedCluster {
+    fn errors(&self) -> Vec<ValidationError> {
+        hosted::errors(&self.spec, &self.metadata)
+    }
+
+    fn errors_of_change(&self, former: &Self) -> Vec<ValidationError> {
+        self.spec.errors_of_change(&former.spec)
+    }
+}
+
+impl Validate for K0smotronControlPlane {
+    fn errors(&self) -> Vec<ValidationError> {
+        hosted::errors(&self.spec, &self.metadata)
+    }
+
+    fn errors_of_change(&self, former: &Self) -> Vec<ValidationError> {
+        self.spec.errors_of_change(&former.spec)
+    }
+}
 
 impl WithoutRules for RemoteCluster {}

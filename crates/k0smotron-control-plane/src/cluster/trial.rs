@@ -32,7 +32,9 @@ const RETRY_SOON: SignedDuration = SignedDuration::from_mins(1);
 type Revision = (Option<i64>, BTreeMap<String, String>);
 
 fn revision(seen: &Observed) -> Revision {
-    (seen.generation, former_service_annotations(&seen.origin.annotations))
+    let mut annotations = seen.origin.service_annotations();
+    annotations.extend(former_service_annotations(&seen.origin.annotations));
+    (seen.generation, annotations)
 }
 
 /// What the API server answered about a spec.

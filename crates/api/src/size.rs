@@ -1,0 +1,29 @@
+//! How deep and how large a JSON text is, found out without decoding it.
+
+#[derive(Default)]
+pub(crate) struct Size {
+    pub(crate) depth: usize,
+    pub(crate) values: usize,
+}
+
+impl Size {
+    pub(crate) fn of(json: &str) -> Self {
+        let (mut size, mut level, mut in_string) = (Self::default(), 0_usize, false);
+        let mut bytes = json.bytes();
+        while let Some(byte) = bytes.next() {
+            match byte {
+                b'"' => in_string = !in_string,
+                b'\\' => drop(bytes.next()),
+                _ if in_string => {}
+                b'{' | b'[' => {
+                    level += 1;
+                    size = Self { depth: size.depth.max(level), values: size.values + 1 };
+                }
+                b'}' | b']' => level = level.saturating_sub(1),
+                b',' => size.values += 1,
+                _ => {}
+            }
+        }
+        size
+    }
+}
