@@ -14,8 +14,9 @@ use super::{Spec, status};
 /// When a missing CA or missing content is looked for again: Secrets without the label of a Cluster are not watched,
 /// and neither are ConfigMaps.
 pub const CONTENT_RETRY: Duration = Duration::from_secs(15);
-/// When a workload cluster that does not answer is asked again.
-const WORKLOAD_CLUSTER_RETRY: Duration = Duration::from_secs(15);
+/// When a workload cluster that does not answer is tried again. A new one often misses its first request, and the next
+/// controller waits meanwhile. Its connection has a back-off of its own.
+const WORKLOAD_CLUSTER_RETRY: Duration = Duration::from_secs(5);
 /// When the plan is made again after a token was to be extended or removed, in case that this failed. The first attempt
 /// is half an hour before the token expires.
 const TOKEN_RETRY: Duration = Duration::from_mins(1);
