@@ -9,10 +9,10 @@ use kube::api::{Api, ApiResource, DynamicObject, ListParams, Patch, PatchParams}
 use kube::core::GroupVersionKind;
 use kube::{Client, Config};
 use serde_json::{Value, json};
-use testbed::ControlPlaneOnly;
 use testbed::control_plane::{ControlPlaneOptions, install_with_local_webhooks};
+use testbed::{ControlPlaneOnly, Port};
 
-use crate::manager::{self, Manager, Start, free_port};
+use crate::manager::{self, Manager, Start};
 use crate::table::{Table, as_f64, median, percentile};
 
 const CONVERSIONS: usize = 10_000;
@@ -34,7 +34,8 @@ pub async fn run(args: Args) -> Result<()> {
     let apiserver_args = vec!["--watch-cache-sizes=jointokenrequests.k0smotron.io#0".to_owned()];
     let server =
         ControlPlaneOnly::start_with(ControlPlaneOptions { apiserver_args, ..Default::default() }).await?;
-    let (client, port) = (server.client().await?, free_port()?);
+    let reserved = Port::reserve()?;
+    let (client, port) = (server.client().await?, reserved.number());
     let bundle = Command::new(&program).args(["bundle", "standalone"]).output()?.stdout;
     install_with_local_webhooks(&client, &testbed::yaml::objects(&String::from_utf8(bundle)?)?, port).await?;
     let kubeconfig = server.kubeconfig_file("testbed-admin")?;

@@ -1,10 +1,10 @@
 //! Runs the manager as a process, and reads its health, its metrics and `/proc`.
 
-use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, bail};
+use testbed::Port;
 use testbed::process::{Lifetime, Process, Program};
 
 use crate::http_get;
@@ -32,8 +32,8 @@ pub struct Start {
 /// A running manager.
 pub struct Manager {
     process: Process,
-    health: u16,
-    metrics: u16,
+    health: Port,
+    metrics: Port,
     started: Instant,
 }
 
@@ -58,12 +58,12 @@ impl Manager {
 
     /// The same with these flags. Unless they say otherwise, it serves webhooks as in a pod.
     pub fn start_with(start: &Start, flags: &[&str]) -> Result<Self> {
-        let (health, metrics) = (free_port()?, free_port()?);
+        let (health, metrics) = (Port::reserve()?, Port::reserve()?);
         let process = Program::new("manager", &start.program, Lifetime::ThisProcess)
             .args(["--kubeconfig".to_owned(), start.kubeconfig.display().to_string()])
             .args(["--enable-controller", start.controllers, "--insecure-diagnostics", "--log-level", "warn"])
-            .args([format!("--diagnostics-address=127.0.0.1:{metrics}")])
-            .args([format!("--health-probe-bind-address=127.0.0.1:{health}")])
+            .args([format!("--diagnostics-address=127.0.0.1:{}", metrics.number())])
+            .args([format!("--health-probe-bind-address=127.0.0.1:{}", health.number())])
             .args(flags)
             .env("POD_NAMESPACE", api::crd::NAMESPACE)
             .start(&start.dir)?;
@@ -72,7 +72,7 @@ impl Manager {
 
     /// Waits until its caches are filled. Returns the seconds since its start.
     pub async fn synced(&self) -> Result<f64> {
-        while http_get::get(self.health, "/readyz").await.is_err() {
+        while http_get::get(self.health.number(), "/readyz").await.is_err() {
             self.process.check()?;
             if self.started.elapsed() > TIMEOUT {
                 bail!("the manager is not ready after {TIMEOUT:?}");
@@ -95,7 +95,7 @@ impl Manager {
 
     /// The values of its metrics.
     pub async fn counters(&self) -> Result<Counters> {
-        let text = http_get::get(self.metrics, "/metrics").await?;
+        let text = http_get::get(self.metrics.number(), "/metrics").await?;
         Ok(Counters {
             reconciles: sum(&text, "controller_runtime_reconcile_total"),
             errors: sum(&text, "controller_runtime_reconcile_errors_total"),
@@ -146,11 +146,6 @@ fn sum(text: &str, family: &str) -> f64 {
         .filter_map(|line| line.strip_prefix(family).filter(|rest| rest.starts_with(['{', ' '])))
         .filter_map(|rest| rest.rsplit_once(' ')?.1.parse::<f64>().ok())
         .sum()
-}
-
-/// A port of the loopback interface that nobody listens on.
-pub fn free_port() -> Result<u16> {
-    Ok(TcpListener::bind("127.0.0.1:0").context("a free port")?.local_addr()?.port())
 }
 
 /// The path of the manager: this one, or a release build that is made now.

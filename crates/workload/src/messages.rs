@@ -17,7 +17,7 @@ pub(crate) fn chain(error: &(dyn Error + 'static)) -> String {
         }
         cause = one.source();
     }
-    shortened(&reconcile::error_chain(error))
+    one_line(&reconcile::error_chain(error))
 }
 
 /// An error that the API server returned.
@@ -26,13 +26,12 @@ pub(crate) fn refusal(status: &Status) -> String {
     if status.reason == "Failed to parse error data" {
         return format!("HTTP status {} from a server that is not a Kubernetes API", status.code);
     }
-    format!("{} ({})", shortened(&status.message), status.code)
+    format!("{} ({})", one_line(&status.message), status.code)
 }
 
 /// A text from a workload cluster as one line of limited length, without characters that control a terminal.
-pub(crate) fn shortened(text: &str) -> String {
-    let end = text.floor_char_boundary(LONGEST_TEXT);
-    text[..end].replace(char::is_control, " ") + if end < text.len() { "..." } else { "" }
+pub(crate) fn one_line(text: &str) -> String {
+    cluster_api::shortened(text, LONGEST_TEXT).replace(char::is_control, " ")
 }
 
 #[cfg(test)]

@@ -120,13 +120,11 @@ pub async fn install_ours(cluster: &Cluster, dir: &Path, manager: &Path) -> Resu
 pub async fn install(cluster: &Cluster, providers: &[Provider]) -> Result<()> {
     let began = Instant::now();
     let repository = Repository::write(cluster, providers)?;
-    let client = cluster.client().await?;
     let has_core =
         cluster.kubectl(&["get", "deployments", "-n", "capi-system", "-o", "name"])?.contains("capi-");
     if !has_core {
         cluster.import(&core_image()?)?;
-        let crds = tools::files(Files::CertManager)?.join("deploy/crds");
-        crate::control_plane::apply_crds(&client, &crate::yaml::read_dir(&crds)?).await?;
+        install_cert_manager_crds(cluster).await?;
     }
     let mut args = vec!["init".to_owned()];
     if !has_core {
@@ -153,6 +151,12 @@ pub async fn install(cluster: &Cluster, providers: &[Provider]) -> Result<()> {
     available(cluster, "capi-system").await?;
     eprintln!("cluster-api: core is Available ({:.1} s)", began.elapsed().as_secs_f64());
     Ok(())
+}
+
+/// From then on, the agent of the test bed issues Certificates.
+pub async fn install_cert_manager_crds(cluster: &Cluster) -> Result<()> {
+    let crds = tools::files(Files::CertManager)?.join("deploy/crds");
+    crate::control_plane::apply_crds(&cluster.client().await?, &crate::yaml::read_dir(&crds)?).await
 }
 
 /// Runs `clusterctl upgrade apply` to these versions of providers that are installed.

@@ -7,7 +7,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 
 use super::autopilot::{self, Plan};
-use crate::messages::shortened;
+use crate::messages::one_line;
 
 /// k0s reports two addresses of a controller.
 const MOST_ADDRESSES: usize = 8;
@@ -49,7 +49,7 @@ pub(super) struct Text(pub(super) String);
 
 impl<'de> Deserialize<'de> for Text {
     fn deserialize<D: Deserializer<'de>>(from: D) -> Result<Self, D::Error> {
-        Ok(Self(shortened(&String::deserialize(from)?)))
+        Ok(Self(one_line(&String::deserialize(from)?)))
     }
 }
 
