@@ -87,6 +87,8 @@ fn etcd(dir: &Path, port: &Port, peer_port: &Port) -> Result<Process> {
             "--unsafe-no-fsync".to_owned(),
             "--log-level=warn".to_owned(),
         ])
+        // Its requests are so small that waking a second thread costs more than they do.
+        .env("GOMAXPROCS", "1")
         .start(dir)
 }
 
