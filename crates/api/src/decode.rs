@@ -13,15 +13,21 @@ const QUANTITY_MAPS: [&str; 5] = ["limits", "requests", "overhead", "capacity", 
 /// Fields that are quantities.
 const QUANTITY_FIELDS: [&str; 2] = ["sizeLimit", "divisor"];
 
-/// A decoded volume or container needs 3 KiB, however short its text is. The schema has no such limit, because that of
-/// the Go implementation has none.
+/// A decoded volume needs 3 KiB, however short its text is, and each of its sources a sixth of that. The schema has no
+/// such limits, because that of the Go implementation has none.
+const MOST_ITEMS: usize = 1000;
 const MOST_VALUES: usize = 5000;
 
 /// Refuses a part of a pod or a PVC that would need too much memory.
 pub(crate) fn check_size(json: &str) -> Result<(), String> {
-    match Size::of(json).values {
-        ..=MOST_VALUES => Ok(()),
-        values => Err(format!("has {values} values; use at most {MOST_VALUES}")),
+    match Size::of(json) {
+        Size { items, .. } if items > MOST_ITEMS => {
+            Err(format!("has {items} items; use at most {MOST_ITEMS}"))
+        }
+        Size { values, .. } if values > MOST_VALUES => {
+            Err(format!("has {values} values; use at most {MOST_VALUES}"))
+        }
+        _ => Ok(()),
     }
 }
 

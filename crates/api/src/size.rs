@@ -4,6 +4,8 @@
 pub(crate) struct Size {
     pub(crate) depth: usize,
     pub(crate) values: usize,
+    /// Items or fields of the outermost value.
+    pub(crate) items: usize,
 }
 
 impl Size {
@@ -17,13 +19,19 @@ impl Size {
                 _ if in_string => {}
                 b'{' | b'[' => {
                     level += 1;
-                    size = Self { depth: size.depth.max(level), values: size.values + 1 };
+                    size.depth = size.depth.max(level);
+                    size.count(level);
                 }
                 b'}' | b']' => level = level.saturating_sub(1),
-                b',' => size.values += 1,
+                b',' => size.count(level),
                 _ => {}
             }
         }
         size
+    }
+
+    fn count(&mut self, level: usize) {
+        self.values += 1;
+        self.items += usize::from(level == 1);
     }
 }

@@ -147,7 +147,10 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
     /// One object. One that cannot be decoded is an error, as in a live read.
     pub(crate) fn get_readable(&self, key: &Key) -> anyhow::Result<Option<Arc<Entry<F>>>> {
         match self.get(key) {
-            None => self.unreadable(key).map_or(Ok(None), |entry| Err(self.cannot_read(&entry))),
+            // It may have been corrected between the two reads.
+            None => {
+                self.unreadable(key).map_or_else(|| Ok(self.get(key)), |entry| Err(self.cannot_read(&entry)))
+            }
             found => Ok(found),
         }
     }

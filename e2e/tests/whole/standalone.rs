@@ -14,7 +14,7 @@ use crate::support::{answer, eventually};
 /// The target is 15 s.
 const LONGEST_START: f64 = 60.0;
 
-/// Leaves nothing behind.
+/// Leaves only the CRDs of cert-manager behind.
 pub async fn v1beta1_is_served_as_soon_as_it_is_ready(cluster: &Cluster, progress: &Progress) -> Result<()> {
     let file = e2e::bed::standalone_file(cluster)?.display().to_string();
     cluster.kubectl(&["apply", "--filename", &file])?;

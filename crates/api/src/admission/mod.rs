@@ -156,12 +156,14 @@ mod tests {
 
     #[test]
     fn too_many_volumes_or_sources_of_one_are_refused_and_not_decoded() {
-        let many = vec![json!({"name": "a", "path": "/a"}); 2000];
+        let many = vec![json!({"name": "a", "path": "/a"}); 1001];
         let nested =
             vec![json!({"name": "a", "path": "/a", "projected": {"sources": vec![json!({}); 2997]}})];
-        for (field, (list, count)) in [("manifests", (many, 6000)), ("mounts", (nested, 5999))] {
+        for (field, list, remedy) in [
+            ("manifests", many, "has 1001 items; use at most 1000"),
+            ("mounts", nested, "has 5999 values; use at most 5000"),
+        ] {
             let object = json!({"metadata": {"name": "c"}, "spec": {field: list}});
-            let remedy = format!("has {count} values; use at most 5000");
             let refusals = review_of_cluster(&object).refusals;
             assert_eq!(ValidationError::join(&refusals), format!("spec.{field}: {remedy}"));
             assert_eq!(serde_json::from_value::<HostedCluster>(object).unwrap_err().to_string(), remedy);

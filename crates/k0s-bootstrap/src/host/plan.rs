@@ -14,9 +14,10 @@ use super::{Spec, status};
 /// When a missing CA or missing content is looked for again: Secrets without the label of a Cluster are not watched,
 /// and neither are ConfigMaps.
 pub const CONTENT_RETRY: Duration = Duration::from_secs(15);
-/// When a workload cluster that does not answer is tried again. A new one often misses its first request, and the next
-/// controller waits meanwhile. Its connection has a back-off of its own.
-const WORKLOAD_CLUSTER_RETRY: Duration = Duration::from_secs(5);
+/// When a workload cluster that does not answer is asked again.
+const WORKLOAD_CLUSTER_RETRY: Duration = Duration::from_secs(15);
+/// The same for a controller. A new cluster often misses its first request, and all further joins wait meanwhile.
+const CONTROLLER_RETRY: Duration = Duration::from_secs(5);
 /// When the plan is made again after a token was to be extended or removed, in case that this failed. The first attempt
 /// is half an hour before the token expires.
 const TOKEN_RETRY: Duration = Duration::from_mins(1);
@@ -35,7 +36,7 @@ pub fn plan<S: Spec, How>(facts: &HostFacts<S>, step: HostStep) -> HostPlan<How>
         HostStep::Occupied => warn(facts, "Occupied", status::occupied(facts)),
         HostStep::Reject(errors) => warn(facts, "Reject", status::invalid(&errors)),
         HostStep::Wait(wait) => {
-            let next = retry(&wait);
+            let next = retry::<S>(&wait);
             Plan { next, ..report(facts, "Wait", status::waiting(wait)) }
         }
         HostStep::ExtendToken => Plan {
@@ -74,10 +75,11 @@ pub fn make_data<S: Spec, How>(facts: &HostFacts<S>, how: How) -> HostPlan<How> 
 }
 
 /// When to look again if nothing that is watched changes.
-fn retry(wait: &Wait) -> Next {
+fn retry<S: Spec>(wait: &Wait) -> Next {
     match wait {
         Wait::Cluster(_) | Wait::Infrastructure | Wait::Endpoint => Next::OnChange,
         Wait::Content(_) => Next::In(CONTENT_RETRY),
+        Wait::WorkloadCluster(_) if S::ROLE == k0s::Role::Controller => Next::In(CONTROLLER_RETRY),
         Wait::WorkloadCluster(_) => Next::In(WORKLOAD_CLUSTER_RETRY),
     }
 }

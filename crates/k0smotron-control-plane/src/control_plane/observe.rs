@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use anyhow::Context as _;
 use api::hosted::former_service_annotations;
 use api::hosted::{
     HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlane, K0smotronControlPlaneStatus,
@@ -122,7 +123,9 @@ pub(super) async fn observe(
         let machines = reconcile.list_here(&controller.machines, &labels).await?;
         workers += machines.iter().filter(|machine| !machine.fact).count();
         workers += reconcile.list_here(&controller.machine_pools, &labels).await?.len();
-        let mut found = reconcile.get_here(&controller.hosted, &cluster.name).await?;
+        let found = reconcile.get_here(&controller.hosted, &cluster.name).await;
+        let mut found =
+            found.context("its k0smotron.io Cluster must be readable; correct that if it is not")?;
         if found.is_none() && object.metadata.deletion_timestamp.is_none() {
             // A user may have created one a moment ago, which our apply would take over.
             found = controller.hosted.get_live(&Key::new(&*reconcile.key.namespace, &*cluster.name)).await?;

@@ -105,13 +105,12 @@ impl JoinTokens {
         if named.as_ref().is_some_and(|entry| entry.uid() == uid) {
             return named;
         }
-        let without_spec = || {
-            let entry =
-                self.clusters.unreadable_with_uid(uid).filter(|_| request.deleting_since.is_some())?;
+        if let Some(entry) = self.clusters.unreadable_with_uid(uid) {
             let fact = HostedCluster::new(entry.name(), HostedControlPlaneSpec::default());
-            Some(Arc::new(Entry { meta: entry.meta.clone(), owned: entry.owned.clone(), fact }))
-        };
-        self.clusters.all().into_iter().find(|entry| entry.uid() == uid).or_else(without_spec).or(named)
+            let without_spec = Entry { meta: entry.meta.clone(), owned: entry.owned.clone(), fact };
+            return request.deleting_since.map(|_| Arc::new(without_spec));
+        }
+        self.clusters.all().into_iter().find(|entry| entry.uid() == uid).or(named)
     }
 
     async fn ca(

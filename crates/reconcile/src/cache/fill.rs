@@ -99,9 +99,9 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
         let key = Key::of(&object);
         match self.entry(object) {
             Ok(entry) => {
-                self.write_unreadable().remove(&key);
                 let entry = Arc::new(entry);
                 let before = self.write().insert(key.clone(), entry.clone());
+                self.write_unreadable().remove(&key);
                 let same =
                     before.as_ref().is_some_and(|b| b.meta.resource_version == entry.meta.resource_version);
                 if !same {
