@@ -8,8 +8,8 @@ use api::{K0sConfigSpec, K0sControllerConfig, K0sControllerConfigSpec};
 use base64::Engine as _;
 use cluster_api::names::{
     ANNOTATION_CLONED_FROM_GROUP_KIND, ANNOTATION_CLONED_FROM_NAME, ANNOTATION_CONTROL_PLANE_HOOK,
-    ANNOTATION_REMEDIATION_FOR, ANNOTATION_REMEDIATION_IN_PROGRESS, LABEL_CLUSTER_NAME, LABEL_CONTROL_PLANE,
-    LABEL_CONTROL_PLANE_NAME, LABEL_WATCH_FILTER,
+    ANNOTATION_REMEDIATION_FOR, ANNOTATION_REMEDIATION_IN_PROGRESS, FINALIZER_MACHINE, LABEL_CLUSTER_NAME,
+    LABEL_CONTROL_PLANE, LABEL_CONTROL_PLANE_NAME, LABEL_WATCH_FILTER,
 };
 use cluster_api::{Bootstrap, Cluster, ContractVersionedObjectReference as Reference, Machine, MachineSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
@@ -98,6 +98,8 @@ pub fn of_machine(observed: &Observed, facts: &Facts, name: &str) -> Option<[Dyn
         (ApiResource::erase::<Machine>(&()), k0s::without_empty(json!(machine_spec))?);
     let mut machine = object(observed, &machine_kind, name, LabelsAndAnnotations::default(), &machine_spec);
     machine.metadata.owner_references = Some(vec![as_controller(observed)]);
+    // Cluster API would spend a reconcile on adding it, and reconciles a Machine only once a second.
+    machine.metadata.finalizers = Some(vec![FINALIZER_MACHINE.to_owned()]);
     if k0s::is_workerish(&spec.k0s_config_spec.args) {
         set(machine.labels_mut(), WORKER_ENABLED, "true");
     }

@@ -61,9 +61,7 @@ fn add(schema: &mut Schema, rule: Value) {
 
 /// Adds a rule about one field of an object.
 fn field_rule(schema: &mut Schema, field: &str, rule: &str, message: &str) {
-    let field = schema.get_mut("properties").and_then(|properties| properties.get_mut(field));
-    assert!(field.is_some(), "a rule for a field that does not exist");
-    if let Some(field) = field {
-        append(field, json!({"rule": rule, "message": message}));
-    }
+    let field = &mut schema.ensure_object()["properties"][field];
+    assert!(field.is_object(), "a rule for a field that does not exist");
+    append(field, json!({"rule": rule, "message": message}));
 }

@@ -63,6 +63,7 @@ impl HostedControlPlaneSpec {
                 format!("metadata.annotations[{key}] adds to spec.service.{field}; move there what you need, and remove it")
             })
         };
+        // Each step copies the settings, so their number must not depend on the request.
         ["labels", "annotations", "externalTrafficPolicy", "loadBalancerClass"]
             .into_iter()
             .filter_map(advice)

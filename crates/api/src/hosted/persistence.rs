@@ -51,7 +51,7 @@ impl<'de> Deserialize<'de> for Mount {
         let read_only =
             fields.remove("readOnly").map(serde_json::from_value).transpose().map_err(D::Error::custom)?;
         fields.remove("name");
-        let source = decode::quantities(Value::Object(fields)).map_err(D::Error::custom)?;
+        let source = serde_json::from_value(Value::Object(fields)).map_err(D::Error::custom)?;
         Ok(Self { path, read_only: read_only.flatten(), source })
     }
 }

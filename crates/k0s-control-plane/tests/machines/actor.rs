@@ -175,9 +175,7 @@ impl Actor {
                 .patch(kind, name, json!({"metadata": {"ownerReferences": as_owner(machine)}}))
                 .await?;
         }
-        let data = json!({
-            "metadata": {"finalizers": ["machine.cluster.x-k8s.io"]}, "spec": {"bootstrap": {"dataSecretName": name}},
-        });
+        let data = json!({"spec": {"bootstrap": {"dataSecretName": name}}});
         self.objects.patch("Machine", name, data).await?;
         let address = format!("192.0.2.{number}");
         let status = json!({"status": {"addresses": [{"type": "InternalIP", "address": address}]}});

@@ -124,8 +124,7 @@ pub(super) async fn observe(
         workers += machines.iter().filter(|machine| !machine.fact).count();
         workers += reconcile.list_here(&controller.machine_pools, &labels).await?.len();
         let found = reconcile.get_here(&controller.hosted, &cluster.name).await;
-        let mut found =
-            found.context("its k0smotron.io Cluster must be readable; correct that if it is not")?;
+        let mut found = found.context("waiting until its k0smotron.io Cluster can be read")?;
         if found.is_none() && object.metadata.deletion_timestamp.is_none() {
             // A user may have created one a moment ago, which our apply would take over.
             found = controller.hosted.get_live(&Key::new(&*reconcile.key.namespace, &*cluster.name)).await?;
