@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail};
 use k0s::JoinToken;
+use k0smotron_control_plane::join_token_request::NAMESPACE_ANNOTATION;
 use k8s_openapi::api::core::v1::Secret;
 use kube::api::{DeleteParams, Patch, PatchParams, PostParams};
 use kube::{Api, Client};
@@ -114,7 +115,11 @@ async fn a_request_leads_to_one_token_that_works_and_is_deleted_with_it() -> Res
 async fn h46_a_token_is_revoked_although_its_cluster_cannot_be_decoded() -> Result<()> {
     let world = World::new().await?;
     world.cluster("a").await?;
-    let context = world.start(world.client.clone(), "a");
+    world.cluster("b").await?;
+    let grant = Patch::Merge(json!({"spec": {"joinTokenRequests": {"allowedNamespaces": ["a"]}}}));
+    let others: Api<api::HostedCluster> = Api::namespaced(world.client.clone(), "b");
+    others.patch("c1", &PatchParams::default(), &grant).await?;
+    let context = world.start(world.client.clone(), "");
     world.request("a", "j", json!({"clusterName": "c1"})).await?;
     world.reason("a", "j", "Created").await?;
     let mount = json!({"path": "/a", "projected": {"sources": vec![json!({}); 3000]}});
@@ -122,6 +127,14 @@ async fn h46_a_token_is_revoked_although_its_cluster_cannot_be_decoded() -> Resu
     let patch = Patch::Merge(json!({"spec": {"mounts": [mount]}}));
     clusters.patch_metadata("c1", &PatchParams::default(), &patch).await?;
     world.reason("a", "j", "ClusterNotFound").await?;
+
+    // The token would be forgotten if one for another Cluster were recorded now.
+    let other = Patch::Merge(json!({"metadata": {"annotations": {NAMESPACE_ANNOTATION: "b"}}}));
+    let before = world.requests("a").patch("j", &PatchParams::default(), &other).await?.status;
+    let changed = async || Ok(Some(world.requests("a").get("j").await?.status).filter(|it| *it != before));
+    let after = until(changed).await?;
+    let uid = |status: Option<api::JoinTokenRequestStatus>| status?.deprecated?.v1beta1?.cluster_uid;
+    assert_eq!(uid(after), uid(before));
 
     world.requests("a").delete("j", &DeleteParams::default()).await?;
     until(async || Ok(world.requests("a").get_opt("j").await?.is_none().then_some(()))).await?;
