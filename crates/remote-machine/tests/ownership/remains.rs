@@ -49,6 +49,18 @@ async fn a_host_with_the_database_of_a_former_cluster_is_used_only_after_a_reset
 }
 
 #[tokio::test]
+async fn r4_a_file_that_a_forced_bootstrap_replaces_is_put_back() {
+    let host = Host::start();
+    host.add_k0s();
+    host.sh("mkdir -p /var/lib/k0s/etcd/member; printf original > /etc/k0s.token");
+    let access = access(&host, host.port);
+    let job = forced(&access, job_of("uid-1", worker(""))).await;
+    run(&access, &job).await.unwrap();
+    clean_up(&access, &undo(&job)).await.unwrap();
+    assert!(host.test("grep -qx original /etc/k0s.token"));
+}
+
+#[tokio::test]
 async fn r4_the_directory_of_another_kubelet_is_neither_used_nor_removed() {
     let host = Host::start();
     host.add_k0s();
