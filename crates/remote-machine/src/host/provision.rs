@@ -178,7 +178,8 @@ impl Run<'_> {
         match &found.command {
             Some(command) if !ours => CleanUpFacts::of_service(command),
             _ if !ours && found.database.is_none() => CleanUpFacts::default(),
-            _ => self.job.payload.facts.clone(),
+            // The files of this bootstrap have not been written yet: what is at their paths belongs to the host.
+            _ => CleanUpFacts { files: Vec::new(), ..self.job.payload.facts.clone() },
         }
     }
 
