@@ -111,6 +111,11 @@ mod tests {
             ("curl -H Authorization: Bearer s3cr3t-value", "s3cr3t-value"),
             ("k0s worker --token s3cr3t", "s3cr3t"),
             ("{\"client_secret\":\"s3cr3t\"}", "s3cr3t"),
+            ("\"client_secret\": \"s3cr3t\"", "s3cr3t"),
+            ("DB_PASSWORD: hunter2", "hunter2"),
+            ("login --registry-password hunter2", "hunter2"),
+            ("password = \"hunter2\"", "hunter2"),
+            ("AWS_SECRET_ACCESS_KEY=s3cr3t", "s3cr3t"),
             ("GET https://user:pw1234@host/path", "pw1234"),
             ("-----BEGIN RSA PRIVATE KEY-----", "BEGIN RSA"),
             ("eyJhbGciOi.eyJzdWIi.c2lnbmF0dXJl", "c2lnbmF0dXJl"),
@@ -152,6 +157,8 @@ mod tests {
     #[test]
     fn other_words_stay_and_long_lines_are_cut() {
         let line = "Error: token has expired, see https://docs.k0sproject.io/stable/";
+        assert_eq!(redact(line, &[]), line);
+        let line = "cat: /etc/join-token: No such file or directory";
         assert_eq!(redact(line, &[]), line);
         assert!(redact(&"word ".repeat(100), &[]).len() <= 256);
     }

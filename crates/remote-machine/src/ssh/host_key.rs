@@ -176,6 +176,15 @@ mod tests {
     }
 
     #[test]
+    fn a_revoked_key_is_refused_wherever_else_it_is_listed() {
+        let lines = format!("@revoked *.lab {KEY}\n* {KEY}\n");
+        let error = pins(&[KEY.into()], Some(&lines), "a.lab", 22).unwrap_err().to_string();
+        assert!(error.contains("no key for a.lab that is not revoked"), "{error}");
+        assert!(pins(&[], Some(&lines), "elsewhere", 22).is_ok());
+        assert!(pins(&[], Some(&format!("@cert-authority * {KEY}")), "a.lab", 22).is_err());
+    }
+
+    #[test]
     fn patterns_mean_the_same_as_for_ssh() {
         for (pattern, text, matches) in [
             ("*", "", true),

@@ -251,6 +251,16 @@ async fn r13_files_that_were_not_replaced_yet_stay_if_the_bootstrap_fails_while_
 }
 
 #[tokio::test]
+async fn an_upload_does_not_follow_a_link_with_the_name_of_its_temporary_file() {
+    let host = Host::start();
+    host.sh("echo mine > /opt/victim; mkdir /opt/home");
+    host.sh(r#"perl -e 'symlink "/opt/victim", "/opt/home/.k0smotron.$_" for 1..5000'"#);
+    let file = File::new("/opt/home/file", Permissions::PUBLIC, b"ours\n".to_vec());
+    run(&access(&host, host.port), &job_of("uid-1", payload(vec![file], &[SENTINEL]))).await.unwrap();
+    assert_eq!(host.sh("cat /opt/victim /opt/home/file"), "mine\nours\n");
+}
+
+#[tokio::test]
 async fn r13_directories_of_others_in_the_working_directory_stay() {
     let host = Host::start();
     host.add_k0s();

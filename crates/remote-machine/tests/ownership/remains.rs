@@ -61,6 +61,21 @@ async fn r4_a_file_that_a_forced_bootstrap_replaces_is_put_back() {
 }
 
 #[tokio::test]
+async fn r4_after_a_forced_bootstrap_that_could_not_reset_the_host_only_the_former_k0s_is_removed() {
+    let host = Host::start();
+    host.add_k0s();
+    host.sh("/usr/local/bin/k0s install worker --data-dir /opt/former; touch /run/reset-fails");
+    host.sh("echo original > /etc/k0s.token; mkdir -p /opt/kubelet/pki; touch /opt/kubelet/pki/kubelet.key");
+    let access = access(&host, host.port);
+    let job = forced(&access, job_of("uid-1", worker("--kubelet-root-dir=/opt/kubelet"))).await;
+    assert_eq!(run(&access, &job).await.unwrap_err().reason, Reason::CleanUpFailed);
+    host.sh("rm /run/reset-fails");
+    clean_up(&access, &undo(&job)).await.unwrap();
+    let left = host.sh("find /etc/k0s.token /opt /var/lib -type f 2>/dev/null | sort");
+    assert_eq!(left, "/etc/k0s.token\n/opt/kubelet/pki/kubelet.key\n");
+}
+
+#[tokio::test]
 async fn r4_the_directory_of_another_kubelet_is_neither_used_nor_removed() {
     let host = Host::start();
     host.add_k0s();
