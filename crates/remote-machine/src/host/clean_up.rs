@@ -173,22 +173,34 @@ fn refuse_remains(found: &Inspection, job: &CleanUp) -> Result<(), Failure> {
     Err(Failure::new(Reason::CleanUpFailed, message))
 }
 
-/// The built-in clean-up.
-pub(super) async fn built_in(
+/// Removes a former k0s, of which `former` tells. The files of the bootstrap that follows have not been written yet, so
+/// what is at their paths stays.
+pub(super) async fn before_bootstrap(
+    shell: &Shell<'_>,
+    undo: &Undo<'_>,
+    former: &CleanUpFacts,
+) -> Result<(), Failure> {
+    let kept = undo.kept_facts(former);
+    built_in(shell, undo, former, Leave::IfRequested, &[("FILES", ""), ("FORMER", &kept)]).await.map(drop)
+}
+
+/// The built-in clean-up, with more variables for its script.
+async fn built_in(
     shell: &Shell<'_>,
     undo: &Undo<'_>,
     facts: &CleanUpFacts,
     leave: Leave,
+    more: &[(&str, &str)],
 ) -> Result<Vec<String>, Failure> {
     let reset = facts.quoted_reset_args();
-    let files = facts.files.join("\n");
     let mut variables = facts.variables(&reset).to_vec();
     let leave = match leave {
         Leave::Now => "now",
         Leave::IfRequested => "if-requested",
         Leave::Never => "never",
     };
-    variables.extend([("LEAVE", leave), ("FILES", files.as_str())]);
+    variables.push(("LEAVE", leave));
+    variables.extend_from_slice(more);
     undo.clean(shell, &variables, CLEAN).await
 }
 
@@ -229,7 +241,10 @@ impl Undo<'_> {
         }
         let facts = job.facts.clone().or_of_service(found.command.as_deref());
         let Some(commands) = &job.commands else {
-            return built_in(shell, self, &facts, job.leave).await.map(CleanedUp::Clean);
+            let files = facts.files.join("\n");
+            return built_in(shell, self, &facts, job.leave, &[("FILES", &files)])
+                .await
+                .map(CleanedUp::Clean);
         };
         custom(shell, self, commands).await?;
         let after = find_owner(shell, self, &facts, true).await?;

@@ -10,7 +10,7 @@ use cluster_api::names::BOOTSTRAP_SENTINEL;
 use sha2::{Digest as _, Sha256};
 
 use super::access::Access;
-use super::clean_up::{self, Leave, Undo};
+use super::clean_up::{self, Undo};
 use super::inspection::{HostFacts, Inspection, RunState};
 use super::lock;
 use super::script::{
@@ -128,8 +128,7 @@ impl Run<'_> {
                 if job.held {
                     spare_member(&found, &job.owner)?;
                 }
-                clean_up::built_in(&self.shell, &self.undo(), &self.former_facts(&found), Leave::IfRequested)
-                    .await?;
+                clean_up::before_bootstrap(&self.shell, &self.undo(), &self.former_facts(&found)).await?;
                 // The k0s that was removed may have had another data directory.
                 if found.database.is_some() || found.kubelet.is_some() {
                     judge(&self.inspect().await?, &job.owner, false, None)?;
@@ -178,8 +177,7 @@ impl Run<'_> {
         match &found.command {
             Some(command) if !ours => CleanUpFacts::of_service(command),
             _ if !ours && found.database.is_none() => CleanUpFacts::default(),
-            // The files of this bootstrap have not been written yet: what is at their paths belongs to the host.
-            _ => CleanUpFacts { files: Vec::new(), ..self.job.payload.facts.clone() },
+            _ => self.job.payload.facts.clone(),
         }
     }
 

@@ -5,8 +5,19 @@ const MOST: usize = 256;
 /// So many base64 characters in a row are part of a key or a certificate: their lines have just this length.
 const BASE64: usize = 64;
 /// After these words comes a secret.
-const BEFORE_SECRETS: [&str; 9] =
-    ["password", "passwd", "passphrase", "token", "secret", "authorization", "bearer", "api-key", "apikey"];
+const BEFORE_SECRETS: [&str; 11] = [
+    "password",
+    "passwd",
+    "passphrase",
+    "token",
+    "secret",
+    "authorization",
+    "bearer",
+    "api-key",
+    "api_key",
+    "apikey",
+    "access_key",
+];
 const HIDDEN: &str = "[redacted]";
 
 /// A line without what looks like a secret, and without the known secrets.
@@ -19,11 +30,12 @@ pub fn redact(line: &str, secrets: &[&str]) -> String {
         return HIDDEN.to_owned();
     }
     let mut words: Vec<String> = Vec::new();
-    let mut hide_next = false;
+    let (mut hide_next, mut after_name) = (false, false);
     for word in line.split_whitespace() {
         let lower = word.to_ascii_lowercase();
         let bare = lower.trim_matches(|letter: char| !letter.is_ascii_alphanumeric());
-        let announces = BEFORE_SECRETS.iter().any(|before| bare == *before || bare == format!("{before}:"));
+        // After the path of a file comes an error message.
+        let is_name = !bare.contains('/') && BEFORE_SECRETS.iter().any(|before| bare.ends_with(before));
         if hide_next && bare == "bearer" {
             words.push(word.to_owned());
         } else if hide_next {
@@ -31,10 +43,11 @@ pub fn redact(line: &str, secrets: &[&str]) -> String {
             hide_next = false;
         } else {
             words.push(hide(word, &lower));
-            // "password: x", "--token x", "Authorization: Bearer x"; but not "token has expired".
-            hide_next =
-                announces && (word.ends_with([':', '=']) || word.starts_with('-') || bare == "bearer");
+            // "password: x", "password = x", "--token x", "Authorization: Bearer x"; but not "token has expired".
+            hide_next = (after_name && word == "=")
+                || (is_name && (word.ends_with([':', '=']) || word.starts_with('-') || bare == "bearer"));
         }
+        after_name = is_name;
     }
     let mut shown = words.join(" ");
     shown.retain(|letter| !letter.is_control());

@@ -64,13 +64,14 @@ pub fn pins(
             allowed.insert(fingerprint(&parsed));
         }
     }
+    let mut revoked = BTreeSet::new();
     for (index, line) in known_hosts.unwrap_or_default().lines().enumerate() {
-        let mut words = line.split_whitespace();
+        let mut words = line.split_whitespace().peekable();
+        let list = if words.next_if_eq(&"@revoked").is_some() { &mut revoked } else { &mut allowed };
         let (Some(hosts), Some(algorithm), Some(key)) = (words.next(), words.next(), words.next()) else {
             continue;
         };
-        // Comments are skipped, and so are lines with a marker: host certificates are not supported, and a revoked key
-        // is not accepted anyway.
+        // Comments are skipped, and so are lines with another marker: host certificates are not supported.
         if hosts.starts_with('#') || hosts.starts_with('@') || !names(hosts, address, port) {
             continue;
         }
@@ -80,12 +81,14 @@ pub fn pins(
                 index + 1
             ))
         })?;
-        allowed.insert(fingerprint(&parsed));
+        list.insert(fingerprint(&parsed));
     }
+    let which = if allowed.is_empty() { "" } else { " that is not revoked" };
+    allowed.retain(|key| !revoked.contains(key));
     if allowed.is_empty() {
         let place = if known_hosts.is_some() { "spec.hostKeysRef" } else { "spec.hostKeys" };
         return Err(HostKeysError(format!(
-            "{place} has no key for {}; add the output of \"ssh-keyscan -p {port} {address}\" after comparing it with the keys on the host",
+            "{place} has no key for {}{which}; add the output of \"ssh-keyscan -p {port} {address}\" after comparing it with the keys on the host",
             in_known_hosts(address, port)
         )));
     }

@@ -78,9 +78,12 @@ ${m_made:-}"
   done
   IFS=$m_ifs
 }
-# Marks a host that was bootstrapped by another implementation as this machine's.
+# Marks a host that was bootstrapped by another implementation as this machine's. FORMER: it was not bootstrapped for this
+# machine, so a later clean-up must go by these facts, and not by the machine's directories and files.
 adopt() {
   [ ! -s "$H/owner" ] || return 0
-  mkdir -p "$H" && : > "$H/adopted" && echo "$OWNER" > "$H/owner.new" && mv -f "$H/owner.new" "$H/owner"
+  mkdir -p "$H" || return
+  if [ -n "${FORMER:-}" ]; then printf '%s\n' "$FORMER" > "$H/facts"; else : > "$H/adopted"; fi || return
+  echo "$OWNER" > "$H/owner.new" && mv -f "$H/owner.new" "$H/owner"
 }
 note_made() { [ -z "${m_made:-}" ] || printf '%s' "$m_made" >> "$D/made"; }

@@ -7,6 +7,8 @@ make_dir "$d" "$DMODE" || fail "cannot make its directory"
 note_made
 t="$d/.k0smotron.$$"
 trap 'rm -f "$t" "$t.all"' EXIT
+# The name can be guessed, and the directory may belong to a user who has put a link there.
+rm -f "$t" "$t.all"
 cat > "$t" || fail "cannot write into its directory (is the disk full, or is spec.useSudo missing?)"
 [ "$(wc -c < "$t")" -eq "$SIZE" ] && [ "$(sha256sum < "$t" | cut -d' ' -f1)" = "$SUM" ] || fail "it arrived damaged"
 case $T in
