@@ -55,6 +55,8 @@ pub struct Inspection {
     pub since: Option<String>,
     /// The script that cleans the host.
     pub clean_up: Option<String>,
+    /// The removal of a former k0s was begun for a bootstrap, and has not succeeded.
+    pub resetting: bool,
     /// The directory with the state of runs.
     pub runs: Option<String>,
     /// Every file of the bootstrap data exists with the same content.
@@ -114,6 +116,7 @@ impl Inspection {
                 "kubelet" => found.kubelet = Some(value),
                 "since" => found.since = Some(value),
                 "clean-up" => found.clean_up = Some(value),
+                "resetting" => found.resetting = true,
                 "runs" => found.runs = Some(value),
                 "equal" => found.equal = value == "yes",
                 "own" => found.own = state(&value),

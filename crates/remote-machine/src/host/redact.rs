@@ -36,17 +36,10 @@ pub fn redact(line: &str, secrets: &[&str]) -> String {
         let bare = lower.trim_matches(|letter: char| !letter.is_ascii_alphanumeric());
         // After the path of a file comes an error message.
         let is_name = !bare.contains('/') && BEFORE_SECRETS.iter().any(|before| bare.ends_with(before));
-        if hide_next && bare == "bearer" {
-            words.push(word.to_owned());
-        } else if hide_next {
-            words.push(HIDDEN.to_owned());
-            hide_next = false;
-        } else {
-            words.push(hide(word, &lower));
-            // "password: x", "password = x", "--token x", "Authorization: Bearer x"; but not "token has expired".
-            hide_next = (after_name && word == "=")
-                || (is_name && (word.ends_with([':', '=']) || word.starts_with('-') || bare == "bearer"));
-        }
+        words.push(if hide_next && bare != "bearer" { HIDDEN.to_owned() } else { hide(word, &lower) });
+        // "password: x", "password = x", "--token x", "Authorization: Bearer x"; but not "token has expired".
+        hide_next = (after_name && word == "=")
+            || (is_name && (word.ends_with([':', '=']) || word.starts_with('-') || bare == "bearer"));
         after_name = is_name;
     }
     let mut shown = words.join(" ");
@@ -129,6 +122,7 @@ mod tests {
             ("login --registry-password hunter2", "hunter2"),
             ("password = \"hunter2\"", "hunter2"),
             ("AWS_SECRET_ACCESS_KEY=s3cr3t", "s3cr3t"),
+            ("login --use-token --password hunter2", "hunter2"),
             ("GET https://user:pw1234@host/path", "pw1234"),
             ("-----BEGIN RSA PRIVATE KEY-----", "BEGIN RSA"),
             ("eyJhbGciOi.eyJzdWIi.c2lnbmF0dXJl", "c2lnbmF0dXJl"),

@@ -71,6 +71,7 @@ pub fn judge(
         }
     }
     match used {
+        None if found.resetting => Ok(Verdict::Redo),
         None => Ok(Verdict::Begin),
         Some(_) if force == Some(found.present_owner(owner).as_str()) => Ok(Verdict::Redo),
         Some(what) => Err(not_clean(found, &what)),

@@ -76,6 +76,24 @@ async fn r4_after_a_forced_bootstrap_that_could_not_reset_the_host_only_the_form
 }
 
 #[tokio::test]
+async fn a_forced_reset_that_has_failed_after_the_service_was_removed_is_repeated() {
+    let host = Host::start();
+    host.add_k0s();
+    host.sh("mkdir /opt/disk; ln -s /opt/disk /var/lib/k0s; /usr/local/bin/k0s install controller");
+    host.sh("rm -r /opt/disk/kubelet");
+    let access = access(&host, host.port);
+    let job = forced(&access, job_of("uid-1", worker(""))).await;
+    for _ in 0..2 {
+        let failure = run(&access, &job).await.unwrap_err();
+        assert!(failure.message.contains("empty /opt/disk yourself"), "{failure}");
+    }
+    // A deletion would not reset a member of the former cluster that cannot leave, either.
+    assert!(host.test("grep -qx LEAVE=if-requested /var/lib/k0smotron/facts"));
+    host.sh("rm /opt/disk/*");
+    run(&access, &job).await.unwrap();
+}
+
+#[tokio::test]
 async fn r4_the_directory_of_another_kubelet_is_neither_used_nor_removed() {
     let host = Host::start();
     host.add_k0s();

@@ -83,7 +83,9 @@ ${m_made:-}"
 adopt() {
   [ ! -s "$H/owner" ] || return 0
   mkdir -p "$H" || return
-  if [ -n "${FORMER:-}" ]; then printf '%s\n' "$FORMER" > "$H/facts"; else : > "$H/adopted"; fi || return
+  if [ -n "${FORMER:-}" ]; then printf '%s\nLEAVE=%s\n' "$FORMER" "$LEAVE" > "$H/facts" && : > "$H/resetting"
+  else : > "$H/adopted"
+  fi || return
   echo "$OWNER" > "$H/owner.new" && mv -f "$H/owner.new" "$H/owner"
 }
 note_made() { [ -z "${m_made:-}" ] || printf '%s' "$m_made" >> "$D/made"; }

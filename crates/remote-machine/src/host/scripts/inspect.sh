@@ -9,6 +9,7 @@ fi
 [ -e "$SENTINEL" ] && echo sentinel
 [ -s "$H/owner" ] && echo "owner $(cat "$H/owner")" && echo "since $(stat -c %Y "$H/owner")"
 [ -s "$H/clean-up.sh" ] && echo "clean-up $H/clean-up.sh"
+[ -e "$H/resetting" ] && echo resetting
 [ -d "$W/run" ] && echo "runs $W/run"
 has_database && echo "database $DATA_DIR"
 k=${KUBELET_DIR:-$DATA_DIR/kubelet}

@@ -48,7 +48,7 @@ runs() {
 made=$(runs | while IFS= read -r o; do cat "$o/made" 2>/dev/null; done)
 # The mark of the owner goes last: as long as it is there, a clean-up that was cut off begins again.
 runs | while IFS= read -r o; do rm -rf "$o"; done
-rm -rf "$H/kept" "$H/facts" "$H/clean-up.sh" "$H/adopted"
+rm -rf "$H/kept" "$H/facts" "$H/clean-up.sh" "$H/adopted" "$H/resetting"
 rm -f "$H/owner"
 # Deepest first: later entries may be inside earlier ones. What others use is not empty and stays.
 printf '%s\n' "$made" | sort -r | while IFS= read -r d; do [ -z "$d" ] || rmdir "$d" 2>/dev/null; done
