@@ -257,6 +257,8 @@ impl Undo<'_> {
         // What looked like the data of k0s may have been only our own uploads.
         let k0s_left =
             k0s_left && find_owner(shell, self, &facts, true).await.ok().is_none_or(|it| has_k0s(&it));
+        // The commands were not written for a former k0s, which may have other directories.
+        let k0s_left = k0s_left || after.resetting;
         Ok(if k0s_left { CleanedUp::K0sLeft(remarks) } else { CleanedUp::Clean(remarks) })
     }
 

@@ -36,10 +36,10 @@ pub fn redact(line: &str, secrets: &[&str]) -> String {
         let bare = lower.trim_matches(|letter: char| !letter.is_ascii_alphanumeric());
         // After the path of a file comes an error message.
         let is_name = !bare.contains('/') && BEFORE_SECRETS.iter().any(|before| bare.ends_with(before));
-        words.push(if hide_next && bare != "bearer" { HIDDEN.to_owned() } else { hide(word, &lower) });
+        words.push(if hide_next && bare != "bearer" { HIDDEN.to_owned() } else { hide(word) });
         // "password: x", "password = x", "--token x", "Authorization: Bearer x"; but not "token has expired".
         hide_next = (after_name && word == "=")
-            || (is_name && (word.ends_with([':', '=']) || word.starts_with('-') || bare == "bearer"));
+            || (is_name && (word.ends_with([':', '=']) || word.starts_with('-') || bare.ends_with("bearer")));
         after_name = is_name;
     }
     let mut shown = words.join(" ");
@@ -65,25 +65,33 @@ pub fn redact_lines(text: &str, secrets: &[&str]) -> String {
     shown.join("; ")
 }
 
-fn hide(word: &str, lower: &str) -> String {
-    for before in BEFORE_SECRETS {
-        // password=x, "token":"x", --secret=x
-        if let Some(at) = lower.find(before) {
-            let rest = &word[at + before.len()..];
-            let gap = rest.len() - rest.trim_start_matches(['"', '\'', '_', '-']).len();
-            let value = &rest[gap..];
-            if value.starts_with(['=', ':']) && value.len() > 1 {
-                return format!("{}{HIDDEN}", &word[..=at + before.len() + gap]);
-            }
-        }
+fn hide(word: &str) -> String {
+    let url = without_credentials(word);
+    let word = url.as_deref().unwrap_or(word);
+    match start_of_secret(word) {
+        Some(at) => format!("{}{HIDDEN}", &word[..at]),
+        None if is_token(word) || has_base64(word) => HIDDEN.to_owned(),
+        None => word.to_owned(),
     }
-    if let Some((scheme, rest)) = word.split_once("://")
-        && let Some((user, host)) = rest.split_once('@')
-        && !user.contains('/')
-    {
-        return format!("{scheme}://{HIDDEN}@{host}");
-    }
-    if is_token(word) || has_base64(word) { HIDDEN.to_owned() } else { word.to_owned() }
+}
+
+/// The word without user and password, if it is a URL that has them.
+fn without_credentials(word: &str) -> Option<String> {
+    let (scheme, rest) = word.split_once("://")?;
+    let (user, host) = rest.split_once('@')?;
+    (!user.contains('/')).then(|| format!("{scheme}://{HIDDEN}@{host}"))
+}
+
+/// Where the first value begins that follows the name of a secret: `password=x`, `"token":"x"`, `--secret=x`.
+fn start_of_secret(word: &str) -> Option<usize> {
+    let lower = word.to_ascii_lowercase();
+    let names = BEFORE_SECRETS.iter().flat_map(|before| lower.match_indices(before));
+    let values = names.filter_map(|(at, name)| {
+        let value =
+            word[at + name.len()..].trim_start_matches(['"', '\'', '_', '-']).strip_prefix(['=', ':'])?;
+        (!value.is_empty()).then(|| word.len() - value.len())
+    });
+    values.min()
 }
 
 /// Whether this is a bootstrap token (`id.secret`, with 6 and 16 letters and digits) or a JWT.
@@ -123,6 +131,9 @@ mod tests {
             ("password = \"hunter2\"", "hunter2"),
             ("AWS_SECRET_ACCESS_KEY=s3cr3t", "s3cr3t"),
             ("login --use-token --password hunter2", "hunter2"),
+            ("{\"Authorization\":\"Bearer s3cr3t\"}", "s3cr3t"),
+            ("https://user:pw1234@host/x?api_key=abc", "pw1234"),
+            ("token=s3cr3t&password=b", "s3cr3t"),
             ("GET https://user:pw1234@host/path", "pw1234"),
             ("-----BEGIN RSA PRIVATE KEY-----", "BEGIN RSA"),
             ("eyJhbGciOi.eyJzdWIi.c2lnbmF0dXJl", "c2lnbmF0dXJl"),

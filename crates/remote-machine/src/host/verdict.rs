@@ -62,6 +62,9 @@ pub fn judge(
         return Ok(Verdict::Done);
     }
     let used = used(found, owner);
+    if found.resetting && used.is_none() {
+        return Ok(Verdict::Redo);
+    }
     // A reset would remove that directory, even if our own kubelet never starts. One can be forced only for what belongs
     // to a k0s.
     if let Some(dir) = &found.kubelet {
@@ -71,7 +74,6 @@ pub fn judge(
         }
     }
     match used {
-        None if found.resetting => Ok(Verdict::Redo),
         None => Ok(Verdict::Begin),
         Some(_) if force == Some(found.present_owner(owner).as_str()) => Ok(Verdict::Redo),
         Some(what) => Err(not_clean(found, &what)),

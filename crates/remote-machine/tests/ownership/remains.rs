@@ -75,22 +75,42 @@ async fn r4_after_a_forced_bootstrap_that_could_not_reset_the_host_only_the_form
     assert_eq!(left, "/etc/k0s.token\n/opt/kubelet/pki/kubelet.key\n");
 }
 
-#[tokio::test]
-async fn a_forced_reset_that_has_failed_after_the_service_was_removed_is_repeated() {
+/// A host with a k0s whose reset removes the service, and leaves the data behind a link.
+fn host_with_linked_data(data_dir: &str) -> Host {
     let host = Host::start();
     host.add_k0s();
-    host.sh("mkdir /opt/disk; ln -s /opt/disk /var/lib/k0s; /usr/local/bin/k0s install controller");
-    host.sh("rm -r /opt/disk/kubelet");
+    host.sh(&format!("mkdir /opt/disk; ln -s /opt/disk {data_dir}"));
+    host.sh(&format!("/usr/local/bin/k0s install worker --data-dir {data_dir}"));
+    host
+}
+
+#[tokio::test]
+async fn a_forced_reset_that_has_failed_after_the_service_was_removed_is_repeated() {
+    let adopted = "mkdir /var/lib/k0smotron; cd /var/lib/k0smotron; touch adopted; echo ns/a/uid-0 > owner";
+    for marks in ["true", adopted] {
+        let host = host_with_linked_data("/var/lib/k0s");
+        host.sh(&format!("touch /opt/disk/kubelet/pods/one; {marks}"));
+        let access = access(&host, host.port);
+        let job = forced(&access, job_of("uid-1", worker(""))).await;
+        for _ in 0..2 {
+            let failure = run(&access, &job).await.unwrap_err();
+            assert!(failure.message.contains("empty /opt/disk yourself"), "{failure}");
+        }
+        // A deletion would not reset a member of the former cluster that cannot leave, either.
+        assert!(host.test("grep -qx LEAVE=if-requested /var/lib/k0smotron/facts"));
+        host.sh("rm -r /opt/disk/*");
+        run(&access, &job).await.unwrap();
+    }
+}
+
+#[tokio::test]
+async fn r4_the_commands_of_the_user_do_not_make_up_for_a_forced_reset_that_has_failed() {
+    let host = host_with_linked_data("/opt/former");
     let access = access(&host, host.port);
     let job = forced(&access, job_of("uid-1", worker(""))).await;
-    for _ in 0..2 {
-        let failure = run(&access, &job).await.unwrap_err();
-        assert!(failure.message.contains("empty /opt/disk yourself"), "{failure}");
-    }
-    // A deletion would not reset a member of the former cluster that cannot leave, either.
-    assert!(host.test("grep -qx LEAVE=if-requested /var/lib/k0smotron/facts"));
-    host.sh("rm /opt/disk/*");
-    run(&access, &job).await.unwrap();
+    run(&access, &job).await.unwrap_err();
+    let cleaned = clean_up(&access, &CleanUp { commands: Some(vec!["true".into()]), ..undo(&job) }).await;
+    assert!(matches!(cleaned, Ok(CleanedUp::K0sLeft(_))), "{cleaned:?}");
 }
 
 #[tokio::test]

@@ -78,14 +78,14 @@ ${m_made:-}"
   done
   IFS=$m_ifs
 }
-# Marks a host that was bootstrapped by another implementation as this machine's. FORMER: it was not bootstrapped for this
-# machine, so a later clean-up must go by these facts, and not by the machine's directories and files.
+# Marks a host that was bootstrapped by another implementation as this machine's. FORMER: its k0s is removed for a new
+# bootstrap, so a later attempt or clean-up must go by these facts, and not by the machine's directories and files.
 adopt() {
-  [ ! -s "$H/owner" ] || return 0
   mkdir -p "$H" || return
-  if [ -n "${FORMER:-}" ]; then printf '%s\nLEAVE=%s\n' "$FORMER" "$LEAVE" > "$H/facts" && : > "$H/resetting"
-  else : > "$H/adopted"
+  if [ -z "${FORMER:-}" ]; then [ -s "$H/owner" ] || : > "$H/adopted"
+  elif [ ! -s "$H/owner" ] || [ ! -s "$H/facts" ]; then
+    printf '%s\nLEAVE=%s\n' "$FORMER" "$LEAVE" > "$H/facts" && : > "$H/resetting"
   fi || return
-  echo "$OWNER" > "$H/owner.new" && mv -f "$H/owner.new" "$H/owner"
+  [ -s "$H/owner" ] || { echo "$OWNER" > "$H/owner.new" && mv -f "$H/owner.new" "$H/owner"; }
 }
 note_made() { [ -z "${m_made:-}" ] || printf '%s' "$m_made" >> "$D/made"; }

@@ -48,6 +48,8 @@ runs() {
 made=$(runs | while IFS= read -r o; do cat "$o/made" 2>/dev/null; done)
 # The mark of the owner goes last: as long as it is there, a clean-up that was cut off begins again.
 runs | while IFS= read -r o; do rm -rf "$o"; done
+# With that mark and without the facts of a former k0s, a deletion would reset directories that the machine never used.
+[ ! -e "$H/resetting" ] || rm -f "$H/owner"
 rm -rf "$H/kept" "$H/facts" "$H/clean-up.sh" "$H/adopted" "$H/resetting"
 rm -f "$H/owner"
 # Deepest first: later entries may be inside earlier ones. What others use is not empty and stays.

@@ -13,6 +13,7 @@ else
 fi
 [ -z "$w" ] || echo "owner $w"
 for f in "$DATA_DIR" "$KUBELET_DIR"; do [ -n "$f" ] && holds "$f" && echo data; done
+[ -e "$H/resetting" ] && echo resetting
 has_database && echo "database $DATA_DIR"
 # What root has marked others cannot read.
 [ -n "$w" ] || [ "$(id -u)" = 0 ] || [ ! -d /var/lib/k0smotron ] || echo hidden
