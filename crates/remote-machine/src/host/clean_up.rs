@@ -10,7 +10,7 @@ use super::access::Access;
 use super::inspection::Inspection;
 use super::lock;
 use super::redact;
-use super::script::{CLEAN, STOP, SWEEP, Script, USER, WHOSE, quote};
+use super::script::{CLEAN, STOP, SWEEP, Script, USER, WHOSE, assignments, quote};
 use super::shell::{SHORT, Shell};
 use crate::facts::{CleanUpFacts, Role};
 use crate::failure::{Failure, Reason};
@@ -180,7 +180,7 @@ pub(super) async fn before_bootstrap(
     undo: &Undo<'_>,
     former: &CleanUpFacts,
 ) -> Result<(), Failure> {
-    let kept = undo.kept_facts(former);
+    let kept = assignments(&former.variables(&former.quoted_reset_args()));
     built_in(shell, undo, former, Leave::IfRequested, &[("FILES", ""), ("FORMER", &kept)]).await.map(drop)
 }
 
@@ -258,7 +258,7 @@ impl Undo<'_> {
         let k0s_left =
             k0s_left && find_owner(shell, self, &facts, true).await.ok().is_none_or(|it| has_k0s(&it));
         // The commands were not written for a former k0s, which may have other directories.
-        let k0s_left = k0s_left || after.resetting;
+        let k0s_left = k0s_left || found.resetting;
         Ok(if k0s_left { CleanedUp::K0sLeft(remarks) } else { CleanedUp::Clean(remarks) })
     }
 
@@ -308,7 +308,7 @@ impl Undo<'_> {
         let (limit, reset_args) = (self.limit.as_secs().to_string(), facts.quoted_reset_args());
         let mut variables = later.variables(&[("LIMIT", &limit)]);
         variables.extend(facts.variables(&reset_args));
-        super::script::assignments(&variables)
+        assignments(&variables)
     }
 }
 

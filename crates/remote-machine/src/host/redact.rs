@@ -66,13 +66,12 @@ pub fn redact_lines(text: &str, secrets: &[&str]) -> String {
 }
 
 fn hide(word: &str) -> String {
-    let url = without_credentials(word);
-    let word = url.as_deref().unwrap_or(word);
-    match start_of_secret(word) {
-        Some(at) => format!("{}{HIDDEN}", &word[..at]),
-        None if is_token(word) || has_base64(word) => HIDDEN.to_owned(),
-        None => word.to_owned(),
+    if let Some(at) = start_of_secret(word) {
+        let before = &word[..at];
+        return without_credentials(before).unwrap_or_else(|| before.to_owned()) + HIDDEN;
     }
+    let shown = without_credentials(word).unwrap_or_else(|| word.to_owned());
+    if is_token(&shown) || has_base64(&shown) { HIDDEN.to_owned() } else { shown }
 }
 
 /// The word without user and password, if it is a URL that has them.
@@ -134,6 +133,7 @@ mod tests {
             ("{\"Authorization\":\"Bearer s3cr3t\"}", "s3cr3t"),
             ("https://user:pw1234@host/x?api_key=abc", "pw1234"),
             ("token=s3cr3t&password=b", "s3cr3t"),
+            ("sqlserver://db:1433;password=P@ssw0rd", "ssw0rd"),
             ("GET https://user:pw1234@host/path", "pw1234"),
             ("-----BEGIN RSA PRIVATE KEY-----", "BEGIN RSA"),
             ("eyJhbGciOi.eyJzdWIi.c2lnbmF0dXJl", "c2lnbmF0dXJl"),

@@ -96,8 +96,8 @@ async fn a_forced_reset_that_has_failed_after_the_service_was_removed_is_repeate
             let failure = run(&access, &job).await.unwrap_err();
             assert!(failure.message.contains("empty /opt/disk yourself"), "{failure}");
         }
-        // A deletion would not reset a member of the former cluster that cannot leave, either.
-        assert!(host.test("grep -qx LEAVE=if-requested /var/lib/k0smotron/facts"));
+        // Deleting the new machine would not reset a member of the former cluster that cannot leave, either.
+        assert_eq!(host.test("grep -qx LEAVE=if-requested /var/lib/k0smotron/facts"), marks != adopted);
         host.sh("rm -r /opt/disk/*");
         run(&access, &job).await.unwrap();
     }

@@ -84,7 +84,8 @@ adopt() {
   mkdir -p "$H" || return
   if [ -z "${FORMER:-}" ]; then [ -s "$H/owner" ] || : > "$H/adopted"
   elif [ ! -s "$H/owner" ] || [ ! -s "$H/facts" ]; then
-    printf '%s\nLEAVE=%s\n' "$FORMER" "$LEAVE" > "$H/facts" && : > "$H/resetting"
+    # Only a former owner knows whether its controller may be reset without having left etcd.
+    { printf '%s' "$FORMER"; [ -s "$H/owner" ] || echo "LEAVE=$LEAVE"; } > "$H/facts" && : > "$H/resetting"
   fi || return
   [ -s "$H/owner" ] || { echo "$OWNER" > "$H/owner.new" && mv -f "$H/owner.new" "$H/owner"; }
 }
