@@ -13,6 +13,7 @@ pub enum Group {
     Programs,
     /// etcd's command line programs need a version of a library that clusterctl cannot be built with.
     Etcdctl,
+    Frp,
     Kwok,
     CertManager,
 }
@@ -23,11 +24,12 @@ pub fn folder() -> PathBuf {
 }
 
 impl Group {
-    pub const ALL: [Self; 4] = [Self::Programs, Self::Etcdctl, Self::Kwok, Self::CertManager];
+    pub const ALL: [Self; 5] = [Self::Programs, Self::Etcdctl, Self::Frp, Self::Kwok, Self::CertManager];
 
     pub fn of(tool: Tool) -> Self {
         match tool {
             Tool::Etcdctl | Tool::Etcdutl => Self::Etcdctl,
+            Tool::Frps | Tool::Frpc => Self::Frp,
             Tool::Kwok => Self::Kwok,
             _ => Self::Programs,
         }
@@ -37,6 +39,7 @@ impl Group {
         match self {
             Self::Programs => "programs",
             Self::Etcdctl => "etcdctl",
+            Self::Frp => "frp",
             Self::Kwok => "kwok",
             Self::CertManager => "cert-manager",
         }
@@ -99,6 +102,7 @@ const CLUSTER_API: &str = "sigs.k8s.io/cluster-api";
 const ETCD: &str = "go.etcd.io/etcd/server/v3";
 const KONNECTIVITY: &str = "sigs.k8s.io/apiserver-network-proxy";
 const KINE: &str = "github.com/k3s-io/kine";
+const FRP: &str = "github.com/fatedier/frp";
 const KWOK: &str = "sigs.k8s.io/kwok";
 
 /// The module that determines the version of a program, and the package of the program; `None` if it is not written
@@ -121,6 +125,8 @@ pub fn source(tool: Tool) -> (&'static str, Option<&'static str>) {
         Tool::KonnectivityServer => (KONNECTIVITY, Some("sigs.k8s.io/apiserver-network-proxy/cmd/server")),
         Tool::KonnectivityAgent => (KONNECTIVITY, Some("sigs.k8s.io/apiserver-network-proxy/cmd/agent")),
         Tool::Coredns => ("github.com/coredns/coredns", Some("./coredns")),
+        Tool::Frps => (FRP, Some("github.com/fatedier/frp/cmd/frps")),
+        Tool::Frpc => (FRP, Some("github.com/fatedier/frp/cmd/frpc")),
         Tool::Kwok => (KWOK, Some("sigs.k8s.io/kwok/cmd/kwok")),
     }
 }

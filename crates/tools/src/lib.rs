@@ -44,6 +44,10 @@ pub enum Tool {
     KonnectivityServer,
     KonnectivityAgent,
     Coredns,
+    /// The server of a tunnel.
+    Frps,
+    /// The client of a tunnel.
+    Frpc,
     /// Simulates kubelets, for benchmarks.
     Kwok,
     /// The program in the pause image; it is static.
@@ -52,7 +56,7 @@ pub enum Tool {
 
 impl Tool {
     /// The programs of a management cluster and its hosts.
-    pub const ALL: [Self; 16] = [
+    pub const ALL: [Self; 18] = [
         Self::Etcd,
         Self::KubeApiserver,
         Self::Kubectl,
@@ -69,6 +73,8 @@ impl Tool {
         Self::Kine,
         Self::KonnectivityServer,
         Self::KonnectivityAgent,
+        Self::Frps,
+        Self::Frpc,
     ];
 
     /// The programs of a management cluster.
@@ -102,6 +108,8 @@ impl Tool {
             Self::KonnectivityServer => "konnectivity-server",
             Self::KonnectivityAgent => "konnectivity-agent",
             Self::Coredns => "coredns",
+            Self::Frps => "frps",
+            Self::Frpc => "frpc",
             Self::Kwok => "kwok",
             Self::Pause => "pause",
         }

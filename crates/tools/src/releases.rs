@@ -60,6 +60,8 @@ pub fn release(tool: Tool, version: &str) -> Option<Release> {
         | Tool::Kine
         | Tool::KonnectivityServer
         | Tool::KonnectivityAgent
+        | Tool::Frps
+        | Tool::Frpc
         | Tool::Kwok
         | Tool::Pause => None,
     }
