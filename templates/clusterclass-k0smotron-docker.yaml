@@ -1,0 +1,326 @@
+# Clusters whose control plane runs in pods of the management cluster, with workers in containers of the Docker
+# provider, for CI and laptops. cluster-template-docker.yaml uses this class.
+#
+# docs/cluster-classes.md explains the variables. A change of a class reaches every cluster that uses it, so give a
+# changed copy a new name.
+apiVersion: cluster.x-k8s.io/v1beta2
+kind: ClusterClass
+metadata:
+  name: k0smotron-docker
+spec:
+  infrastructure:
+    templateRef:
+      apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
+      kind: DevClusterTemplate
+      name: k0smotron-docker
+    naming:
+      template: "{{ .cluster.name }}"
+  controlPlane:
+    templateRef:
+      apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+      kind: K0smotronControlPlaneTemplate
+      name: k0smotron-docker
+    naming:
+      template: "{{ .cluster.name }}"
+  workers:
+    machineDeployments:
+    - class: worker
+      bootstrap:
+        templateRef:
+          apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
+          kind: K0sWorkerConfigTemplate
+          name: k0smotron-docker-worker
+      infrastructure:
+        templateRef:
+          apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
+          kind: DevMachineTemplate
+          name: k0smotron-docker-worker
+  variables:
+  - name: k0sConfig
+    required: false
+    schema:
+      openAPIV3Schema:
+        description: A ClusterConfig of k0s, or part of one. Addresses and networks are taken from the Cluster.
+        type: object
+        x-kubernetes-preserve-unknown-fields: true
+  - name: controllerArgs
+    required: false
+    schema:
+      openAPIV3Schema:
+        description: Arguments of `k0s controller`.
+        type: array
+        items:
+          type: string
+  - name: service
+    required: false
+    schema:
+      openAPIV3Schema:
+        description: The Service of the control plane, as in `spec.service` of a K0smotronControlPlane. Workers must reach it.
+        type: object
+        # With fixed node ports, the second cluster would find its ports taken.
+        default: {type: NodePort, portAllocation: Auto}
+        required: [type]
+        x-kubernetes-validations:
+        - rule: "!has(self.portAllocation) || self.portAllocation != 'Auto' || self.type == 'NodePort'"
+          message: portAllocation Auto requires type NodePort; remove portAllocation, or set type to NodePort
+        properties:
+          type: {type: string, enum: [ClusterIP, NodePort, LoadBalancer]}
+          portAllocation: {type: string, enum: [Fixed, Auto]}
+          apiPort: {type: integer, minimum: 1, maximum: 65535}
+          konnectivityPort: {type: integer, minimum: 1, maximum: 65535}
+          labels: {type: object, additionalProperties: {type: string}}
+          annotations: {type: object, additionalProperties: {type: string}}
+          externalTrafficPolicy: {type: string, enum: [Cluster, Local]}
+          loadBalancerClass: {type: string}
+          loadBalancerSourceRanges: {type: array, items: {type: string}}
+          ipFamilyPolicy: {type: string, enum: [SingleStack, PreferDualStack, RequireDualStack]}
+          ipFamilies: {type: array, items: {type: string, enum: [IPv4, IPv6]}}
+  - name: storage
+    required: false
+    schema:
+      openAPIV3Schema:
+        description: Where the state of the cluster is stored, as in `spec.storage` of a K0smotronControlPlane.
+        type: object
+        default: {type: etcd}
+        properties:
+          type:
+            type: string
+            enum: [etcd, kine]
+            default: etcd
+            x-kubernetes-validations:
+            - rule: self == oldSelf
+              message: the type of storage cannot change in a cluster that exists; set it back
+          etcd:
+            type: object
+            properties:
+              image: {type: string}
+              args: {type: array, items: {type: string}}
+              replicas: {type: integer, enum: [1, 3, 5, 7]}
+              autoDeletePVCs: {type: boolean}
+              resources: {type: object, x-kubernetes-preserve-unknown-fields: true}
+              persistence:
+                type: object
+                properties:
+                  storageClass: {type: string}
+                  size: {type: string}
+          kine:
+            type: object
+            properties:
+              dataSourceSecretName: {type: string}
+  - name: domain
+    required: false
+    schema:
+      openAPIV3Schema:
+        description: >-
+          If it is set, workers and users reach the API at `<name of the Cluster>.<domain>`, which must resolve to the
+          Service. Otherwise the address is determined from the Service.
+        type: string
+        format: hostname
+  - name: k0s
+    required: false
+    schema:
+      openAPIV3Schema:
+        description: How k0s gets onto the hosts. By default it is downloaded from the releases of k0s.
+        type: object
+        default: {}
+        properties:
+          preInstalled:
+            description: Whether k0s is already on the hosts.
+            type: boolean
+          downloadURL:
+            description: Where hosts download k0s. `{version}` stands for its version, `{arch}` for amd64, arm64 or arm.
+            type: string
+            pattern: ^(https?|oci)://
+          installDir:
+            description: The directory of the k0s binary. Default /usr/local/bin.
+            type: string
+            pattern: ^/
+  - name: workerArgs
+    required: false
+    schema:
+      openAPIV3Schema:
+        description: Arguments of `k0s install worker`.
+        type: array
+        items:
+          type: string
+  - name: nodeImage
+    required: false
+    schema:
+      openAPIV3Schema:
+        description: >-
+          The image of the containers that serve as hosts. Its version does not matter, because k0s brings its own
+          kubelet.
+        type: string
+        minLength: 1
+        # Without an image, the Docker provider would derive a tag from the version, and there is none for `+k0s`.
+        default: kindest/node:v1.36.4
+  patches:
+  - name: k0sConfig
+    enabledIf: "{{ if .k0sConfig }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/k0sConfig
+        valueFrom:
+          variable: k0sConfig
+  - name: controllerArgs
+    enabledIf: "{{ if .controllerArgs }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/controlPlaneFlags
+        valueFrom:
+          variable: controllerArgs
+  - name: service
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/service
+        valueFrom:
+          variable: service
+  - name: storage
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/storage
+        valueFrom:
+          variable: storage
+  - name: domain
+    enabledIf: "{{ if .domain }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/externalAddress
+        valueFrom:
+          template: "{{ .builtin.cluster.name }}.{{ .domain }}"
+  - name: k0s.preInstalled
+    enabledIf: "{{ if .k0s.preInstalled }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
+        kind: K0sWorkerConfigTemplate
+        matchResources:
+          machineDeploymentClass: {names: [worker]}
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/preInstalledK0s
+        valueFrom:
+          variable: k0s.preInstalled
+  - name: k0s.downloadURL
+    enabledIf: "{{ if .k0s.downloadURL }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
+        kind: K0sWorkerConfigTemplate
+        matchResources:
+          machineDeploymentClass: {names: [worker]}
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/downloadURL
+        valueFrom:
+          variable: k0s.downloadURL
+  - name: k0s.installDir
+    enabledIf: "{{ if .k0s.installDir }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
+        kind: K0sWorkerConfigTemplate
+        matchResources:
+          machineDeploymentClass: {names: [worker]}
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/k0sInstallDir
+        valueFrom:
+          variable: k0s.installDir
+  - name: workerArgs
+    enabledIf: "{{ if .workerArgs }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
+        kind: K0sWorkerConfigTemplate
+        matchResources:
+          machineDeploymentClass: {names: [worker]}
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/args
+        valueFrom:
+          variable: workerArgs
+  - name: nodeImage
+    definitions:
+    - selector:
+        apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
+        kind: DevMachineTemplate
+        matchResources:
+          machineDeploymentClass: {names: [worker]}
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/backend/docker/customImage
+        valueFrom:
+          variable: nodeImage
+---
+apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
+kind: DevClusterTemplate
+metadata:
+  name: k0smotron-docker
+spec:
+  template:
+    metadata:
+      annotations:
+        # The control plane has its own endpoint, so the Docker provider must not start a load balancer.
+        cluster.x-k8s.io/managed-by: k0smotron
+    spec:
+      backend:
+        docker: {}
+---
+apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+kind: K0smotronControlPlaneTemplate
+metadata:
+  name: k0smotron-docker
+spec:
+  template:
+    # Without replicas, which Cluster API would restore after each `kubectl scale`.
+    spec: {}
+---
+apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
+kind: DevMachineTemplate
+metadata:
+  name: k0smotron-docker-worker
+spec:
+  template:
+    spec:
+      backend:
+        docker: {}
+---
+apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
+kind: K0sWorkerConfigTemplate
+metadata:
+  name: k0smotron-docker-worker
+spec:
+  template:
+    # Without a version, each worker gets that of its Machine, and an upgrade needs no new template.
+    spec: {}
