@@ -1,6 +1,7 @@
 //! The test bed: a management cluster with Cluster API and our providers, installed by `clusterctl init`.
 
 use std::fs;
+use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
@@ -115,5 +116,8 @@ fn bundles(cluster: &Cluster, manager: &Path) -> Result<PathBuf> {
     }
     fs::copy(repo::root().join("metadata.yaml"), folder.join("metadata.yaml"))
         .context("cannot copy metadata.yaml")?;
+    let templates = folder.join("templates");
+    let _ = fs::remove_file(&templates);
+    symlink(repo::root().join("templates"), &templates).context("cannot link the templates")?;
     Ok(folder)
 }

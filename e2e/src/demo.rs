@@ -205,7 +205,7 @@ pub fn for_workers(spec: &mut Value, k0s: &K0s) -> Result<()> {
 }
 
 /// The flag that turns off the components of k0s for which hosts have no image, if there are any.
-fn disabled_components(k0s: &K0s) -> Result<Option<String>> {
+pub(crate) fn disabled_components(k0s: &K0s) -> Result<Option<String>> {
     let substitutes = HostImages::of(k0s)? == HostImages::Substitutes;
     Ok(substitutes.then(|| format!("--disable-components={METRICS_SERVER}")))
 }

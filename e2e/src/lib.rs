@@ -19,4 +19,5 @@ pub mod repo;
 mod run;
 pub mod stand_in;
 pub mod table;
+pub mod topology;
 pub mod writer;

@@ -3,6 +3,8 @@
 use std::path::PathBuf;
 
 use anyhow::{Context, Result};
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
 use futures::future::try_join_all;
 use serde_json::{Value, json};
 use testbed::machine::{Balancer, Machine, MachineOptions, Network, NetworkOptions, keys};
@@ -11,7 +13,7 @@ use crate::bed::Bed;
 use crate::demo::Demo;
 use crate::host_images::HostImages;
 use crate::k0s::K0s;
-use crate::machines;
+use crate::{machines, topology};
 
 /// The default port of the API through which controllers join.
 pub const JOIN_PORT: u16 = 9443;
@@ -60,14 +62,37 @@ impl Pool {
 
     /// The objects of a cluster with three controllers and a worker. They end with a PooledRemoteMachine for each host.
     pub fn cluster(&self, bed: &Bed, demo: &Demo) -> Result<Vec<Value>> {
+        let objects = demo.generate(bed, "cluster-template.yaml", &self.key, &self.variables(3, 1)?)?;
+        self.with_all_hosts(demo, objects)
+    }
+
+    /// The same from the flavor `topology` or `hcp-topology`; see [`topology::generate`].
+    pub fn cluster_of_class(
+        &self,
+        bed: &Bed,
+        demo: &Demo,
+        flavor: &str,
+        controllers: usize,
+        workers: usize,
+    ) -> Result<Vec<Value>> {
+        let key = std::fs::read(&self.key).with_context(|| format!("cannot read {}", self.key.display()))?;
+        let mut variables = self.variables(controllers, workers)?;
+        variables.push(("SSH_PRIVATE_KEY", STANDARD.encode(key)));
+        self.with_all_hosts(demo, topology::generate(bed, demo, flavor, &variables)?)
+    }
+
+    fn variables(&self, controllers: usize, workers: usize) -> Result<Vec<(&'static str, String)>> {
         let first = self.hosts.first().context("a pool needs a host")?;
-        let variables = [
-            ("CONTROL_PLANE_MACHINE_COUNT", "3".to_owned()),
-            ("WORKER_MACHINE_COUNT", "1".to_owned()),
+        Ok(vec![
+            ("CONTROL_PLANE_MACHINE_COUNT", controllers.to_string()),
+            ("WORKER_MACHINE_COUNT", workers.to_string()),
             ("CONTROL_PLANE_ENDPOINT_HOST", self.balancer.address().to_string()),
             ("POOLED_REMOTE_MACHINE_ADDRESS", first.address().to_string()),
-        ];
-        let mut objects = demo.generate(bed, "cluster-template.yaml", &self.key, &variables)?;
+        ])
+    }
+
+    /// A template has a PooledRemoteMachine for the first host only.
+    fn with_all_hosts(&self, demo: &Demo, mut objects: Vec<Value>) -> Result<Vec<Value>> {
         objects.sort_by_key(|object| object["kind"] == "PooledRemoteMachine");
         let mut pooled = objects.last().context("the template is empty")?.clone();
         for (number, host) in self.hosts.iter().enumerate().skip(1) {

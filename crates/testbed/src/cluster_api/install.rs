@@ -186,7 +186,17 @@ async fn test_namespace_is_gone(cluster: &Cluster) -> Result<()> {
 /// Runs clusterctl for this cluster, with the repository that [`install`] has written, and returns its standard
 /// output.
 pub fn clusterctl(cluster: &Cluster, args: &[&str]) -> Result<String> {
-    Repository { dir: cluster.dir().join("clusterctl"), kubeconfig: cluster.kubeconfig() }.clusterctl(args)
+    clusterctl_with_variables(cluster, args, &[])
+}
+
+/// The same, with values for the variables of templates.
+pub fn clusterctl_with_variables(
+    cluster: &Cluster,
+    args: &[&str],
+    variables: &[(&str, String)],
+) -> Result<String> {
+    let repository = Repository { dir: cluster.dir().join("clusterctl"), kubeconfig: cluster.kubeconfig() };
+    output(repository.command(args)?.envs(variables.iter().cloned()))
 }
 
 /// Waits until the Deployments of a namespace are Available.
@@ -252,6 +262,9 @@ impl Repository {
                     fs::copy(&from, target.join(file)).with_context(|| from.display().to_string())?;
                 }
             }
+            if *kind == ProviderKind::Infrastructure {
+                copy_templates(source, &target)?;
+            }
             let url = format!("file://{}", target.join(kind.components()).display());
             entries.push(json!({"name": name, "type": kind.type_name(), "url": url}));
         }
@@ -264,6 +277,10 @@ impl Repository {
     }
 
     fn clusterctl(&self, args: &[&str]) -> Result<String> {
+        output(&mut self.command(args)?)
+    }
+
+    fn command(&self, args: &[&str]) -> Result<Command> {
         let mut command = Command::new(tools::path(Tool::Clusterctl)?);
         command
             .args(args)
@@ -277,8 +294,21 @@ impl Repository {
             .env("CLUSTER_TOPOLOGY", "true")
             .env("EXP_RUNTIME_SDK", "true")
             .env("EXP_IN_PLACE_UPDATES", "true");
-        output(&mut command)
+        Ok(command)
     }
+}
+
+/// In a release, cluster templates and ClusterClasses lie beside the components file. Before, they are in a folder
+/// `templates` in or beside the provider's folder.
+fn copy_templates(provider: &Path, release: &Path) -> Result<()> {
+    let mut folders = provider.ancestors().take(2).map(|folder| folder.join("templates"));
+    let Some(folder) = folders.find(|folder| folder.is_dir()) else { return Ok(()) };
+    for entry in fs::read_dir(&folder)? {
+        let entry = entry?;
+        fs::copy(entry.path(), release.join(entry.file_name()))
+            .with_context(|| entry.path().display().to_string())?;
+    }
+    Ok(())
 }
 
 /// The core provider, with the components file of its release but with our image and a request for CPU.

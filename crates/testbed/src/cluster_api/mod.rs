@@ -5,6 +5,6 @@ mod install;
 
 pub use crds::crds;
 pub use install::{
-    Provider, ProviderKind, available, clusterctl, install, install_cert_manager_crds, install_ours,
-    our_providers, upgrade,
+    Provider, ProviderKind, available, clusterctl, clusterctl_with_variables, install,
+    install_cert_manager_crds, install_ours, our_providers, upgrade,
 };
