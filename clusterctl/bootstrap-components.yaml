@@ -176,7 +176,7 @@ spec:
                 default: /usr/local/bin
                 description: |-
                   Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
-                  `/usr/local/bin`.
+                  `/usr/local/bin`, which means `/opt/bin` if k0s is downloaded to a host with Ignition variant `flatcar`.
                 type: string
                 x-kubernetes-validations:
                 - message: k0sInstallDir must be an absolute path without a line break
@@ -204,7 +204,7 @@ spec:
                   customUserDataRef:
                     description: >-
                       Secret or ConfigMap with your own user data. It is merged with the generated
-                      one.
+                      one, and ignored with Ignition.
                     properties:
                       configMapRef:
                         description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
@@ -237,7 +237,9 @@ spec:
                     description: Settings for type `ignition`.
                     properties:
                       additionalConfig:
-                        description: A complete Butane document in YAML. It is merged with the generated one.
+                        description: |-
+                          A complete Butane document in YAML, or an Ignition config in JSON. It is merged into the generated config. Local
+                          files, `boot_device`, `grub` and experimental versions are refused.
                         type: string
                       variant:
                         description: "Butane variant: the operating system of the host."
@@ -249,7 +251,9 @@ spec:
                         - fiot
                         type: string
                       version:
-                        description: Butane version, e.g. `1.1.0`.
+                        description: >-
+                          Butane version, e.g. `1.1.0`. It determines the version of the Ignition
+                          specification, from 3.0 to 3.5.
                         type: string
                     required:
                     - variant
@@ -265,8 +269,8 @@ spec:
                   type:
                     default: cloud-config
                     description: >-
-                      Format of the bootstrap data. Default `cloud-config`; the others are not
-                      supported yet.
+                      Format of the bootstrap data. Default `cloud-config`; `powershell` and
+                      `powershell-xml` are not supported yet.
                     enum:
                     - cloud-config
                     - ignition
@@ -473,7 +477,7 @@ spec:
               customUserDataRef:
                 description: >-
                   Secret or ConfigMap with your own user data. It is merged with the generated
-                  one.
+                  one, and ignored with Ignition.
                 properties:
                   configMapRef:
                     description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
@@ -586,7 +590,9 @@ spec:
                 description: Settings for type `ignition`.
                 properties:
                   additionalConfig:
-                    description: A complete Butane document in YAML. It is merged with the generated one.
+                    description: |-
+                      A complete Butane document in YAML, or an Ignition config in JSON. It is merged into the generated config. Local
+                      files, `boot_device`, `grub` and experimental versions are refused.
                     type: string
                   variant:
                     description: "Butane variant: the operating system of the host."
@@ -598,7 +604,9 @@ spec:
                     - fiot
                     type: string
                   version:
-                    description: Butane version, e.g. `1.1.0`.
+                    description: >-
+                      Butane version, e.g. `1.1.0`. It determines the version of the Ignition
+                      specification, from 3.0 to 3.5.
                     type: string
                 required:
                 - variant
@@ -612,7 +620,7 @@ spec:
                 default: /usr/local/bin
                 description: |-
                   Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
-                  `/usr/local/bin`.
+                  `/usr/local/bin`, which means `/opt/bin` if k0s is downloaded to a host with Ignition variant `flatcar`.
                 type: string
                 x-kubernetes-validations:
                 - message: k0sInstallDir must be an absolute path without a line break
@@ -645,8 +653,8 @@ spec:
                     type: string
                   type:
                     description: >-
-                      Format of the bootstrap data. Default `cloud-config`; the others are not
-                      supported yet.
+                      Format of the bootstrap data. Default `cloud-config`; `powershell` and
+                      `powershell-xml` are not supported yet.
                     enum:
                     - cloud-config
                     - ignition
@@ -956,7 +964,7 @@ spec:
                 default: /usr/local/bin
                 description: |-
                   Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
-                  `/usr/local/bin`.
+                  `/usr/local/bin`, which means `/opt/bin` if k0s is downloaded to a host with Ignition variant `flatcar`.
                 type: string
                 x-kubernetes-validations:
                 - message: k0sInstallDir must be an absolute path without a line break
@@ -984,7 +992,7 @@ spec:
                   customUserDataRef:
                     description: >-
                       Secret or ConfigMap with your own user data. It is merged with the generated
-                      one.
+                      one, and ignored with Ignition.
                     properties:
                       configMapRef:
                         description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
@@ -1017,7 +1025,9 @@ spec:
                     description: Settings for type `ignition`.
                     properties:
                       additionalConfig:
-                        description: A complete Butane document in YAML. It is merged with the generated one.
+                        description: |-
+                          A complete Butane document in YAML, or an Ignition config in JSON. It is merged into the generated config. Local
+                          files, `boot_device`, `grub` and experimental versions are refused.
                         type: string
                       variant:
                         description: "Butane variant: the operating system of the host."
@@ -1029,7 +1039,9 @@ spec:
                         - fiot
                         type: string
                       version:
-                        description: Butane version, e.g. `1.1.0`.
+                        description: >-
+                          Butane version, e.g. `1.1.0`. It determines the version of the Ignition
+                          specification, from 3.0 to 3.5.
                         type: string
                     required:
                     - variant
@@ -1045,8 +1057,8 @@ spec:
                   type:
                     default: cloud-config
                     description: >-
-                      Format of the bootstrap data. Default `cloud-config`; the others are not
-                      supported yet.
+                      Format of the bootstrap data. Default `cloud-config`; `powershell` and
+                      `powershell-xml` are not supported yet.
                     enum:
                     - cloud-config
                     - ignition
@@ -1213,7 +1225,7 @@ spec:
               customUserDataRef:
                 description: >-
                   Secret or ConfigMap with your own user data. It is merged with the generated
-                  one.
+                  one, and ignored with Ignition.
                 properties:
                   configMapRef:
                     description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
@@ -1319,7 +1331,9 @@ spec:
                 description: Settings for type `ignition`.
                 properties:
                   additionalConfig:
-                    description: A complete Butane document in YAML. It is merged with the generated one.
+                    description: |-
+                      A complete Butane document in YAML, or an Ignition config in JSON. It is merged into the generated config. Local
+                      files, `boot_device`, `grub` and experimental versions are refused.
                     type: string
                   variant:
                     description: "Butane variant: the operating system of the host."
@@ -1331,7 +1345,9 @@ spec:
                     - fiot
                     type: string
                   version:
-                    description: Butane version, e.g. `1.1.0`.
+                    description: >-
+                      Butane version, e.g. `1.1.0`. It determines the version of the Ignition
+                      specification, from 3.0 to 3.5.
                     type: string
                 required:
                 - variant
@@ -1341,7 +1357,7 @@ spec:
                 default: /usr/local/bin
                 description: |-
                   Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
-                  `/usr/local/bin`.
+                  `/usr/local/bin`, which means `/opt/bin` if k0s is downloaded to a host with Ignition variant `flatcar`.
                 type: string
                 x-kubernetes-validations:
                 - message: k0sInstallDir must be an absolute path without a line break
@@ -1374,8 +1390,8 @@ spec:
                     type: string
                   type:
                     description: >-
-                      Format of the bootstrap data. Default `cloud-config`; the others are not
-                      supported yet.
+                      Format of the bootstrap data. Default `cloud-config`; `powershell` and
+                      `powershell-xml` are not supported yet.
                     enum:
                     - cloud-config
                     - ignition
@@ -1667,7 +1683,7 @@ spec:
                         default: /usr/local/bin
                         description: |-
                           Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
-                          `/usr/local/bin`.
+                          `/usr/local/bin`, which means `/opt/bin` if k0s is downloaded to a host with Ignition variant `flatcar`.
                         type: string
                         x-kubernetes-validations:
                         - message: k0sInstallDir must be an absolute path without a line break
@@ -1695,7 +1711,7 @@ spec:
                           customUserDataRef:
                             description: >-
                               Secret or ConfigMap with your own user data. It is merged with the generated
-                              one.
+                              one, and ignored with Ignition.
                             properties:
                               configMapRef:
                                 description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
@@ -1728,7 +1744,9 @@ spec:
                             description: Settings for type `ignition`.
                             properties:
                               additionalConfig:
-                                description: A complete Butane document in YAML. It is merged with the generated one.
+                                description: |-
+                                  A complete Butane document in YAML, or an Ignition config in JSON. It is merged into the generated config. Local
+                                  files, `boot_device`, `grub` and experimental versions are refused.
                                 type: string
                               variant:
                                 description: "Butane variant: the operating system of the host."
@@ -1740,7 +1758,9 @@ spec:
                                 - fiot
                                 type: string
                               version:
-                                description: Butane version, e.g. `1.1.0`.
+                                description: >-
+                                  Butane version, e.g. `1.1.0`. It determines the version of the Ignition
+                                  specification, from 3.0 to 3.5.
                                 type: string
                             required:
                             - variant
@@ -1756,8 +1776,8 @@ spec:
                           type:
                             default: cloud-config
                             description: >-
-                              Format of the bootstrap data. Default `cloud-config`; the others are not
-                              supported yet.
+                              Format of the bootstrap data. Default `cloud-config`; `powershell` and
+                              `powershell-xml` are not supported yet.
                             enum:
                             - cloud-config
                             - ignition
@@ -1877,7 +1897,7 @@ spec:
                       customUserDataRef:
                         description: >-
                           Secret or ConfigMap with your own user data. It is merged with the generated
-                          one.
+                          one, and ignored with Ignition.
                         properties:
                           configMapRef:
                             description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
@@ -1983,7 +2003,9 @@ spec:
                         description: Settings for type `ignition`.
                         properties:
                           additionalConfig:
-                            description: A complete Butane document in YAML. It is merged with the generated one.
+                            description: |-
+                              A complete Butane document in YAML, or an Ignition config in JSON. It is merged into the generated config. Local
+                              files, `boot_device`, `grub` and experimental versions are refused.
                             type: string
                           variant:
                             description: "Butane variant: the operating system of the host."
@@ -1995,7 +2017,9 @@ spec:
                             - fiot
                             type: string
                           version:
-                            description: Butane version, e.g. `1.1.0`.
+                            description: >-
+                              Butane version, e.g. `1.1.0`. It determines the version of the Ignition
+                              specification, from 3.0 to 3.5.
                             type: string
                         required:
                         - variant
@@ -2005,7 +2029,7 @@ spec:
                         default: /usr/local/bin
                         description: |-
                           Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
-                          `/usr/local/bin`.
+                          `/usr/local/bin`, which means `/opt/bin` if k0s is downloaded to a host with Ignition variant `flatcar`.
                         type: string
                         x-kubernetes-validations:
                         - message: k0sInstallDir must be an absolute path without a line break
@@ -2038,8 +2062,8 @@ spec:
                             type: string
                           type:
                             description: >-
-                              Format of the bootstrap data. Default `cloud-config`; the others are not
-                              supported yet.
+                              Format of the bootstrap data. Default `cloud-config`; `powershell` and
+                              `powershell-xml` are not supported yet.
                             enum:
                             - cloud-config
                             - ignition

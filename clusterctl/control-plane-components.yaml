@@ -197,7 +197,7 @@ spec:
                     default: /usr/local/bin
                     description: |-
                       Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
-                      `/usr/local/bin`.
+                      `/usr/local/bin`, which means `/opt/bin` if k0s is downloaded to a host with Ignition variant `flatcar`.
                     type: string
                     x-kubernetes-validations:
                     - message: k0sInstallDir must be an absolute path without a line break
@@ -225,7 +225,7 @@ spec:
                       customUserDataRef:
                         description: >-
                           Secret or ConfigMap with your own user data. It is merged with the generated
-                          one.
+                          one, and ignored with Ignition.
                         properties:
                           configMapRef:
                             description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
@@ -258,7 +258,9 @@ spec:
                         description: Settings for type `ignition`.
                         properties:
                           additionalConfig:
-                            description: A complete Butane document in YAML. It is merged with the generated one.
+                            description: |-
+                              A complete Butane document in YAML, or an Ignition config in JSON. It is merged into the generated config. Local
+                              files, `boot_device`, `grub` and experimental versions are refused.
                             type: string
                           variant:
                             description: "Butane variant: the operating system of the host."
@@ -270,7 +272,9 @@ spec:
                             - fiot
                             type: string
                           version:
-                            description: Butane version, e.g. `1.1.0`.
+                            description: >-
+                              Butane version, e.g. `1.1.0`. It determines the version of the Ignition
+                              specification, from 3.0 to 3.5.
                             type: string
                         required:
                         - variant
@@ -286,8 +290,8 @@ spec:
                       type:
                         default: cloud-config
                         description: >-
-                          Format of the bootstrap data. Default `cloud-config`; the others are not
-                          supported yet.
+                          Format of the bootstrap data. Default `cloud-config`; `powershell` and
+                          `powershell-xml` are not supported yet.
                         enum:
                         - cloud-config
                         - ignition
@@ -943,7 +947,7 @@ spec:
                   customUserDataRef:
                     description: >-
                       Secret or ConfigMap with your own user data. It is merged with the generated
-                      one.
+                      one, and ignored with Ignition.
                     properties:
                       configMapRef:
                         description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
@@ -1056,7 +1060,9 @@ spec:
                     description: Settings for type `ignition`.
                     properties:
                       additionalConfig:
-                        description: A complete Butane document in YAML. It is merged with the generated one.
+                        description: |-
+                          A complete Butane document in YAML, or an Ignition config in JSON. It is merged into the generated config. Local
+                          files, `boot_device`, `grub` and experimental versions are refused.
                         type: string
                       variant:
                         description: "Butane variant: the operating system of the host."
@@ -1068,7 +1074,9 @@ spec:
                         - fiot
                         type: string
                       version:
-                        description: Butane version, e.g. `1.1.0`.
+                        description: >-
+                          Butane version, e.g. `1.1.0`. It determines the version of the Ignition
+                          specification, from 3.0 to 3.5.
                         type: string
                     required:
                     - variant
@@ -1082,7 +1090,7 @@ spec:
                     default: /usr/local/bin
                     description: |-
                       Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
-                      `/usr/local/bin`.
+                      `/usr/local/bin`, which means `/opt/bin` if k0s is downloaded to a host with Ignition variant `flatcar`.
                     type: string
                     x-kubernetes-validations:
                     - message: k0sInstallDir must be an absolute path without a line break
@@ -1115,8 +1123,8 @@ spec:
                         type: string
                       type:
                         description: >-
-                          Format of the bootstrap data. Default `cloud-config`; the others are not
-                          supported yet.
+                          Format of the bootstrap data. Default `cloud-config`; `powershell` and
+                          `powershell-xml` are not supported yet.
                         enum:
                         - cloud-config
                         - ignition
@@ -1901,7 +1909,7 @@ spec:
                             default: /usr/local/bin
                             description: |-
                               Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
-                              `/usr/local/bin`.
+                              `/usr/local/bin`, which means `/opt/bin` if k0s is downloaded to a host with Ignition variant `flatcar`.
                             type: string
                             x-kubernetes-validations:
                             - message: k0sInstallDir must be an absolute path without a line break
@@ -1929,7 +1937,7 @@ spec:
                               customUserDataRef:
                                 description: >-
                                   Secret or ConfigMap with your own user data. It is merged with the generated
-                                  one.
+                                  one, and ignored with Ignition.
                                 properties:
                                   configMapRef:
                                     description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
@@ -1962,7 +1970,9 @@ spec:
                                 description: Settings for type `ignition`.
                                 properties:
                                   additionalConfig:
-                                    description: A complete Butane document in YAML. It is merged with the generated one.
+                                    description: |-
+                                      A complete Butane document in YAML, or an Ignition config in JSON. It is merged into the generated config. Local
+                                      files, `boot_device`, `grub` and experimental versions are refused.
                                     type: string
                                   variant:
                                     description: "Butane variant: the operating system of the host."
@@ -1974,7 +1984,9 @@ spec:
                                     - fiot
                                     type: string
                                   version:
-                                    description: Butane version, e.g. `1.1.0`.
+                                    description: >-
+                                      Butane version, e.g. `1.1.0`. It determines the version of the Ignition
+                                      specification, from 3.0 to 3.5.
                                     type: string
                                 required:
                                 - variant
@@ -1990,8 +2002,8 @@ spec:
                               type:
                                 default: cloud-config
                                 description: >-
-                                  Format of the bootstrap data. Default `cloud-config`; the others are not
-                                  supported yet.
+                                  Format of the bootstrap data. Default `cloud-config`; `powershell` and
+                                  `powershell-xml` are not supported yet.
                                 enum:
                                 - cloud-config
                                 - ignition
@@ -2373,7 +2385,7 @@ spec:
                           customUserDataRef:
                             description: >-
                               Secret or ConfigMap with your own user data. It is merged with the generated
-                              one.
+                              one, and ignored with Ignition.
                             properties:
                               configMapRef:
                                 description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
@@ -2486,7 +2498,9 @@ spec:
                             description: Settings for type `ignition`.
                             properties:
                               additionalConfig:
-                                description: A complete Butane document in YAML. It is merged with the generated one.
+                                description: |-
+                                  A complete Butane document in YAML, or an Ignition config in JSON. It is merged into the generated config. Local
+                                  files, `boot_device`, `grub` and experimental versions are refused.
                                 type: string
                               variant:
                                 description: "Butane variant: the operating system of the host."
@@ -2498,7 +2512,9 @@ spec:
                                 - fiot
                                 type: string
                               version:
-                                description: Butane version, e.g. `1.1.0`.
+                                description: >-
+                                  Butane version, e.g. `1.1.0`. It determines the version of the Ignition
+                                  specification, from 3.0 to 3.5.
                                 type: string
                             required:
                             - variant
@@ -2512,7 +2528,7 @@ spec:
                             default: /usr/local/bin
                             description: |-
                               Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
-                              `/usr/local/bin`.
+                              `/usr/local/bin`, which means `/opt/bin` if k0s is downloaded to a host with Ignition variant `flatcar`.
                             type: string
                             x-kubernetes-validations:
                             - message: k0sInstallDir must be an absolute path without a line break
@@ -2545,8 +2561,8 @@ spec:
                                 type: string
                               type:
                                 description: >-
-                                  Format of the bootstrap data. Default `cloud-config`; the others are not
-                                  supported yet.
+                                  Format of the bootstrap data. Default `cloud-config`; `powershell` and
+                                  `powershell-xml` are not supported yet.
                                 enum:
                                 - cloud-config
                                 - ignition

@@ -176,7 +176,7 @@ spec:
                     default: /usr/local/bin
                     description: |-
                       Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
-                      `/usr/local/bin`.
+                      `/usr/local/bin`, which means `/opt/bin` if k0s is downloaded to a host with Ignition variant `flatcar`.
                     type: string
                     x-kubernetes-validations:
                     - message: k0sInstallDir must be an absolute path without a line break
@@ -204,7 +204,7 @@ spec:
                       customUserDataRef:
                         description: >-
                           Secret or ConfigMap with your own user data. It is merged with the generated
-                          one.
+                          one, and ignored with Ignition.
                         properties:
                           configMapRef:
                             description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
@@ -237,7 +237,9 @@ spec:
                         description: Settings for type `ignition`.
                         properties:
                           additionalConfig:
-                            description: A complete Butane document in YAML. It is merged with the generated one.
+                            description: |-
+                              A complete Butane document in YAML, or an Ignition config in JSON. It is merged into the generated config. Local
+                              files, `boot_device`, `grub` and experimental versions are refused.
                             type: string
                           variant:
                             description: "Butane variant: the operating system of the host."
@@ -249,7 +251,9 @@ spec:
                             - fiot
                             type: string
                           version:
-                            description: Butane version, e.g. `1.1.0`.
+                            description: >-
+                              Butane version, e.g. `1.1.0`. It determines the version of the Ignition
+                              specification, from 3.0 to 3.5.
                             type: string
                         required:
                         - variant
@@ -265,8 +269,8 @@ spec:
                       type:
                         default: cloud-config
                         description: >-
-                          Format of the bootstrap data. Default `cloud-config`; the others are not
-                          supported yet.
+                          Format of the bootstrap data. Default `cloud-config`; `powershell` and
+                          `powershell-xml` are not supported yet.
                         enum:
                         - cloud-config
                         - ignition
@@ -922,7 +926,7 @@ spec:
                   customUserDataRef:
                     description: >-
                       Secret or ConfigMap with your own user data. It is merged with the generated
-                      one.
+                      one, and ignored with Ignition.
                     properties:
                       configMapRef:
                         description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
@@ -1035,7 +1039,9 @@ spec:
                     description: Settings for type `ignition`.
                     properties:
                       additionalConfig:
-                        description: A complete Butane document in YAML. It is merged with the generated one.
+                        description: |-
+                          A complete Butane document in YAML, or an Ignition config in JSON. It is merged into the generated config. Local
+                          files, `boot_device`, `grub` and experimental versions are refused.
                         type: string
                       variant:
                         description: "Butane variant: the operating system of the host."
@@ -1047,7 +1053,9 @@ spec:
                         - fiot
                         type: string
                       version:
-                        description: Butane version, e.g. `1.1.0`.
+                        description: >-
+                          Butane version, e.g. `1.1.0`. It determines the version of the Ignition
+                          specification, from 3.0 to 3.5.
                         type: string
                     required:
                     - variant
@@ -1061,7 +1069,7 @@ spec:
                     default: /usr/local/bin
                     description: |-
                       Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
-                      `/usr/local/bin`.
+                      `/usr/local/bin`, which means `/opt/bin` if k0s is downloaded to a host with Ignition variant `flatcar`.
                     type: string
                     x-kubernetes-validations:
                     - message: k0sInstallDir must be an absolute path without a line break
@@ -1094,8 +1102,8 @@ spec:
                         type: string
                       type:
                         description: >-
-                          Format of the bootstrap data. Default `cloud-config`; the others are not
-                          supported yet.
+                          Format of the bootstrap data. Default `cloud-config`; `powershell` and
+                          `powershell-xml` are not supported yet.
                         enum:
                         - cloud-config
                         - ignition

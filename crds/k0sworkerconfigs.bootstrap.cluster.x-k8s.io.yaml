@@ -144,7 +144,7 @@ spec:
                 default: /usr/local/bin
                 description: |-
                   Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
-                  `/usr/local/bin`.
+                  `/usr/local/bin`, which means `/opt/bin` if k0s is downloaded to a host with Ignition variant `flatcar`.
                 type: string
                 x-kubernetes-validations:
                 - message: k0sInstallDir must be an absolute path without a line break
@@ -172,7 +172,7 @@ spec:
                   customUserDataRef:
                     description: >-
                       Secret or ConfigMap with your own user data. It is merged with the generated
-                      one.
+                      one, and ignored with Ignition.
                     properties:
                       configMapRef:
                         description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
@@ -205,7 +205,9 @@ spec:
                     description: Settings for type `ignition`.
                     properties:
                       additionalConfig:
-                        description: A complete Butane document in YAML. It is merged with the generated one.
+                        description: |-
+                          A complete Butane document in YAML, or an Ignition config in JSON. It is merged into the generated config. Local
+                          files, `boot_device`, `grub` and experimental versions are refused.
                         type: string
                       variant:
                         description: "Butane variant: the operating system of the host."
@@ -217,7 +219,9 @@ spec:
                         - fiot
                         type: string
                       version:
-                        description: Butane version, e.g. `1.1.0`.
+                        description: >-
+                          Butane version, e.g. `1.1.0`. It determines the version of the Ignition
+                          specification, from 3.0 to 3.5.
                         type: string
                     required:
                     - variant
@@ -233,8 +237,8 @@ spec:
                   type:
                     default: cloud-config
                     description: >-
-                      Format of the bootstrap data. Default `cloud-config`; the others are not
-                      supported yet.
+                      Format of the bootstrap data. Default `cloud-config`; `powershell` and
+                      `powershell-xml` are not supported yet.
                     enum:
                     - cloud-config
                     - ignition
@@ -401,7 +405,7 @@ spec:
               customUserDataRef:
                 description: >-
                   Secret or ConfigMap with your own user data. It is merged with the generated
-                  one.
+                  one, and ignored with Ignition.
                 properties:
                   configMapRef:
                     description: A key of a ConfigMap (`data` or `binaryData`) in the namespace of the Cluster.
@@ -507,7 +511,9 @@ spec:
                 description: Settings for type `ignition`.
                 properties:
                   additionalConfig:
-                    description: A complete Butane document in YAML. It is merged with the generated one.
+                    description: |-
+                      A complete Butane document in YAML, or an Ignition config in JSON. It is merged into the generated config. Local
+                      files, `boot_device`, `grub` and experimental versions are refused.
                     type: string
                   variant:
                     description: "Butane variant: the operating system of the host."
@@ -519,7 +525,9 @@ spec:
                     - fiot
                     type: string
                   version:
-                    description: Butane version, e.g. `1.1.0`.
+                    description: >-
+                      Butane version, e.g. `1.1.0`. It determines the version of the Ignition
+                      specification, from 3.0 to 3.5.
                     type: string
                 required:
                 - variant
@@ -529,7 +537,7 @@ spec:
                 default: /usr/local/bin
                 description: |-
                   Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
-                  `/usr/local/bin`.
+                  `/usr/local/bin`, which means `/opt/bin` if k0s is downloaded to a host with Ignition variant `flatcar`.
                 type: string
                 x-kubernetes-validations:
                 - message: k0sInstallDir must be an absolute path without a line break
@@ -562,8 +570,8 @@ spec:
                     type: string
                   type:
                     description: >-
-                      Format of the bootstrap data. Default `cloud-config`; the others are not
-                      supported yet.
+                      Format of the bootstrap data. Default `cloud-config`; `powershell` and
+                      `powershell-xml` are not supported yet.
                     enum:
                     - cloud-config
                     - ignition

@@ -37,7 +37,7 @@ pub struct K0sConfigSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub provisioner: Option<Provisioner>,
     /// Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
-    /// `/usr/local/bin`.
+    /// `/usr/local/bin`, which means `/opt/bin` if k0s is downloaded to a host with Ignition variant `flatcar`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = "/usr/local/bin"))]
     pub k0s_install_dir: Option<String>,

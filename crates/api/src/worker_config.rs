@@ -28,7 +28,7 @@ pub struct K0sWorkerConfigSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub provisioner: Option<Provisioner>,
     /// Directory on the host to which the binary `k0s` is downloaded, or in which it already is. Default
-    /// `/usr/local/bin`.
+    /// `/usr/local/bin`, which means `/opt/bin` if k0s is downloaded to a host with Ignition variant `flatcar`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = "/usr/local/bin"))]
     pub k0s_install_dir: Option<String>,
@@ -76,7 +76,7 @@ pub struct K0sWorkerConfigSpec {
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = cel::provisioner)]
 pub struct Provisioner {
-    /// Format of the bootstrap data. Default `cloud-config`; the others are not supported yet.
+    /// Format of the bootstrap data. Default `cloud-config`; `powershell` and `powershell-xml` are not supported yet.
     #[serde(rename = "type", default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = "cloud-config"))]
     pub type_: Option<ProvisionerType>,
@@ -87,7 +87,7 @@ pub struct Provisioner {
     /// Settings for type `ignition`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ignition: Option<Ignition>,
-    /// Secret or ConfigMap with your own user data. It is merged with the generated one.
+    /// Secret or ConfigMap with your own user data. It is merged with the generated one, and ignored with Ignition.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub custom_user_data_ref: Option<ContentSource>,
 }
@@ -126,9 +126,10 @@ pub enum Platform {
 pub struct Ignition {
     /// Butane variant: the operating system of the host.
     pub variant: IgnitionVariant,
-    /// Butane version, e.g. `1.1.0`.
+    /// Butane version, e.g. `1.1.0`. It determines the version of the Ignition specification, from 3.0 to 3.5.
     pub version: String,
-    /// A complete Butane document in YAML. It is merged with the generated one.
+    /// A complete Butane document in YAML, or an Ignition config in JSON. It is merged into the generated config. Local
+    /// files, `boot_device`, `grub` and experimental versions are refused.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub additional_config: Option<Sensitive>,
 }

@@ -292,11 +292,69 @@ fn h_3_errors_of_a_worker_config_name_field_value_and_remedy() {
         (json!({"files": [{"path": "/a", "content": "x", "permissions": "0o600"}]}), ""),
         (
             json!({"provisioner": {"type": "ignition", "ignition": {"variant": "fcos", "version": "1.0.0"}}}),
-            "spec.provisioner.type: has no effect in this release yet; use cloud-config instead of provisioner.ignition",
+            "",
+        ),
+        (
+            json!({"provisioner": {"type": "powershell", "platform": "windows"}}),
+            "spec.provisioner.type: has no effect in this release yet; use cloud-config or ignition; \
+             spec.provisioner.platform: has no effect in this release yet; use linux",
         ),
         (
             json!({"provisioner": {"platform": "windows"}}),
             "spec.provisioner.platform: has no effect in this release yet; use linux",
+        ),
+    ]);
+}
+
+#[test]
+fn h_3_what_cannot_work_with_ignition_names_field_value_and_remedy() {
+    let with = |variant: &str, version: &str, mut spec: Value| {
+        spec["provisioner"] =
+            json!({"type": "ignition", "ignition": {"variant": variant, "version": version}});
+        spec
+    };
+    let flatcar = |spec: Value| with("flatcar", "1.1.0", spec);
+    let template = "{{ ds.meta_data.hostname }}";
+    each::<K0sWorkerConfigSpec>(&[
+        (
+            with("flatcar", "3.4.0", json!({})),
+            "spec.provisioner.ignition.version: \"3.4.0\": is not a known version of Butane variant flatcar; use one of \
+             1.0.0, 1.1.0",
+        ),
+        (
+            flatcar(json!({"files": [{"path": "/a", "content": template}]})),
+            "spec.files[0].content: uses instance data of cloud-init, which Ignition does not fill in; write the file in \
+             preK0sCommands, or set rendering to Literal to keep the text",
+        ),
+        (flatcar(json!({"files": [{"path": "/a", "content": template, "rendering": "Literal"}]})), ""),
+        (flatcar(json!({"files": [{"path": "/a", "content": "{{ .Values.region }}"}]})), ""),
+        (
+            flatcar(json!({"files": [{"path": "/a", "content": "", "rendering": "Jinja"}]})),
+            "spec.files[0].rendering: \"Jinja\": only cloud-init renders templates; with Ignition use Literal",
+        ),
+        (
+            flatcar(json!({"postK0sCommands": ["true", template]})),
+            "spec.postK0sCommands[1]: uses instance data of cloud-init, which Ignition does not fill in; let the shell \
+             find the value, for example with $(hostname)",
+        ),
+        (
+            flatcar(json!({"args": ["--labels=zone={{ v1.region }}"]})),
+            "spec.args[0]: \"--labels=zone={{ v1.region }}\": uses instance data of cloud-init, which Ignition does not \
+             fill in; write the value itself",
+        ),
+        (
+            flatcar(json!({"files": [{"path": "/usr/local/bin/a", "content": ""}]})),
+            "spec.files[0].path: \"/usr/local/bin/a\": is read-only on flatcar; use a path below /opt or /etc",
+        ),
+        (with("fcos", "1.4.0", json!({"files": [{"path": "/usr/local/bin/a", "content": ""}]})), ""),
+        (
+            with("fcos", "1.4.0", json!({"k0sInstallDir": "/usr/bin"})),
+            "spec.k0sInstallDir: \"/usr/bin\": is read-only on fcos; use a path below /usr/local or /etc",
+        ),
+        (flatcar(json!({"k0sInstallDir": "/usr/bin", "preInstalledK0s": true})), ""),
+        (
+            json!({"args": [template], "provisioner": {"ignition": {"variant": "fcos", "version": "unused"}}}),
+            "",
         ),
     ]);
 }

@@ -8,13 +8,13 @@ use serde_json::{Map, Value};
 use serde_saphyr::LitString;
 
 use crate::user_text::{self, UserText};
-use crate::{Command, File, NodeSetup, Rendering, jinja, posix};
+use crate::{Command, File, NodeSetup, Problem, Rendering, jinja, posix};
 
 /// With the first line cloud-init treats the text as a template. It is always there, because files and commands of
 /// users may contain instance data.
 pub(crate) const HEADER: &str = "## template: jinja\n#cloud-config\n";
 
-/// Why a setup cannot be written as cloud-config.
+/// Why a setup cannot be written.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum RenderError {
     /// The path of a file cannot be used.
@@ -52,6 +52,9 @@ pub enum RenderError {
     /// The user data of the user cannot be used.
     #[error("custom user data: {0}")]
     Custom(String),
+    /// The settings of Ignition cannot be used.
+    #[error("provisioner.ignition: {}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "))]
+    Ignition(Vec<Problem>),
     /// The serialiser has failed, which is not expected.
     #[error("cannot write YAML: {0}")]
     Yaml(String),

@@ -2,7 +2,7 @@
 
 use k0s::{Binary, Download, names};
 
-use crate::{Argv, Command, quote_posix};
+use crate::{Argv, Command, posix, quote_posix};
 
 /// The commands; none if the binary is part of the image.
 pub fn download_commands(download: &Download) -> Vec<Command> {
@@ -34,6 +34,18 @@ pub fn download_commands(download: &Download) -> Vec<Command> {
             executable(to),
         ],
     }
+}
+
+/// The same as one command of a bootstrap script that runs again after a reboot. By then k0s may run, so that its
+/// binary cannot be written, or it may have been updated. `dir` is created, because Flatcar has no `/opt/bin` at first.
+pub fn download_once(download: &Download, dir: &str) -> Option<Command> {
+    let commands: Vec<_> = download_commands(download).iter().map(posix::unpiped).collect();
+    let (dir, marker) = (quote_posix(dir), "\"$k0smotron_state/bootstrap.downloaded\"");
+    let text = format!(
+        "if [ ! -e {marker} ]; then\n  mkdir -p {dir} && {} && sync && touch {marker}\nfi",
+        commands.join(" && ")
+    );
+    (!commands.is_empty()).then_some(Command::Script(text))
 }
 
 /// What a host does whose `uname -m` fits this binary.

@@ -22,8 +22,8 @@ pub(crate) fn has_delimiters(text: &str) -> bool {
     ["{{", "{%", "{#"].iter().any(|delimiter| text.contains(delimiter))
 }
 
-/// Whether an expression in the text uses instance data.
-pub(crate) fn uses_instance_data(text: &str) -> bool {
+/// Whether an expression in the text uses instance data of cloud-init.
+pub fn uses_instance_data(text: &str) -> bool {
     [("{{", "}}"), ("{%", "%}")].iter().any(|(open, close)| {
         text.split(open).skip(1).any(|after| {
             let inside = after.split(close).next().unwrap_or_default();

@@ -1,12 +1,14 @@
-//! Bootstrap data: the files and commands that make a host a node, as cloud-config and as JSON.
+//! Bootstrap data: the files and commands that make a host a node, as cloud-config, for Ignition and as JSON.
 //!
 //! Promises: the same setup always gives the same bytes. The functions that write a format also do all quoting for it.
 //! [`parse`] reads back what [`cloud_config`] writes, and also reads the cloud-config of users.
 //!
 //! Does not know Kubernetes, the network, and who reads the result.
 
+mod butane;
 mod cloud_config;
 mod download;
+mod ignition;
 mod jinja;
 mod json;
 mod parse;
@@ -15,8 +17,11 @@ mod script;
 mod setup;
 mod user_text;
 
+pub use butane::{Problem, clean_path, translate as translate_butane};
 pub use cloud_config::{RenderError, cloud_config};
-pub use download::download_commands;
+pub use download::{download_commands, download_once};
+pub use ignition::{BOOTSTRAP_UNIT, IgnitionOptions, ignition};
+pub use jinja::uses_instance_data;
 pub use json::{from_json, to_json};
 pub use parse::{ParseError, parse};
 pub use posix::{quote_posix, quote_systemd, shell};

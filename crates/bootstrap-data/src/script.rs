@@ -14,6 +14,9 @@ const DIR: &str = "/etc/k0s";
 /// The file name of the script.
 pub const SCRIPT_NAME: &str = "k0smotron-bootstrap.sh";
 
+/// The file that the script writes when it has succeeded.
+pub(crate) const DONE: &str = "/var/lib/k0smotron/bootstrap.done";
+
 /// What a command is for. If it fails, the error message names the phase.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Phase {

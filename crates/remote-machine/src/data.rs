@@ -12,6 +12,10 @@ use crate::failure::{Failure, Reason};
 /// The key of the Secret under which our bootstrap provider also stores the data as JSON.
 const SETUP: &str = "setup";
 
+const NO_IGNITION: &str = "the bootstrap data is for Ignition, which only runs at the first boot of a host, but a \
+    RemoteMachine is running already; use cloud-config in the bootstrap config, which is carried out over SSH and \
+    needs no cloud-init on the host";
+
 /// What a host gets.
 #[derive(Clone, Debug)]
 pub struct Payload {
@@ -32,6 +36,9 @@ impl Payload {
         let format = data
             .get(cluster_api::names::SECRET_KEY_FORMAT)
             .map(|format| String::from_utf8_lossy(&format.0).trim().to_owned());
+        if format.as_deref() == Some("ignition") {
+            return Err(refused(NO_IGNITION.to_owned()));
+        }
         if let Some(format) = format.as_deref().filter(|format| !matches!(*format, "" | "cloud-config")) {
             return Err(refused(format!(
                 "the bootstrap data has the format {format}, but a host that is reached over SSH needs cloud-config; change spec.provisioner.type of the bootstrap config"
@@ -116,7 +123,7 @@ fn other_format(value: &[u8]) -> Result<(), String> {
     let text = String::from_utf8_lossy(value);
     let text = text.trim_start();
     let what = if text.starts_with('{') && text.contains("\"ignition\"") {
-        "Ignition"
+        return Err(NO_IGNITION.to_owned());
     } else if text.starts_with("<powershell>") || text.starts_with("#ps1") {
         "PowerShell"
     } else if text.starts_with("#!") {
@@ -180,6 +187,14 @@ mod tests {
             assert!(!failure.message.contains("secret"), "{failure}");
         }
         assert_eq!(Payload::read(&secret(&[]), None).unwrap_err().reason, Reason::BootstrapSecretMissing);
+    }
+
+    #[test]
+    fn r16_ignition_is_refused_with_the_remedy_although_its_setup_could_be_read() {
+        let mut data = secret(&[("value", "{}"), ("format", "ignition")]);
+        let setup = NodeSetup { commands: vec![Command::run(["true"])], ..NodeSetup::default() };
+        data.insert("setup".into(), ByteString(to_json(&setup).expose().to_vec()));
+        assert_eq!(Payload::read(&data, None).unwrap_err().message, NO_IGNITION);
     }
 
     #[test]

@@ -35,8 +35,8 @@ pub const TAGS: &str = "providerless,osusergo,netgo,sqlite_omit_load_extension";
 pub const COLLECTOR: (&str, &str) = ("GOGC", "800");
 
 /// Programs that are built with C. k0s passes a data source URI to kine that the sqlite of a build without C cannot
-/// open.
-const WITH_C: [Tool; 1] = [Tool::Kine];
+/// open, and Ignition uses libblkid.
+const WITH_C: [Tool; 2] = [Tool::Kine, Tool::Ignition];
 
 /// The path of a built tool, whether it exists or not.
 pub fn path(tool: Tool) -> Result<PathBuf> {
@@ -105,7 +105,8 @@ fn go(group: Group, tools: &[Tool], bin: &Path) -> Result<()> {
     let unfinished = bin.join(".unfinished");
     let with_c = tools.iter().any(|tool| WITH_C.contains(tool));
     let mut link = group.link_flags()?;
-    if with_c {
+    // kine runs in images without a C library.
+    if tools.contains(&Tool::Kine) {
         link.push_str(" -linkmode external -extldflags -static");
     }
     let mut command = ends_with_us("go");
@@ -117,7 +118,7 @@ fn go(group: Group, tools: &[Tool], bin: &Path) -> Result<()> {
     isolate(&mut command).env("CGO_ENABLED", if with_c { "1" } else { "0" }).env("CGO_CFLAGS", "-O1 -g0");
     run(&mut command)?;
     // Several tools can be the same program. All of them are now available, not only those that were requested.
-    let all = Tool::ALL.into_iter().chain([Tool::Kwok]);
+    let all = Tool::ALL.into_iter().chain(tools.iter().copied());
     for tool in all.filter(|tool| source(*tool).1.is_some_and(|package| packages.contains(package))) {
         let path = bin.join(tool.name());
         if !path.exists() {

@@ -45,12 +45,12 @@ pub fn group_dir(group: Group) -> Result<PathBuf> {
         return Ok(dir.clone());
     }
     let mut hash = Sha256::new();
-    let own = ["coredns/main.go", "kubernetes/main.go"];
+    let own = ["coredns/main.go", "kubernetes/main.go", "compare/main.go"];
     for file in ["go.mod", "go.sum"].into_iter().chain(own) {
         let path = group.dir().join(file);
         match fs::read(&path) {
             Ok(bytes) => hash.update(bytes),
-            // Only one group has its own programs.
+            // Each of these programs belongs to one group.
             Err(_) if own.contains(&file) => {}
             Err(error) => return Err(error).context(path.display().to_string()),
         }

@@ -14,6 +14,7 @@ pub enum Group {
     /// etcd's command line programs need a version of a library that clusterctl cannot be built with.
     Etcdctl,
     Frp,
+    Ignition,
     Kwok,
     CertManager,
 }
@@ -24,12 +25,14 @@ pub fn folder() -> PathBuf {
 }
 
 impl Group {
-    pub const ALL: [Self; 5] = [Self::Programs, Self::Etcdctl, Self::Frp, Self::Kwok, Self::CertManager];
+    pub const ALL: [Self; 6] =
+        [Self::Programs, Self::Etcdctl, Self::Frp, Self::Ignition, Self::Kwok, Self::CertManager];
 
     pub fn of(tool: Tool) -> Self {
         match tool {
             Tool::Etcdctl | Tool::Etcdutl => Self::Etcdctl,
             Tool::Frps | Tool::Frpc => Self::Frp,
+            Tool::IgnitionCompare | Tool::Ignition => Self::Ignition,
             Tool::Kwok => Self::Kwok,
             _ => Self::Programs,
         }
@@ -40,6 +43,7 @@ impl Group {
             Self::Programs => "programs",
             Self::Etcdctl => "etcdctl",
             Self::Frp => "frp",
+            Self::Ignition => "ignition",
             Self::Kwok => "kwok",
             Self::CertManager => "cert-manager",
         }
@@ -67,6 +71,9 @@ impl Group {
     /// a program does not contain have no effect, so all programs of a group can have the same flags.
     pub fn link_flags(self) -> Result<String> {
         let mut flags = "-s -w".to_owned();
+        if self == Self::Ignition {
+            flags.push_str(&[" -X ", IGNITION, "/internal/version.Raw=", &self.version(IGNITION)?].concat());
+        }
         if self != Self::Programs {
             return Ok(flags);
         }
@@ -103,6 +110,7 @@ const ETCD: &str = "go.etcd.io/etcd/server/v3";
 const KONNECTIVITY: &str = "sigs.k8s.io/apiserver-network-proxy";
 const KINE: &str = "github.com/k3s-io/kine";
 const FRP: &str = "github.com/fatedier/frp";
+const IGNITION: &str = "github.com/coreos/ignition/v2";
 const KWOK: &str = "sigs.k8s.io/kwok";
 
 /// The module that determines the version of a program, and the package of the program; `None` if it is not written
@@ -127,6 +135,8 @@ pub fn source(tool: Tool) -> (&'static str, Option<&'static str>) {
         Tool::Coredns => ("github.com/coredns/coredns", Some("./coredns")),
         Tool::Frps => (FRP, Some("github.com/fatedier/frp/cmd/frps")),
         Tool::Frpc => (FRP, Some("github.com/fatedier/frp/cmd/frpc")),
+        Tool::IgnitionCompare => (IGNITION, Some("./compare")),
+        Tool::Ignition => (IGNITION, Some("github.com/coreos/ignition/v2/internal")),
         Tool::Kwok => (KWOK, Some("sigs.k8s.io/kwok/cmd/kwok")),
     }
 }

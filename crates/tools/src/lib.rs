@@ -48,6 +48,11 @@ pub enum Tool {
     Frps,
     /// The client of a tunnel.
     Frpc,
+    /// Translates documents with Butane and checks configs with Ignition, for comparison with our own translation.
+    IgnitionCompare,
+    /// Ignition itself, for the versions of its specification that Debian's does not know. Only the long run uses it,
+    /// because it takes minutes to build. The build needs `libblkid-dev`.
+    Ignition,
     /// Simulates kubelets, for benchmarks.
     Kwok,
     /// The program in the pause image; it is static.
@@ -110,6 +115,8 @@ impl Tool {
             Self::Coredns => "coredns",
             Self::Frps => "frps",
             Self::Frpc => "frpc",
+            Self::IgnitionCompare => "ignition-compare",
+            Self::Ignition => "ignition",
             Self::Kwok => "kwok",
             Self::Pause => "pause",
         }

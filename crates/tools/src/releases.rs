@@ -62,6 +62,8 @@ pub fn release(tool: Tool, version: &str) -> Option<Release> {
         | Tool::KonnectivityAgent
         | Tool::Frps
         | Tool::Frpc
+        | Tool::IgnitionCompare
+        | Tool::Ignition
         | Tool::Kwok
         | Tool::Pause => None,
     }

@@ -61,7 +61,8 @@ impl Admitted for K0sWorkerConfig {
                 format!("is read as {}", version.replace("-k0s.", "+k0s.")),
             )
         };
-        version.map(advice).iter().map(ToString::to_string).collect()
+        let all = [version.map(advice), self.spec.host().ignored_field("spec")];
+        all.iter().flatten().map(ToString::to_string).collect()
     }
 }
 
@@ -74,7 +75,9 @@ impl Admitted for K0sControlPlane {
                           you change the version";
             ValidationError::new("spec.k0sConfigSpec.downloadURL", url, remedy)
         });
-        let others = [spec.warning(), from_registry].into_iter().flatten().map(|advice| advice.to_string());
+        let ignored = spec.k0s_config_spec.host().ignored_field("spec.k0sConfigSpec");
+        let others =
+            [spec.warning(), from_registry, ignored].into_iter().flatten().map(|advice| advice.to_string());
         without_suffix(spec.wanted_version(), '+').into_iter().chain(others).collect()
     }
 

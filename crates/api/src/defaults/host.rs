@@ -1,13 +1,18 @@
 //! Effective values of the fields that the specs of workers and controllers have in common.
 
+use bootstrap_data::IgnitionOptions;
+use cluster_api::ValidationError;
+
 use crate::{
     controller_config::K0sConfigSpec,
     shared::{ContentSource, File, LabelsAndAnnotations},
-    worker_config::{K0sWorkerConfigSpec, Platform, Provisioner, ProvisionerType},
+    worker_config::{Ignition, IgnitionVariant, K0sWorkerConfigSpec, Platform, Provisioner, ProvisionerType},
 };
 
 /// Default directory of the k0s binary.
 pub const INSTALL_DIR: &str = k0s::names::INSTALL_DIR;
+/// The same on Flatcar, where all of `/usr` is read-only.
+const INSTALL_DIR_OF_FLATCAR: &str = "/opt/bin";
 /// The script that installs k0s. As `downloadURL` it means the same as no value.
 pub const GET_K0S: &str = k0s::names::INSTALL_SCRIPT;
 
@@ -68,9 +73,29 @@ impl<'a> HostSpec<'a> {
         self.provisioner.and_then(|provisioner| provisioner.platform).unwrap_or_default()
     }
 
-    /// Directory of the k0s binary.
+    /// The settings of Ignition, if that is the format.
+    pub fn ignition(&self) -> Option<&'a Ignition> {
+        self.provisioner?.ignition.as_ref().filter(|_| self.provisioner_type() == ProvisionerType::Ignition)
+    }
+
+    /// Directory of the k0s binary. The API server fills in the default, so on Flatcar that value itself stands for
+    /// another directory, unless the binary is part of the image.
     pub fn install_dir(&self) -> &'a str {
-        self.k0s_install_dir.filter(|dir| !dir.is_empty()).unwrap_or(INSTALL_DIR)
+        let dir = self.k0s_install_dir.filter(|dir| !dir.is_empty()).unwrap_or(INSTALL_DIR);
+        let is_flatcar = self.ignition().is_some_and(|it| it.variant == IgnitionVariant::Flatcar);
+        if is_flatcar && dir == INSTALL_DIR && !self.pre_installed_k0s { INSTALL_DIR_OF_FLATCAR } else { dir }
+    }
+
+    /// The field that is set but belongs to another format, if there is one. `spec` is the path of the spec.
+    pub fn ignored_field(&self, spec: &str) -> Option<ValidationError> {
+        let provisioner = self.provisioner?;
+        let (is_set, field, remedy) = if self.ignition().is_some() {
+            let remedy = "is ignored with Ignition; use additionalConfig, or files with contentFrom";
+            (provisioner.custom_user_data_ref.is_some(), "customUserDataRef", remedy)
+        } else {
+            (provisioner.ignition.is_some(), "ignition", "is ignored; set provisioner.type to ignition")
+        };
+        is_set.then(|| ValidationError::new(format!("{spec}.provisioner.{field}"), "", remedy))
     }
 
     /// The URL from which the binary is downloaded, if it is not the script at `https://get.k0s.sh`.
@@ -89,7 +114,32 @@ impl<'a> HostSpec<'a> {
             Some((format!("{spec}.files[{index}].contentFrom"), file.content_from.as_ref()?))
         });
         let custom = self.provisioner.and_then(|provisioner| provisioner.custom_user_data_ref.as_ref());
+        let custom = custom.filter(|_| self.ignition().is_none());
         files.chain(custom.map(|source| (format!("{spec}.provisioner.customUserDataRef"), source))).collect()
+    }
+}
+
+impl Ignition {
+    /// These fields for the renderer.
+    pub fn options(&self) -> IgnitionOptions<'_> {
+        IgnitionOptions {
+            variant: self.variant.name(),
+            version: &self.version,
+            additional_config: self.additional_config.as_deref(),
+        }
+    }
+}
+
+impl IgnitionVariant {
+    /// Its name in a spec and in a Butane document.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Fcos => "fcos",
+            Self::Flatcar => "flatcar",
+            Self::Openshift => "openshift",
+            Self::R4e => "r4e",
+            Self::Fiot => "fiot",
+        }
     }
 }
 

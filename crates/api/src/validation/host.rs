@@ -14,7 +14,7 @@ use crate::{
     worker_config::{K0sWorkerConfigSpec, Platform, ProvisionerType},
 };
 
-use super::{not_yet, text};
+use super::{ignition, not_yet, text};
 
 impl Validate for K0sWorkerConfigSpec {
     fn errors(&self) -> Vec<ValidationError> {
@@ -53,7 +53,9 @@ impl K0sConfigSpec {
         errors.extend(repeated_paths(spec, common.files).map(ValidationError::tolerated));
         errors.extend(not_yet::controller(spec, self));
         errors.extend(checksums(spec, common));
-        let of_k0s = match (self.cluster_config(), &version) {
+        let config = self.cluster_config();
+        errors.extend(config.as_ref().ok().and_then(|config| ignition::error_of_k0s(spec, common, config)));
+        let of_k0s = match (config, &version) {
             (Ok(config), Some(version)) => k0s::unknown_fields(&config.spec(), version),
             (Ok(_), None) => Vec::new(),
             (Err(error), _) => vec![error],
@@ -168,6 +170,7 @@ fn host(spec: &str, host: HostSpec<'_>) -> Vec<ValidationError> {
             ));
         }
     }
+    errors.extend(ignition::errors(spec, host));
     errors.extend(not_yet::host(spec, host));
     errors
 }

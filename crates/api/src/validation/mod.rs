@@ -6,6 +6,7 @@
 mod control_plane;
 mod host;
 mod hosted;
+mod ignition;
 mod not_yet;
 mod pooled_remote_machine;
 mod remote_machine;

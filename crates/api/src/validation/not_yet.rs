@@ -109,13 +109,9 @@ pub(super) fn token(spec: &JoinTokenRequestSpec) -> Vec<ValidationError> {
 pub(super) fn host(spec: &str, host: HostSpec<'_>) -> Vec<ValidationError> {
     refuse([
         (
-            host.provisioner_type() != ProvisionerType::CloudConfig,
+            matches!(host.provisioner_type(), ProvisionerType::Powershell | ProvisionerType::PowershellXml),
             &format!("{spec}.provisioner.type"),
-            if host.provisioner_type() == ProvisionerType::Ignition {
-                "use cloud-config instead of provisioner.ignition"
-            } else {
-                "use cloud-config"
-            },
+            "use cloud-config or ignition",
         ),
         (host.platform() != Platform::Linux, &format!("{spec}.provisioner.platform"), "use linux"),
     ])

@@ -75,13 +75,18 @@ fn rules_4_and_5_a_machine_that_has_joined_or_is_being_deleted_gets_no_data() {
     }
 }
 
+fn flatcar() -> Value {
+    json!({"type": "ignition", "ignition": {"variant": "flatcar", "version": "1.1.0"}})
+}
+
 #[test]
 fn rule_6_what_cannot_work_is_refused_with_its_field() {
     for (bad, text) in [
         (json!({"tunneling": {"enabled": true}}), "spec.tunneling.enabled: has no effect in this release"),
+        (json!({"provisioner": {"type": "ignition"}}), "spec.provisioner.ignition: is required"),
         (
-            json!({"provisioner": {"type": "ignition"}}),
-            "spec.provisioner.type: has no effect in this release",
+            json!({"provisioner": flatcar(), "k0s": {"spec": {"api": {"address": "{{ ds.meta_data.local_ipv4 }}"}}}}),
+            "spec.k0s: uses instance data of cloud-init",
         ),
         (json!({"provisioner": {"platform": "windows"}}), "use linux"),
         (json!({"k0s": {"kind": "Pod"}}), "spec.k0s.kind: \"Pod\""),
@@ -258,4 +263,17 @@ fn a_controller_without_an_etcd_of_its_own_neither_waits_for_it_nor_leaves_it() 
     let kine = json!({"version": "v1.31.2", "k0s": {"spec": {"storage": {"type": "kine"}}}});
     let commands = shell(&data(first(spec(kine))).commands);
     assert!(!commands.contains("etcd") && commands.contains("/readyz"), "{commands}");
+}
+
+#[test]
+fn a_controller_on_flatcar_uses_nothing_in_the_read_only_usr() {
+    let setup = data(first(spec(json!({"version": "v1.31.2", "provisioner": flatcar()}))));
+    let text_of = |name: &str| {
+        setup.files.iter().find(|file| file.path.ends_with(name)).unwrap().content.expose_str().unwrap()
+    };
+    assert!(text_of("k0sleave.sh").contains("/opt/bin/k0s etcd leave"));
+    assert!(text_of(bootstrap_data::SCRIPT_NAME).contains("/opt/bin/k0s install controller"));
+    for file in &setup.files {
+        assert!(!file.path.starts_with("/usr") && !text_of(&file.path).contains("/usr/"), "{}", file.path);
+    }
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, bail};
-use bootstrap_data::{NodeSetup, cloud_config, from_json, to_json};
+use bootstrap_data::{NodeSetup, from_json, to_json};
 use cluster_api::ValidationError;
 use cluster_api::names::{
     LABEL_CLUSTER_NAME, SECRET_KEY_CERTIFICATE, SECRET_KEY_FORMAT, SECRET_KEY_VALUE, SECRET_TYPE, ca_secret,
@@ -21,11 +21,11 @@ use workload::{Made, Reach, WorkloadCluster, new_token};
 use super::content::{self, contents};
 use super::observe::HostFacts;
 use super::parts::Parts;
-use super::setup::{Ours, setup};
+use super::setup::{Ours, setup, user_data};
 use super::token::{self, TokenRecord};
 use super::{Hosts, Spec};
 
-/// The key of the Secret under which RemoteMachines find the data as JSON.
+/// The key of the Secret with the data as JSON, which RemoteMachines run, and in which the join token is found again.
 const SETUP_KEY: &str = "setup";
 
 /// How many ids are tried if somebody else uses them. There are 36^6, so even one that is used is unlikely.
@@ -53,6 +53,7 @@ pub struct NewToken {
 /// Data that is ready to be stored.
 pub struct Rendered {
     setup: NodeSetup,
+    format: &'static str,
     text: pki::SecretBytes,
 }
 
@@ -109,7 +110,8 @@ impl Hosts {
         let parts = Parts::new(&config.spec, owner)
             .map_err(|errors| anyhow::anyhow!("{}", ValidationError::join(&errors)))?;
         let setup = setup(&parts, &contents, ours(&parts)?, self.bootstrap_script)?;
-        Ok(Rendered { text: cloud_config(&setup)?, setup })
+        let (format, text) = user_data(&parts, &setup)?;
+        Ok(Rendered { setup, format, text })
     }
 
     /// Creates the Secret with the data.
@@ -120,7 +122,7 @@ impl Hosts {
         token: Option<&TokenRecord>,
     ) -> anyhow::Result<bool> {
         let config = &facts.config;
-        let object = data_secret(facts, token, data.text.expose(), to_json(&data.setup).expose())?;
+        let object = data_secret(facts, token, data)?;
         if !reconcile.create(&object).await? {
             bail!(
                 "Secret {}/{} exists and has no label {LABEL_CLUSTER_NAME}; delete it, or create the config with \
@@ -235,8 +237,7 @@ async fn create_token<S: Spec>(
 fn data_secret<S: Spec>(
     facts: &HostFacts<S>,
     record: Option<&TokenRecord>,
-    text: &[u8],
-    setup: &[u8],
+    data: &Rendered,
 ) -> anyhow::Result<DynamicObject> {
     let config = &facts.config;
     let mut labels = labels(facts);
@@ -245,7 +246,12 @@ fn data_secret<S: Spec>(
         labels.extend(metadata.labels.clone());
         annotations.extend(metadata.annotations.clone());
     }
-    let data = [(SECRET_KEY_VALUE, text), (SECRET_KEY_FORMAT, b"cloud-config"), (SETUP_KEY, setup)];
+    let setup = to_json(&data.setup);
+    let data = [
+        (SECRET_KEY_VALUE, data.text.expose()),
+        (SECRET_KEY_FORMAT, data.format.as_bytes()),
+        (SETUP_KEY, setup.expose()),
+    ];
     let data: BTreeMap<&str, ByteString> =
         data.into_iter().map(|(key, bytes)| (key, ByteString(bytes.to_vec()))).collect();
     let object = json!({

@@ -47,7 +47,9 @@ impl<'a> Parts<'a> {
         let mut errors = Vec::new();
         let version = version(spec.version(), owner, &mut errors);
         let spec = spec.common();
-        let install_dir = spec.k0s_install_dir.unwrap_or(k0s::names::INSTALL_DIR);
+        let is_in_path =
+            spec.k0s_install_dir == Some("") && (spec.pre_installed_k0s || spec.ignition().is_none());
+        let install_dir = if is_in_path { "" } else { spec.install_dir() };
         let download = Download::choose(
             spec.pre_installed_k0s,
             spec.download_url,

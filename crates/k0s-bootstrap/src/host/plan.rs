@@ -66,7 +66,10 @@ fn why_no_token<S: Spec>(facts: &HostFacts<S>) -> &'static str {
 
 /// The plan that makes the data.
 pub fn make_data<S: Spec, How>(facts: &HostFacts<S>, how: How) -> HostPlan<How> {
-    let message = format!("the bootstrap data is in Secret {}", facts.config.name);
+    // Objects that come from a template have had their warning at admission where nobody reads it.
+    let ignored = facts.config.spec.common().ignored_field("spec");
+    let ignored = ignored.map(|field| format!("; {field}")).unwrap_or_default();
+    let message = format!("the bootstrap data is in Secret {}{ignored}", facts.config.name);
     Plan {
         effects: vec![Effect::Act(Action::MakeData(how))],
         events: vec![Event::normal(events::DATA_SECRET_CREATED, message)],

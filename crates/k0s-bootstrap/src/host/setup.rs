@@ -2,8 +2,8 @@
 
 use anyhow::Context as _;
 use bootstrap_data::{
-    Command, Custom, File, NodeSetup, Permissions, Phase, SENTINEL, ScriptOptions, Step, download_commands,
-    with_bootstrap_script,
+    Command, Custom, File, NodeSetup, Permissions, Phase, RenderError, SENTINEL, ScriptOptions, Step,
+    cloud_config, download_commands, download_once, ignition, with_bootstrap_script,
 };
 use pki::SecretBytes;
 
@@ -28,7 +28,8 @@ pub fn setup(parts: &Parts<'_>, contents: &Data, mut ours: Ours, script: bool) -
     let mut files = std::mem::take(&mut ours.files);
     files.extend(files_of_user(parts, contents)?);
     let steps = steps(parts, ours);
-    let mut setup = if script {
+    // Ignition runs no commands itself, and its unit relies on the script to know what is done.
+    let mut setup = if script || parts.spec.ignition().is_some() {
         let options = ScriptOptions {
             working_dir: parts.spec.working_dir,
             fail_on_command_error: parts.fail_on_command_error,
@@ -41,6 +42,14 @@ pub fn setup(parts: &Parts<'_>, contents: &Data, mut ours: Ours, script: bool) -
     setup.custom =
         contents.get("spec.provisioner.customUserDataRef").map(|text| Custom { text: text.clone() });
     Ok(setup)
+}
+
+/// The value of the Secret's key `format`, and the setup in that format.
+pub fn user_data(parts: &Parts<'_>, setup: &NodeSetup) -> Result<(&'static str, SecretBytes), RenderError> {
+    Ok(match parts.spec.ignition() {
+        Some(settings) => ("ignition", ignition(setup, settings.options())?),
+        None => ("cloud-config", cloud_config(setup)?),
+    })
 }
 
 /// The file with the join token, which only root may read.
@@ -68,9 +77,11 @@ fn steps(parts: &Parts<'_>, ours: Ours) -> Vec<Step> {
     let users = |phase: Phase, commands: &[String]| -> Vec<Step> {
         commands.iter().map(|text| Step { phase, command: Command::Script(text.clone()) }).collect()
     };
-    let download = download_commands(&parts.download)
-        .into_iter()
-        .map(|command| Step { phase: Phase::Download, command });
+    let download = match parts.spec.ignition() {
+        Some(_) => Vec::from_iter(download_once(&parts.download, parts.install_dir)),
+        None => download_commands(&parts.download),
+    };
+    let download = download.into_iter().map(|command| Step { phase: Phase::Download, command });
     let mut steps = users(Phase::Pre, parts.spec.pre_k0s_commands);
     steps.extend(ours.before_download);
     steps.extend(download);

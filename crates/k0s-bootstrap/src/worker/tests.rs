@@ -166,7 +166,7 @@ fn rule_5_all_validation_errors_are_reported_at_once_with_field_value_and_remedy
         "spec.version: ",
         "spec.downloadURL: ",
         "spec.workingDir: ",
-        "spec.provisioner.type: ",
+        "spec.provisioner.ignition: ",
         "spec.provisioner.platform: ",
         "spec.files[0].path: ",
         "spec.files[1].permissions: ",
@@ -338,6 +338,33 @@ fn files_and_commands_have_a_fixed_order() {
     );
     assert_eq!(lines[3], k0s::START_WORKER);
     assert_eq!(lines[4..], ["post | cat", bootstrap_data::SENTINEL]);
+}
+
+#[test]
+fn on_flatcar_k0s_is_downloaded_to_opt_unless_the_spec_names_another_place() {
+    for (mut spec, binary) in [
+        (json!({}), "/opt/bin/k0s"),
+        (json!({"k0sInstallDir": "/usr/local/bin"}), "/opt/bin/k0s"),
+        (json!({"k0sInstallDir": ""}), "/opt/bin/k0s"),
+        (json!({"k0sInstallDir": "/opt/k0s"}), "/opt/k0s/k0s"),
+        (json!({"k0sInstallDir": "/usr/local/bin", "preInstalledK0s": true}), "/usr/local/bin/k0s"),
+        (json!({"k0sInstallDir": "", "preInstalledK0s": true}), "k0s"),
+    ] {
+        spec["provisioner"] =
+            json!({"type": "ignition", "ignition": {"variant": "flatcar", "version": "1.1.0"}});
+        assert_eq!(install(spec.clone()).split(' ').next(), Some(binary), "{spec}");
+    }
+}
+
+#[test]
+fn with_ignition_custom_user_data_is_not_waited_for_and_the_event_says_that_it_is_ignored() {
+    let observed = with(json!({"config": {"spec": {"provisioner": {
+        "type": "ignition", "ignition": {"variant": "fcos", "version": "1.4.0"},
+        "customUserDataRef": {"secretRef": {"name": "s", "key": "k"}},
+    }}}}));
+    assert!(observed.host.config.spec.host().sources("spec").is_empty());
+    let event = format!("{:?}", plan(&observed).events[0]);
+    assert!(event.contains("spec.provisioner.customUserDataRef: is ignored with Ignition"), "{event}");
 }
 
 #[test]
