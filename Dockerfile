@@ -8,10 +8,13 @@ WORKDIR /src
 COPY . .
 ARG K0SMOTRON_COMMIT=unknown
 RUN cargo build --release --locked --package manager
+# The runtime extension is the same program under another name. COPY keeps a link only if it is inside a directory.
+RUN mkdir /links && ln -s manager /links/extension-webhook-server
 
 # Of the same Debian as the build, with the C library and libgcc that the binary is linked to, and a user 65532.
 FROM gcr.io/distroless/cc-debian12:nonroot
 COPY --from=build /src/target/release/manager /manager
+COPY --from=build /links/ /
 COPY LICENSE /licenses/LICENSE
 USER 65532:65532
 ENTRYPOINT ["/manager"]

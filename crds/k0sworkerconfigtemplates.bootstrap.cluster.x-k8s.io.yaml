@@ -87,10 +87,17 @@ spec:
                         items:
                           type: string
                         type: array
+                      downloadSHA256:
+                        additionalProperties:
+                          type: string
+                        description: |-
+                          SHA-256 of the binary for each architecture (`amd64`, `arm64`, `arm`). If any is given, new hosts and updates in
+                          place install only a binary that has the checksum for its architecture.
+                        type: object
                       downloadURL:
                         description: |-
-                          URL from which the binary is downloaded (`https`, `http` or `oci`). Default: the script at
-                          `https://get.k0s.sh` downloads it.
+                          URL from which the binary is downloaded (`https`, `http` or `oci`). In the first two, `{version}` stands for the
+                          version and `{arch}` for `amd64`, `arm64` or `arm`. Default: the script at `https://get.k0s.sh` downloads it.
                         type: string
                         x-kubernetes-validations:
                         - message: downloadURL must begin with https://, http:// or oci://
@@ -407,10 +414,17 @@ spec:
                             - key
                             type: object
                         type: object
+                      downloadSHA256:
+                        additionalProperties:
+                          type: string
+                        description: |-
+                          SHA-256 of the binary for each architecture (`amd64`, `arm64`, `arm`). If any is given, new hosts and updates in
+                          place install only a binary that has the checksum for its architecture.
+                        type: object
                       downloadURL:
                         description: |-
-                          URL from which the binary is downloaded (`https`, `http` or `oci`). Default: the script at
-                          `https://get.k0s.sh` downloads it.
+                          URL from which the binary is downloaded (`https`, `http` or `oci`). In the first two, `{version}` stands for the
+                          version and `{arch}` for `amd64`, `arm64` or `arm`. Default: the script at `https://get.k0s.sh` downloads it.
                         type: string
                         x-kubernetes-validations:
                         - message: downloadURL must begin with https://, http:// or oci://

@@ -21,6 +21,7 @@ const K0S: &str = "quay.io/k0sproject/k0s";
 pub fn manager(program: &Path) -> Result<PathBuf> {
     ImageBuilder::new(MANAGER)
         .program(program, "/manager")
+        .symlink("manager", "/extension-webhook-server")
         .directory("/tmp", 0o1777)
         .entrypoint(["/manager"])
         .user("65532:65532")

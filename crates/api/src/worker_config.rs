@@ -1,5 +1,7 @@
 //! K0sWorkerConfig and its template: how a host becomes a worker node.
 
+use std::collections::BTreeMap;
+
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -55,10 +57,14 @@ pub struct K0sWorkerConfigSpec {
     /// Whether the binary `k0s` is already on the host. Default false: it is downloaded.
     #[serde(rename = "preInstalledK0s", default, skip_serializing_if = "Option::is_none")]
     pub pre_installed_k0s: Option<bool>,
-    /// URL from which the binary is downloaded (`https`, `http` or `oci`). Default: the script at
-    /// `https://get.k0s.sh` downloads it.
+    /// URL from which the binary is downloaded (`https`, `http` or `oci`). In the first two, `{version}` stands for the
+    /// version and `{arch}` for `amd64`, `arm64` or `arm`. Default: the script at `https://get.k0s.sh` downloads it.
     #[serde(rename = "downloadURL", default, skip_serializing_if = "Option::is_none")]
     pub download_url: Option<String>,
+    /// SHA-256 of the binary for each architecture (`amd64`, `arm64`, `arm`). If any is given, new hosts and updates in
+    /// place install only a binary that has the checksum for its architecture.
+    #[serde(rename = "downloadSHA256", default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub download_sha256: BTreeMap<String, String>,
     /// Labels and annotations of the Secret with the bootstrap data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secret_metadata: Option<LabelsAndAnnotations>,

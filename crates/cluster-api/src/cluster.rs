@@ -166,6 +166,12 @@ impl Cluster {
             || self.condition_is_true(conditions::CONTROL_PLANE_INITIALIZED)
     }
 
+    /// The name of its control plane, if that has this kind.
+    pub fn control_plane_of_kind(&self, kind: &str) -> Option<&str> {
+        let named = self.spec.control_plane_ref.as_ref()?;
+        named.is_a("controlplane.cluster.x-k8s.io", kind).then_some(&named.name)
+    }
+
     /// Whether `spec.paused` is set.
     pub fn paused(&self) -> bool {
         self.spec.paused == Some(true)

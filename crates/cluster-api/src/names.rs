@@ -50,6 +50,11 @@ pub const ANNOTATION_CONTROL_PLANE_HOOK: &str =
     "pre-terminate.delete.hook.machine.cluster.x-k8s.io/kcp-cleanup";
 /// Annotation on a Cluster with a topology: the version of the current step of an upgrade.
 pub const ANNOTATION_UPGRADE_STEP: &str = "topology.internal.cluster.x-k8s.io/upgrade-step";
+/// Annotation: the hooks of runtime extensions that Cluster API still has to call, separated by commas.
+pub const ANNOTATION_PENDING_HOOKS: &str = "runtime.cluster.x-k8s.io/pending-hooks";
+/// Annotation on an outdated MachineSet: the MachineSet that gets its Machines, and updates them in place.
+pub const ANNOTATION_MOVE_MACHINES_TO: &str =
+    "in-place-updates.internal.cluster.x-k8s.io/move-machines-to-machineset";
 /// Annotation on a bootstrap config or a control plane Machine: when its certificates expire (RFC 3339).
 pub const ANNOTATION_CERTIFICATES_EXPIRY: &str = "machine.cluster.x-k8s.io/certificates-expiry";
 /// Annotation: `clusterctl move` waits until this annotation is removed.

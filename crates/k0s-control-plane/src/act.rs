@@ -5,7 +5,7 @@ use api::K0sControlPlane;
 use api::records::CLUSTER_ID;
 use cluster_api::Cluster;
 use kube::ResourceExt;
-use membership::{Controller, Facts, Members, Orphan, Role};
+use membership::{Controller, Members, Orphan, Role};
 use reconcile::{Key, ObjectId, Reconcile, part_of};
 use serde_json::json;
 use workload::{WorkloadCluster, keys};
@@ -97,12 +97,12 @@ pub async fn act(
                 members()?.orphan(name).member.with_context(|| format!("there is no EtcdMember {name}"))?;
             workload().await?.set_leave(member, true, reconcile.now).await.required()?;
         }
-        Action::CancelUpdate => delete_own_plan(&workload().await?, &facts).await?,
+        Action::CancelUpdate => delete_plan(&workload().await?, facts.own_plan()).await?,
         Action::StartUpdate(attempt) => {
             let update = in_place::update(observed).context("the spec asks for no update in place")?;
             let controllers: Vec<_> = members()?.with_role(Role::Voter).map(Controller::name).collect();
             let workload = workload().await?;
-            delete_own_plan(&workload, &facts).await?;
+            delete_plan(&workload, facts.replaceable_plan()).await?;
             let plan = update.plan(&facts.plan_prefix, &controllers, *attempt, reconcile.now);
             workload.create_plan(&plan).await.required()?;
         }
@@ -110,8 +110,8 @@ pub async fn act(
     Ok(true)
 }
 
-async fn delete_own_plan(workload: &WorkloadCluster, facts: &Facts) -> anyhow::Result<()> {
-    match facts.own_plan() {
+async fn delete_plan(workload: &WorkloadCluster, plan: Option<&k0s::PlanFact>) -> anyhow::Result<()> {
+    match plan {
         Some(plan) => workload.delete_plan(plan).await.required(),
         None => Ok(()),
     }

@@ -5,9 +5,9 @@ use kube::ResourceExt;
 
 use crate::observe::{Observed, OwnMachine};
 
-/// The beginning of the ids of our Plans. The Go implementation uses the same.
+/// The beginning of the ids of our Plans.
 pub fn plan_prefix(observed: &Observed) -> String {
-    format!("id-{}-", observed.object.name_any())
+    k0s::control_plane_prefix(&observed.object.name_any())
 }
 
 /// `None` if versions are not changed in place, or if the URL is too long to be filled in.

@@ -246,6 +246,14 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
                 k0s::PLAN_NAME
             ),
         ),
+        Cause::ForeignPlan if let Some(plan) = plan.filter(|plan| plan.is_for_workers()) => (
+            reasons::FOREIGN_PLAN,
+            format!(
+                "waiting for the update of the workers {}, because autopilot carries out one Plan at a time{}",
+                cluster_api::shortened(&plan.workers.join(", "), 500),
+                progress()
+            ),
+        ),
         Cause::ForeignPlan => (
             reasons::FOREIGN_PLAN,
             format!(

@@ -3,6 +3,7 @@
 use crate::{is_workerish, names};
 
 const KUBELET: &str = "--kubelet-extra-args";
+const NODE_NAME: &str = "--hostname-override=";
 
 /// Starts the service of a worker with systemd, OpenRC or SysV, whichever the host has.
 pub const START_WORKER: &str = "(command -v systemctl > /dev/null 2>&1 && systemctl start k0sworker) || \
@@ -26,8 +27,20 @@ pub struct NodeArgs<'a> {
 pub fn install_worker(install_dir: &str, token_path: &str, args: &NodeArgs<'_>) -> Vec<String> {
     let mut words = vec![names::binary(install_dir)];
     words.extend(["install", "worker", "--token-file", token_path].map(str::to_owned));
-    words.extend(node_words(args, args.user, true));
+    let of_node = node_words(args, args.user, true);
+    if let Some(name) = overridden_name(&of_node) {
+        // Autopilot ignores the flags of the kubelet, and would look for a Node with the name of the host.
+        words.extend(["--env".to_owned(), format!("AUTOPILOT_HOSTNAME={name}")]);
+    }
+    words.extend(of_node);
     words
+}
+
+/// The name that [`node_words`] give the Node, if that is not the name of its host. The last flag counts. Its value
+/// may be an expression of cloud-init, with blanks in it.
+fn overridden_name(words: &[String]) -> Option<&str> {
+    let (_, rest) = words.last()?.strip_prefix(KUBELET)?.rsplit_once(NODE_NAME)?;
+    Some(unquoted(rest.split(" -").next()?.trim())).filter(|name| !name.is_empty())
 }
 
 /// The words of `k0s install controller`. `config_path` is the generated configuration, if there is one. `token_path`
@@ -68,7 +81,7 @@ fn node_words(args: &NodeArgs<'_>, given: &[String], node: bool) -> Vec<String> 
     let mut kubelet: Vec<String> = machine
         .filter(|_| !args.use_system_hostname)
         .iter()
-        .map(|name| format!("--hostname-override={name}"))
+        .map(|name| format!("{NODE_NAME}{name}"))
         .collect();
     let mut given = given.iter();
     while let Some(word) = given.next() {
@@ -143,20 +156,32 @@ mod tests {
     }
 
     #[test]
-    fn workers_are_installed_with_the_commands_of_the_go_implementation() {
+    fn workers_are_installed_as_by_the_go_implementation_and_autopilot_gets_the_name_of_their_node() {
         let start = words(&["/usr/local/bin/k0s", "install", "worker", "--token-file", "/etc/k0s.token"]);
         let with = |more: &[&str]| [start.clone(), words(more)].concat();
         let label = "--labels=k0smotron.io/machine-name=m1";
         let given = ["--debug", "--kubelet-extra-args=\"--v=2\""];
-        let expected = with(&[label, "--debug", "--kubelet-extra-args=--hostname-override=m1 --v=2"]);
+        let name = "AUTOPILOT_HOSTNAME=m1";
+        let expected =
+            with(&["--env", name, label, "--debug", "--kubelet-extra-args=--hostname-override=m1 --v=2"]);
         assert_eq!(worker(false, &given), expected);
         assert_eq!(worker(false, &["--debug", "--kubelet-extra-args", "--v=2"]), expected);
         assert_eq!(worker(true, &given), with(&[label, "--debug", "--kubelet-extra-args=--v=2"]));
         assert_eq!(worker(true, &[]), with(&[label]));
         assert_eq!(
             worker(false, &["--taints=a=b c:NoSchedule"]),
-            with(&[label, "--taints=a=b c:NoSchedule", "--kubelet-extra-args=--hostname-override=m1"])
+            with(&[
+                "--env",
+                name,
+                label,
+                "--taints=a=b c:NoSchedule",
+                "--kubelet-extra-args=--hostname-override=m1"
+            ])
         );
+        for use_system_hostname in [false, true] {
+            let given = ["--kubelet-extra-args=--hostname-override={{ v1.local_hostname }} --v=2"];
+            assert_eq!(worker(use_system_hostname, &given)[6], "AUTOPILOT_HOSTNAME={{ v1.local_hostname }}");
+        }
     }
 
     #[test]

@@ -32,7 +32,7 @@ pub enum Print {
     Crds,
     /// Prints the components file of a bundle.
     Bundle {
-        /// bootstrap, control-plane, infrastructure or standalone
+        /// bootstrap, control-plane, infrastructure, standalone or runtime-extension
         name: String,
         /// The image of the manager.
         #[arg(long, default_value = crate::bundle::PLACEHOLDER_IMAGE)]
@@ -264,7 +264,7 @@ impl Flags {
 const DIAGNOSTICS_ADDRESS: &str = ":8443";
 
 /// Parses `:8081`, `1.2.3.4:8081` or `[::1]:8081`. Without a host the server listens on all addresses.
-fn address(text: &str) -> anyhow::Result<SocketAddr> {
+pub(crate) fn address(text: &str) -> anyhow::Result<SocketAddr> {
     if let Some(port) = text.strip_prefix(':') {
         let port = port.parse().with_context(|| format!("port {port:?} must be a number from 0 to 65535"))?;
         return Ok(SocketAddr::from((Ipv4Addr::UNSPECIFIED, port)));

@@ -5,12 +5,18 @@ use std::collections::BTreeMap;
 /// A feature gate. All are disabled by default.
 struct Gate {
     name: &'static str,
-    /// Whether the feature exists in this release.
-    works: bool,
+    /// Why it has no effect in this release.
+    idle: &'static str,
 }
 
-const GATES: [Gate; 2] =
-    [Gate { name: "CloudInitVars", works: false }, Gate { name: "InPlaceUpdates", works: false }];
+const GATES: [Gate; 2] = [
+    Gate { name: "CloudInitVars", idle: "it is not supported yet" },
+    Gate {
+        name: "InPlaceUpdates",
+        idle: "a K0sControlPlane is updated in place without it, and workers are as soon as the runtime extension is \
+               installed",
+    },
+];
 
 /// Whether each gate is enabled, and a warning. If the text is invalid, all gates keep their defaults. A gate without
 /// effect stays disabled.
@@ -46,13 +52,10 @@ pub fn parse(text: &str) -> (BTreeMap<&'static str, bool>, Option<String>) {
             }
         };
     }
-    let idle: Vec<&str> =
-        GATES.iter().filter(|gate| !gate.works && gates[gate.name]).map(|gate| gate.name).collect();
-    for name in &idle {
-        gates.insert(name, false);
-    }
-    let warning = format!("these feature gates are not supported yet and stay disabled: {}", idle.join(", "));
-    (gates, (!idle.is_empty()).then_some(warning))
+    let enabled = GATES.iter().filter(|gate| gates[gate.name]);
+    let idle: Vec<_> =
+        enabled.map(|gate| format!("feature gate {} stays disabled: {}", gate.name, gate.idle)).collect();
+    (defaults, (!idle.is_empty()).then(|| idle.join("; ")))
 }
 
 /// The text without surrounding white space and without surrounding quotes, which stand for an empty value in bundles
@@ -87,6 +90,10 @@ mod tests {
         let (gates, warning) = parse(" InPlaceUpdates = t ,CloudInitVars=1");
         assert!(!gates["InPlaceUpdates"] && !gates["CloudInitVars"]);
         let warning = warning.unwrap();
-        assert!(warning.ends_with("stay disabled: CloudInitVars, InPlaceUpdates"), "{warning}");
+        assert!(warning.contains("CloudInitVars stays disabled: it is not supported yet"), "{warning}");
+        assert!(
+            warning.contains("InPlaceUpdates stays disabled: a K0sControlPlane is updated in place"),
+            "{warning}"
+        );
     }
 }

@@ -9,6 +9,7 @@ mod about;
 pub mod bundle;
 mod core_api;
 pub mod diagnostics;
+pub mod extension;
 pub mod flags;
 mod gates;
 mod log;

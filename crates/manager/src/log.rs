@@ -7,7 +7,7 @@ use tracing_subscriber::layer::SubscriberExt;
 use tracing_subscriber::util::SubscriberInitExt;
 use tracing_subscriber::{EnvFilter, Registry, fmt, reload};
 
-use crate::flags::{Flags, LogFormat};
+use crate::flags::LogFormat;
 
 /// The log level of the running process. All clones share it.
 #[derive(Clone, Debug)]
@@ -52,12 +52,11 @@ fn filter(text: &str) -> anyhow::Result<EnvFilter> {
 }
 
 /// Starts logging.
-pub fn start(flags: &Flags) -> anyhow::Result<Level> {
-    let text = flags.log_filter();
+pub fn start(text: String, format: LogFormat) -> anyhow::Result<Level> {
     let (filter, handle) = reload::Layer::new(filter(&text).context("--log-level")?);
     let registry = tracing_subscriber::registry().with(filter);
     let layer = fmt::layer().with_writer(std::io::stderr);
-    match flags.log_format() {
+    match format {
         LogFormat::Json => registry
             .with(layer.json().flatten_event(true).with_current_span(true).with_span_list(false))
             .try_init(),

@@ -1,30 +1,35 @@
-//! The program `manager`, which contains all controllers.
+//! The program `manager`, which contains all controllers and, under a second name, the runtime extension.
 
+use std::path::Path;
 use std::process::ExitCode;
 
 use clap::Parser;
-use manager::bundle::{self, Bundle};
 use manager::flags::{CommandLine, Print};
+use manager::{bundle, extension};
 
 fn main() -> ExitCode {
-    let line = CommandLine::parse();
-    let result = match &line.print {
-        Some(Print::Version) => {
-            print(&format!("{}\n", env!("CARGO_PKG_VERSION")));
-            Ok(())
-        }
-        Some(Print::Crds) => bundle::crds().map(|text| print(&text)),
-        Some(Print::Bundle { name, image }) => {
-            Bundle::parse(name).and_then(|bundle| bundle::yaml(bundle, image)).map(|text| print(&text))
-        }
-        None => manager::run(&line.flags),
-    };
+    let is_extension =
+        std::env::args_os().next().is_some_and(|name| Path::new(&name).ends_with(extension::PROGRAM));
+    let result = if is_extension { extension::run(&extension::Flags::parse()) } else { as_manager() };
     match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             eprintln!("manager: {error:#}");
             ExitCode::FAILURE
         }
+    }
+}
+
+fn as_manager() -> anyhow::Result<()> {
+    let line = CommandLine::parse();
+    match &line.print {
+        Some(Print::Version) => {
+            print(&format!("{}\n", env!("CARGO_PKG_VERSION")));
+            Ok(())
+        }
+        Some(Print::Crds) => bundle::crds().map(|text| print(&text)),
+        Some(Print::Bundle { name, image }) => bundle::named(name, image).map(|text| print(&text)),
+        None => manager::run(&line.flags),
     }
 }
 

@@ -1,5 +1,6 @@
 //! Runs the manager: client, health, webhooks, lease, controllers, and an orderly end.
 
+use std::path::Path;
 use std::process;
 use std::time::Duration;
 
@@ -28,14 +29,19 @@ const EXTRA_TIME: Duration = Duration::from_secs(1);
 
 /// Runs until a signal arrives or the Lease is lost.
 pub fn run(flags: &Flags) -> anyhow::Result<()> {
-    let level = log::start(flags)?;
+    let level = log::start(flags.log_filter(), flags.log_format())?;
+    block_on(serve(flags, level))
+}
+
+/// Prepares the process, and does its work.
+pub(crate) fn block_on(work: impl Future<Output = anyhow::Result<()>>) -> anyhow::Result<()> {
     allow_many_connections();
     rustls::crypto::aws_lc_rs::default_provider()
         .install_default()
         .map_err(|_| anyhow::anyhow!("a TLS provider was installed already"))?;
     let runtime =
         tokio::runtime::Builder::new_multi_thread().worker_threads(WORKER_THREADS).enable_all().build()?;
-    let result = runtime.block_on(serve(flags, level));
+    let result = runtime.block_on(work);
     // The remaining tasks answer probes and serve metrics, so there is no need to wait for them.
     runtime.shutdown_background();
     result
@@ -61,7 +67,7 @@ async fn serve(flags: &Flags, level: Level) -> anyhow::Result<()> {
     let metrics = Metrics::new();
     let core_present = about::register(&metrics, &gates);
     let fence = Fence::default();
-    let config = config(flags).await?;
+    let config = config(flags.kubeconfig.as_deref()).await?;
     let client = reconcile::client(config.clone(), &metrics, &fence)?;
     let namespaces = flags.namespaces();
     let scope = Scope { namespaces: namespaces.clone(), watch_filter: flags.filter() };
@@ -125,7 +131,7 @@ fn start_webhooks(
     };
     // Every replica keeps the certificate, whether it leads or not.
     let client = reconcile::client(config, metrics, &Fence::default())?;
-    webhook::start(client, metrics, options).map(Some)
+    webhook::start(client, metrics, options, None).map(Some)
 }
 
 /// Starts the controllers of the mode; those that need Cluster API start when it is installed. Returns when all
@@ -237,12 +243,12 @@ fn start_with_core(context: &Context, flags: &Flags, workloads: &WorkloadCluster
 
 /// Whether the manager runs in a pod, where this variable is always set. Only there can the Services of the
 /// management cluster be reached by name.
-fn in_a_pod() -> bool {
+pub(crate) fn in_a_pod() -> bool {
     std::env::var_os("KUBERNETES_SERVICE_HOST").is_some()
 }
 
-async fn config(flags: &Flags) -> anyhow::Result<Config> {
-    let Some(path) = &flags.kubeconfig else {
+pub(crate) async fn config(kubeconfig: Option<&Path>) -> anyhow::Result<Config> {
+    let Some(path) = kubeconfig else {
         return Config::infer()
             .await
             .context("--kubeconfig is not set, and the manager does not run in a pod");
@@ -276,13 +282,13 @@ fn identity() -> String {
     format!("{name}_{:08x}", reconcile::clock::seed())
 }
 
-fn own_namespace() -> Option<String> {
+pub(crate) fn own_namespace() -> Option<String> {
     const MOUNTED: &str = "/var/run/secrets/kubernetes.io/serviceaccount/namespace";
     std::env::var("POD_NAMESPACE").ok().or_else(|| std::fs::read_to_string(MOUNTED).ok())
 }
 
 /// Handles signals from now on, so that one that arrives during startup ends the process in an orderly way too.
-fn stop_on_signal(stop: CancellationToken) -> anyhow::Result<()> {
+pub(crate) fn stop_on_signal(stop: CancellationToken) -> anyhow::Result<()> {
     let mut terminate = signal(SignalKind::terminate()).context("cannot listen for SIGTERM")?;
     let mut interrupt = signal(SignalKind::interrupt()).context("cannot listen for SIGINT")?;
     tokio::spawn(async move {

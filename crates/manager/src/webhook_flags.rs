@@ -9,7 +9,7 @@ use clap::Args;
 use webhook::tls::TlsOptions;
 use webhook::{Options, OwnCertificate, Service, Source};
 
-use crate::bundle::{CERTIFICATE_DIR, WebhookNames};
+use crate::bundle::{CERTIFICATE_DIR, WebhookNames, extension};
 use crate::flags::go_duration;
 use crate::mode::Mode;
 
@@ -43,17 +43,27 @@ impl WebhookFlags {
     /// `None` if there is no server. Outside of a pod, which has no `namespace`, no Service could lead to it.
     pub fn options(&self, mode: Mode, namespace: Option<String>, tls: TlsOptions) -> Option<Options> {
         let names = WebhookNames::of(mode);
-        let service = Service { namespace: namespace?, name: self.service.clone().unwrap_or(names.service) };
-        let source = if self.certs == "files" {
-            Source::Files(self.cert_dir.clone())
-        } else {
-            Source::Own(OwnCertificate {
-                secret: names.secret,
-                crds: mode.kinds().map(api::kinds::Kind::crd_name).collect(),
-                configuration: names.validating,
-                lifetime: self.cert_lifetime,
-            })
+        let own = OwnCertificate {
+            secret: names.secret,
+            crds: mode.kinds().map(api::kinds::Kind::crd_name).collect(),
+            configuration: Some(names.validating),
+            lifetime: self.cert_lifetime,
         };
+        self.with(Service { namespace: namespace?, name: names.service }, own, tls)
+    }
+
+    /// The same for the runtime extension.
+    pub fn of_extension(&self, namespace: Option<String>, tls: TlsOptions) -> Option<Options> {
+        let secret = extension::SECRET.to_owned();
+        let own =
+            OwnCertificate { secret, crds: Vec::new(), configuration: None, lifetime: self.cert_lifetime };
+        self.with(Service { namespace: namespace?, name: extension::SERVICE.to_owned() }, own, tls)
+    }
+
+    fn with(&self, usual: Service, own: OwnCertificate, tls: TlsOptions) -> Option<Options> {
+        let service = Service { name: self.service.clone().unwrap_or(usual.name), ..usual };
+        let source =
+            if self.certs == "files" { Source::Files(self.cert_dir.clone()) } else { Source::Own(own) };
         (self.port != 0).then(|| Options { address: (self.host, self.port).into(), tls, service, source })
     }
 }

@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use manager::bundle::{self, Bundle, PLACEHOLDER_IMAGE};
+use manager::bundle::{self, Bundle, PLACEHOLDER_IMAGE, extension};
 use serde_json::Value;
 
 fn objects(bundle: Bundle) -> Vec<Value> {
@@ -13,8 +13,9 @@ fn objects(bundle: Bundle) -> Vec<Value> {
 #[test]
 fn the_committed_bundles_are_up_to_date() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../clusterctl");
-    for bundle in Bundle::ALL {
-        let (path, wanted) = (folder.join(bundle.file()), bundle::yaml(bundle, PLACEHOLDER_IMAGE).unwrap());
+    let of_managers = Bundle::ALL.map(|bundle| (bundle.mode(), bundle.file()));
+    for (name, file) in of_managers.into_iter().chain([(extension::NAME, extension::FILE)]) {
+        let (path, wanted) = (folder.join(file), bundle::named(name, PLACEHOLDER_IMAGE).unwrap());
         if std::env::var_os("UPDATE_BUNDLES").is_some() {
             std::fs::write(&path, &wanted).unwrap();
         }
@@ -135,6 +136,11 @@ fn the_image_of_the_dockerfile_matches_the_pod() {
     }
     let copied = |word: &str| dockerfile.lines().any(|line| line.starts_with("COPY") && line.ends_with(word));
     assert!(copied(entrypoint[0].as_str().unwrap()), "the entrypoint is in the image");
+    let of_extension = extension::objects(PLACEHOLDER_IMAGE);
+    let pod = &of_extension.iter().find(|o| o["kind"] == "Deployment").unwrap()["spec"]["template"]["spec"];
+    let second_name =
+        format!("ln -s manager /links{}\n", pod["containers"][0]["command"][0].as_str().unwrap());
+    assert!(dockerfile.contains(&second_name) && copied("/links/ /"), "the second name is in the image");
     // The image is built with the toolchain of the repository.
     let toolchain = std::fs::read_to_string(root.join("rust-toolchain.toml")).unwrap();
     assert!(toolchain.contains(&format!("\"{}\"", line("ENV RUSTUP_TOOLCHAIN="))));

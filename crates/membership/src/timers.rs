@@ -29,5 +29,6 @@ pub fn deadlines(facts: &Facts) -> Vec<Timestamp> {
     all.extend(
         facts.own_plan().into_iter().flat_map(|plan| [update::stalls_at(plan), update::next_attempt(plan)]),
     );
+    all.push(facts.plan_for_workers().and_then(k0s::PlanFact::gives_way_at));
     all.into_iter().flatten().collect()
 }

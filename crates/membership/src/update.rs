@@ -1,15 +1,12 @@
 //! How the version is changed in place, by a Plan of autopilot (I-17). A Plan of somebody else is never touched.
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use k0s::{PlanFact, UPDATE_TIMEOUT};
 
 use crate::controller::{Controller, Role};
 use crate::facts::Facts;
 use crate::quorum::Members;
 use crate::step::{Cause, Step};
-
-/// The time from one attempt to the next. The first one is doubled after each failure, up to the second.
-const RETRY: (SignedDuration, SignedDuration) = (SignedDuration::from_mins(5), SignedDuration::from_hours(1));
 
 impl Facts {
     /// Whether the Machine of this name needs an update in place.
@@ -20,6 +17,16 @@ impl Facts {
     /// The Plan, if we have made it.
     pub fn own_plan(&self) -> Option<&PlanFact> {
         self.workload.as_ref()?.plan.as_ref().filter(|plan| plan.id.starts_with(&self.plan_prefix))
+    }
+
+    /// The Plan, if the runtime extension has made it.
+    pub(crate) fn plan_for_workers(&self) -> Option<&PlanFact> {
+        self.workload.as_ref()?.plan.as_ref().filter(|plan| plan.is_for_workers())
+    }
+
+    /// The Plan, if a new one of ours may take its place (I-18).
+    pub fn replaceable_plan(&self) -> Option<&PlanFact> {
+        self.own_plan().or_else(|| self.plan_for_workers().filter(|plan| plan.gives_way(self.now)))
     }
 }
 
@@ -35,7 +42,7 @@ pub fn record(facts: &Facts) -> Option<Step> {
 /// The next step; `None` if no controller is behind:
 ///
 /// 1. Rollouts are paused or refused, or a controller does not work: wait.
-/// 2. There is a Plan of somebody else: wait.
+/// 2. There is a Plan of somebody else, or one for workers that does not give way yet: wait.
 /// 3. Our Plan for the same update has not done its work: wait before the next attempt.
 /// 4. Create a Plan. It names all controllers, because autopilot checks the health of only those that it names.
 pub fn next(members: &Members) -> Option<Step> {
@@ -60,7 +67,7 @@ fn start(members: &Members) -> Result<Step, Cause> {
         return Err(Cause::NoControlNode(one.name()));
     }
     match facts.own_plan() {
-        None if members.shown.plan.is_some() => Err(Cause::ForeignPlan),
+        None if members.shown.plan.is_some() && facts.replaceable_plan().is_none() => Err(Cause::ForeignPlan),
         Some(plan) if facts.update.as_ref() == Some(&plan.digest) => repeat(members, plan),
         _ => Ok(Step::StartUpdate(0)),
     }
@@ -143,6 +150,5 @@ pub fn stalls_at(plan: &PlanFact) -> Option<Timestamp> {
 
 /// When a Plan of ours is followed by another one for the same update.
 pub fn next_attempt(plan: &PlanFact) -> Option<Timestamp> {
-    let pause = RETRY.0.checked_mul(1 << plan.attempt.min(4))?.min(RETRY.1);
-    stalls_at(plan).unwrap_or(plan.started).checked_add(pause).ok()
+    stalls_at(plan).unwrap_or(plan.started).checked_add(plan.pause()).ok()
 }

@@ -1,7 +1,9 @@
 //! The webhook server: conversion between the versions of our kinds, admission, and the certificate with which it serves.
+//! The runtime extension uses the same server for its own [`Hooks`].
 //!
-//! Promises: each answer follows from its request alone, and waits for no controller. Every process answers, whether it
-//! leads or not. No request fails because the certificate is renewed (P-17) or because the process ends (P-32).
+//! Promises: each conversion and admission follows from its request alone, and waits for no controller. Every process
+//! answers, whether it leads or not. No request fails because the certificate is renewed (P-17) or because the process
+//! ends (P-32).
 //!
 //! Does not know how any kind is reconciled, nor what the objects of an installation are called.
 
@@ -21,6 +23,7 @@ use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use tokio::sync::watch;
 
 pub use convert::review as convert;
@@ -65,17 +68,27 @@ pub struct Options {
     pub source: Source,
 }
 
+/// What a server answers in place of conversion and admission.
+pub trait Hooks: Send + Sync {
+    /// Whether there is a hook at this path.
+    fn serves(&self, path: &str) -> bool;
+
+    /// The answer in JSON; an error if the body is not a request for this hook.
+    fn answer<'a>(&'a self, path: &'a str, body: &'a [u8]) -> BoxFuture<'a, serde_json::Result<String>>;
+}
+
 /// Starts the server. The receiver becomes true when the API server can call it. `client` must be able to write while
 /// another process leads.
 pub fn start(
     client: kube::Client,
     registry: &reconcile::Metrics,
     options: Options,
+    hooks: Option<Arc<dyn Hooks>>,
 ) -> anyhow::Result<(Server, watch::Receiver<bool>)> {
     let metrics = metrics::Metrics::register(registry);
     let (ready, becomes_ready) = watch::channel(false);
     let certificate = Arc::new(certificate::Served::new(ready, metrics.expiry.clone()));
-    let server = Server::start(options.address, options.tls.config(certificate.clone())?, metrics)?;
+    let server = Server::start(options.address, options.tls.config(certificate.clone())?, metrics, hooks)?;
     match options.source {
         Source::Own(own) => tokio::spawn(trust::keep(client, options.service, own, certificate)),
         Source::Files(directory) => tokio::spawn(files::follow(directory, options.service, certificate)),

@@ -25,7 +25,7 @@ use crate::body::{self, Counted, Refusal};
 use crate::metrics::Metrics;
 use crate::peers::Peer;
 use crate::tls::TlsListener;
-use crate::{admit, convert};
+use crate::{Hooks, admit, convert};
 
 /// A Service sends new connections to a pod for a second or two after that has got its signal.
 const AFTER_SIGNAL: Duration = Duration::from_secs(5);
@@ -47,6 +47,7 @@ impl Server {
         address: SocketAddr,
         tls: Arc<ServerConfig>,
         metrics: Metrics,
+        hooks: Option<Arc<dyn Hooks>>,
     ) -> anyhow::Result<Self> {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
         let listener = {
@@ -54,7 +55,7 @@ impl Server {
             TlsListener::new(reconcile::listen(address).context("--webhook-port")?, tls)
         };
         let draining = CancellationToken::new();
-        let handler = Arc::new(Handler { metrics, draining: draining.clone() });
+        let handler = Arc::new(Handler { metrics, draining: draining.clone(), hooks });
         std::thread::Builder::new()
             .name("webhook".to_owned())
             .spawn(move || runtime.block_on(serve(listener, handler)))?;
@@ -88,12 +89,17 @@ async fn serve(mut listener: TlsListener, handler: Arc<Handler>) {
 struct Handler {
     metrics: Metrics,
     draining: CancellationToken,
+    hooks: Option<Arc<dyn Hooks>>,
 }
 
 impl Handler {
     async fn respond(&self, request: Request<Incoming>, peer: &Peer) -> Response<Full<Bytes>> {
         let (began, path) = (clock::instant(), request.uri().path().to_owned());
-        let (status, type_, body) = match answer(&path, request.into_body(), peer).await {
+        let answered = match &self.hooks {
+            Some(hooks) => call(&**hooks, &path, request.into_body(), peer).await,
+            None => answer(&path, request.into_body(), peer).await,
+        };
+        let (status, type_, body) = match answered {
             Ok(answer) => (StatusCode::OK, "application/json", Bytes::from_owner(answer)),
             Err((status, text)) => (status, "text/plain; charset=utf-8", text.into()),
         };
@@ -116,9 +122,7 @@ async fn answer(path: &str, body: Incoming, peer: &Peer) -> Result<Counted, Refu
         let read = body::read(body, peer).await?;
         (convert::review(&read.bytes), read)
     } else {
-        let entry = ENTRIES.into_iter().find(|entry| entry.path() == path);
-        let entry =
-            entry.ok_or_else(|| (StatusCode::NOT_FOUND, "there is no webhook at this path".to_owned()))?;
+        let entry = ENTRIES.into_iter().find(|entry| entry.path() == path).ok_or_else(not_found)?;
         let read = body::read(body, peer).await?;
         // Validation takes much longer, and the API server goes on without it if it has to.
         // A request waits here, where it ends with its connection, and not in the queue of the thread.
@@ -130,8 +134,23 @@ async fn answer(path: &str, body: Incoming, peer: &Peer) -> Result<Counted, Refu
         .await;
         reviewed.map_err(|error| (StatusCode::INTERNAL_SERVER_ERROR, error.to_string()))?
     };
-    // The message of serde may quote a value of any length.
-    let no_review =
-        |error: serde_json::Error| format!("the body is not a review: {:.200}", error.to_string());
-    read.replace(answer.map_err(|error| (StatusCode::BAD_REQUEST, no_review(error)))?, peer)
+    read.replace(answer.map_err(|error| not_a("review", &error))?, peer)
+}
+
+async fn call(hooks: &dyn Hooks, path: &str, body: Incoming, peer: &Peer) -> Result<Counted, Refusal> {
+    if !hooks.serves(path) {
+        return Err(not_found());
+    }
+    let read = body::read(body, peer).await?;
+    let answer = hooks.answer(path, &read.bytes).await;
+    read.replace(answer.map_err(|error| not_a("request for this hook", &error))?, peer)
+}
+
+fn not_found() -> Refusal {
+    (StatusCode::NOT_FOUND, "there is no webhook at this path".to_owned())
+}
+
+/// The message of serde may quote a value of any length.
+fn not_a(what: &str, error: &serde_json::Error) -> Refusal {
+    (StatusCode::BAD_REQUEST, format!("the body is not a {what}: {:.200}", error.to_string()))
 }

@@ -30,6 +30,7 @@ mod worker_config;
 
 pub use cluster::{Applied, WorkloadCluster};
 pub use clusters::WorkloadClusters;
+pub use controllers::MOST_TARGETS;
 pub use join_api::first_join_api;
 pub use kubeconfig::KubeconfigError;
 pub use nodes::{NodeAddress, NodeFact, Nodes};

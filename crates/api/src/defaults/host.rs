@@ -50,7 +50,7 @@ macro_rules! host_spec {
                     post_k0s_commands: &self.post_k0s_commands,
                     pre_installed_k0s: self.pre_installed_k0s == Some(true),
                     download_url: self.download_url.as_deref(),
-                    checksums: self.checksums(),
+                    checksums: &self.download_sha256,
                     secret_metadata: self.secret_metadata.as_ref(),
                     fail_on_command_error: self.fail_on_command_error,
                     working_dir: self.working_dir.as_deref(),
@@ -143,19 +143,7 @@ impl IgnitionVariant {
     }
 }
 
-impl K0sWorkerConfigSpec {
-    #[allow(clippy::unused_self, reason = "the same signature as for controllers")]
-    fn checksums(&self) -> &k0s::Checksums {
-        static NONE: k0s::Checksums = k0s::Checksums::new();
-        &NONE
-    }
-}
-
 impl K0sConfigSpec {
-    fn checksums(&self) -> &k0s::Checksums {
-        &self.download_sha256
-    }
-
     /// The field `k0s` with `apiVersion` and `kind`; an empty configuration if it is not set.
     pub fn cluster_config(&self) -> Result<k0s::ClusterConfig, k0s::ConfigError> {
         k0s::ClusterConfig::from_user(self.k0s.as_ref().map(|config| config.0.clone().into()).as_ref())

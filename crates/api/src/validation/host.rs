@@ -22,6 +22,7 @@ impl Validate for K0sWorkerConfigSpec {
             .into_iter()
             .chain(host("spec", self.host()))
             .chain(repeated_paths("spec", &self.files))
+            .chain(checksums("spec", self.host()))
             .collect()
     }
 

@@ -268,12 +268,16 @@ fn install_of(parts: &Parts<'_>) -> String {
 
 #[test]
 fn install_commands_are_written_as_the_go_implementation_writes_them() {
-    let start =
-        "/usr/local/bin/k0s install worker --token-file /etc/k0s.token --labels=k0smotron.io/machine-name=m1";
+    let (first, label) = (
+        "/usr/local/bin/k0s install worker --token-file /etc/k0s.token",
+        "--labels=k0smotron.io/machine-name=m1",
+    );
+    let (start, renamed) =
+        (format!("{first} {label}"), format!("{first} --env AUTOPILOT_HOSTNAME=m1 {label}"));
     let with_args = json!({"args": ["--debug", "--kubelet-extra-args=\"--v=2\""]});
     assert_eq!(
         install(with_args.clone()),
-        format!("{start} --debug --kubelet-extra-args=\"--hostname-override=m1 --v=2\"")
+        format!("{renamed} --debug --kubelet-extra-args=\"--hostname-override=m1 --v=2\"")
     );
     let mut with_system_hostname = with_args;
     with_system_hostname["useSystemHostname"] = json!(true);
@@ -281,7 +285,7 @@ fn install_commands_are_written_as_the_go_implementation_writes_them() {
     assert_eq!(install(json!({"useSystemHostname": true})), start);
     assert_eq!(
         install(json!({"args": ["--taints=a=b c:NoSchedule"]})),
-        format!("{start} '--taints=a=b c:NoSchedule' --kubelet-extra-args=\"--hostname-override=m1\"")
+        format!("{renamed} '--taints=a=b c:NoSchedule' --kubelet-extra-args=\"--hostname-override=m1\"")
     );
 }
 

@@ -1,27 +1,51 @@
-//! The Deployment of the manager. Its pods run as non-root, with a read-only root file system and without
-//! capabilities, as the Pod Security level `restricted` demands (P-24).
+//! The Deployments of the managers and the runtime extension. Their pods run as non-root, with a read-only root file
+//! system and without capabilities, as the Pod Security level `restricted` demands (P-24).
 
 use serde_json::{Value, json};
 
 use super::objects::selector;
 use super::{Bundle, CERTIFICATE_DIR, NAMESPACE};
 
-pub(super) fn deployment(bundle: Bundle, image: &str) -> Value {
-    let name = format!("k0smotron-controller-manager{}", bundle.suffix());
-    let of_cert_manager = format!("k0smotron-webhook-server-cert{}", bundle.suffix());
+/// That in which the Deployments differ.
+pub(super) struct Program {
+    /// The name of the Deployment and its ServiceAccount.
+    pub name: String,
+    pub selector: Value,
+    /// The name of the container, and of the program in the image.
+    pub command: &'static str,
+    pub args: Vec<String>,
+    pub ports: &'static [(&'static str, u16)],
+    /// The Secret that is mounted for `--webhook-certs=files`.
+    pub of_cert_manager: String,
+}
+
+pub(super) fn of_manager(bundle: Bundle, image: &str) -> Value {
+    let program = Program {
+        name: format!("k0smotron-controller-manager{}", bundle.suffix()),
+        selector: selector(bundle),
+        command: "manager",
+        args: args(bundle),
+        ports: &[("webhook-server", 9443), ("metrics", 8080), ("health", 8081)],
+        of_cert_manager: format!("k0smotron-webhook-server-cert{}", bundle.suffix()),
+    };
+    deployment(&program, image)
+}
+
+pub(super) fn deployment(program: &Program, image: &str) -> Value {
+    let Program { name, selector, command, of_cert_manager, .. } = program;
     json!({
         "apiVersion": "apps/v1",
         "kind": "Deployment",
-        "metadata": { "name": name, "namespace": NAMESPACE, "labels": selector(bundle) },
+        "metadata": { "name": name, "namespace": NAMESPACE, "labels": selector },
         "spec": {
             "replicas": 1,
             "minReadySeconds": 5,
-            "selector": { "matchLabels": selector(bundle) },
+            "selector": { "matchLabels": selector },
             "strategy": { "type": "RollingUpdate", "rollingUpdate": { "maxUnavailable": 0, "maxSurge": 1 } },
             "template": {
                 "metadata": {
-                    "labels": selector(bundle),
-                    "annotations": { "kubectl.kubernetes.io/default-container": "manager" },
+                    "labels": selector,
+                    "annotations": { "kubectl.kubernetes.io/default-container": command },
                 },
                 "spec": {
                     "serviceAccountName": name,
@@ -29,7 +53,7 @@ pub(super) fn deployment(bundle: Bundle, image: &str) -> Value {
                     "nodeSelector": { "kubernetes.io/os": "linux" },
                     "tolerations": [{ "key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule" }],
                     "securityContext": { "runAsNonRoot": true, "seccompProfile": { "type": "RuntimeDefault" } },
-                    "containers": [container(bundle, image)],
+                    "containers": [container(program, image)],
                     "volumes": [
                         { "name": "tmp", "emptyDir": { "sizeLimit": "64Mi" } },
                         { "name": "cert", "secret": { "secretName": of_cert_manager, "optional": true } },
@@ -40,22 +64,20 @@ pub(super) fn deployment(bundle: Bundle, image: &str) -> Value {
     })
 }
 
-fn container(bundle: Bundle, image: &str) -> Value {
+fn container(program: &Program, image: &str) -> Value {
+    let port =
+        |(name, number): &(&str, u16)| json!({ "name": name, "containerPort": number, "protocol": "TCP" });
     json!({
-        "name": "manager",
+        "name": program.command,
         "image": image,
         "imagePullPolicy": "IfNotPresent",
-        "command": ["/manager"],
-        "args": args(bundle),
+        "command": [format!("/{}", program.command)],
+        "args": program.args,
         "env": [
             { "name": "POD_NAMESPACE", "valueFrom": { "fieldRef": { "fieldPath": "metadata.namespace" } } },
             { "name": "POD_NAME", "valueFrom": { "fieldRef": { "fieldPath": "metadata.name" } } },
         ],
-        "ports": [
-            { "name": "webhook-server", "containerPort": 9443, "protocol": "TCP" },
-            { "name": "metrics", "containerPort": 8080, "protocol": "TCP" },
-            { "name": "health", "containerPort": 8081, "protocol": "TCP" },
-        ],
+        "ports": program.ports.iter().map(port).collect::<Vec<_>>(),
         "livenessProbe": {
             "httpGet": { "path": "/healthz", "port": 8081 }, "initialDelaySeconds": 15, "periodSeconds": 20,
         },

@@ -4,6 +4,7 @@
 //! bundles changes the existing Deployment and does not create a second one.
 
 mod deployment;
+pub mod extension;
 mod objects;
 mod roles;
 mod webhooks;
@@ -39,14 +40,6 @@ pub enum Bundle {
 impl Bundle {
     /// All bundles.
     pub const ALL: [Self; 4] = [Self::Bootstrap, Self::ControlPlane, Self::Infrastructure, Self::Standalone];
-
-    /// Finds a bundle by its name on the command line.
-    pub fn parse(name: &str) -> anyhow::Result<Self> {
-        match Self::ALL.into_iter().find(|bundle| bundle.mode() == name) {
-            Some(bundle) => Ok(bundle),
-            None => bail!("unknown bundle {name:?}; use one of {}", Self::ALL.map(Self::mode).join(", ")),
-        }
-    }
 
     /// The value of `--enable-controller`.
     pub fn mode(self) -> &'static str {
@@ -92,18 +85,34 @@ pub fn crds() -> anyhow::Result<String> {
     Ok(documents.concat())
 }
 
+/// The YAML documents of the bundle with this name on the command line.
+pub fn named(name: &str, image: &str) -> anyhow::Result<String> {
+    match Bundle::ALL.into_iter().find(|bundle| bundle.mode() == name) {
+        Some(bundle) => yaml(bundle, image),
+        None if name == extension::NAME => documents(&extension::objects(image)),
+        None => {
+            let others = Bundle::ALL.map(Bundle::mode).join(", ");
+            bail!("unknown bundle {name:?}; use one of {others}, {}", extension::NAME)
+        }
+    }
+}
+
 /// The YAML documents of a bundle.
 pub fn yaml(bundle: Bundle, image: &str) -> anyhow::Result<String> {
+    documents(&objects(bundle, image)?)
+}
+
+fn documents(objects: &[Value]) -> anyhow::Result<String> {
     let mut documents = Vec::new();
-    for object in objects(bundle, image)? {
-        documents.push(serde_saphyr::to_string(&object).context("cannot write a component as YAML")?);
+    for object in objects {
+        documents.push(serde_saphyr::to_string(object).context("cannot write a component as YAML")?);
     }
     Ok(documents.join("---\n"))
 }
 
 /// The objects of a bundle, in the order in which they are applied.
 pub fn objects(bundle: Bundle, image: &str) -> anyhow::Result<Vec<Value>> {
-    let mut all = vec![objects::namespace(bundle)];
+    let mut all = vec![objects::namespace()];
     for kind in bundle.runs().kinds() {
         let mut crd = serde_json::to_value(crd::crd(kind)?).context("cannot serialise a CRD")?;
         webhooks::convert_by_own_service(&mut crd, bundle);
@@ -111,10 +120,10 @@ pub fn objects(bundle: Bundle, image: &str) -> anyhow::Result<Vec<Value>> {
     }
     all.extend(roles::objects(bundle));
     all.extend(objects::rest(bundle));
-    all.push(deployment::deployment(bundle, image));
+    all.push(deployment::of_manager(bundle, image));
     all.extend(webhooks::objects(bundle));
     for object in &mut all {
-        objects::label(object, bundle);
+        objects::label(object, "manager", bundle.is_provider());
     }
     Ok(all)
 }

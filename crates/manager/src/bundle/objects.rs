@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::{Bundle, NAMESPACE, PROVIDER_LABEL};
 
 /// The Namespace. Every bundle contains it, because any of them may be applied first.
-pub(super) fn namespace(_: Bundle) -> Value {
+pub(super) fn namespace() -> Value {
     json!({
         "apiVersion": "v1",
         "kind": "Namespace",
@@ -58,8 +58,8 @@ pub(super) fn selector(bundle: Bundle) -> Value {
 }
 
 /// Adds the labels that all objects have.
-pub(super) fn label(object: &mut Value, bundle: Bundle) {
-    let component = if object["kind"] == "CustomResourceDefinition" { "crd" } else { "manager" };
+pub(super) fn label(object: &mut Value, component: &str, is_provider: bool) {
+    let component = if object["kind"] == "CustomResourceDefinition" { "crd" } else { component };
     let labels = &mut object["metadata"]["labels"];
     for (key, value) in [
         ("app.kubernetes.io/name", "k0smotron"),
@@ -72,7 +72,7 @@ pub(super) fn label(object: &mut Value, bundle: Bundle) {
     ] {
         labels[key] = value.into();
     }
-    if bundle.is_provider() {
+    if is_provider {
         labels[PROVIDER_LABEL.0] = PROVIDER_LABEL.1.into();
     }
 }

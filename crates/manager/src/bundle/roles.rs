@@ -89,6 +89,24 @@ const INFRASTRUCTURE: &[Rule] = &[
     ("infrastructure.cluster.x-k8s.io", &["remotemachines/status", "remoteclusters/status"], PATCH),
 ];
 
+/// The runtime extension writes nothing here. It reads what a call is about, and reaches workload clusters as the
+/// managers do.
+pub(super) const EXTENSION: &[Rule] = &[
+    ("", &["secrets"], READ),
+    ("", &["services"], LIST),
+    ("cluster.x-k8s.io", &["clusters", "machinesets"], GET),
+    ("cluster.x-k8s.io", &["machines"], &["get", "list"]),
+    ("bootstrap.cluster.x-k8s.io", &["k0sworkerconfigs", "k0sworkerconfigtemplates"], GET),
+];
+
+/// The rights for a self-signed certificate. The right to create cannot be limited to a name.
+pub(super) fn for_certificate(secret: &str) -> [Value; 2] {
+    [
+        named(&("", &["secrets"], &["list", "watch", "update"]), &[secret.to_owned()]),
+        rule(&("", &["secrets"], CREATE)),
+    ]
+}
+
 /// The rights of the manager of a bundle.
 pub(super) fn rules(bundle: Bundle) -> Vec<Rule> {
     let own: &[&[Rule]] = match bundle {
@@ -128,6 +146,7 @@ pub(super) fn objects(bundle: Bundle) -> Vec<Value> {
     let manager = format!("k0smotron-manager-role{suffix}");
     let leader = format!("k0smotron-leader-election-role{suffix}");
     let subjects = json!([{ "kind": "ServiceAccount", "name": account, "namespace": NAMESPACE }]);
+    let [keep_certificate, create_certificate] = for_certificate(&WebhookNames::of(bundle.runs()).secret);
     let mut all = vec![
         json!({ "apiVersion": "v1", "kind": "ServiceAccount", "metadata": { "name": account, "namespace": NAMESPACE } }),
         json!({
@@ -135,9 +154,8 @@ pub(super) fn objects(bundle: Bundle) -> Vec<Value> {
             "metadata": { "name": leader, "namespace": NAMESPACE },
             "rules": [
                 rule(&("coordination.k8s.io", &["leases"], &["get", "list", "watch", "create", "update"])),
-                // The certificate of the webhooks. The right to create cannot be limited to a name.
-                named(&("", &["secrets"], &["list", "watch", "update"]), &[WebhookNames::of(bundle.runs()).secret]),
-                rule(&("", &["secrets"], CREATE)),
+                keep_certificate,
+                create_certificate,
             ],
         }),
         json!({
@@ -202,7 +220,7 @@ fn for_users() -> Vec<Value> {
         .collect()
 }
 
-fn rule((group, resources, verbs): &Rule) -> Value {
+pub(super) fn rule((group, resources, verbs): &Rule) -> Value {
     json!({ "apiGroups": [group], "resources": resources, "verbs": verbs })
 }
 

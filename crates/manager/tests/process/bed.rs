@@ -148,7 +148,12 @@ impl Bed {
     /// Starts a manager with the rights of the ServiceAccount of a bundle.
     pub fn manager(&self, name: &str, bundle: Bundle, args: &[&str]) -> Result<Manager> {
         let kubeconfig = self.server.kubeconfig_file(&account(bundle))?;
-        Manager::start(self.server.dir(), name, bundle, &kubeconfig, args)
+        Manager::start(self.server.dir(), name, Some(bundle), &kubeconfig, args)
+    }
+
+    /// Starts the program under its second name, with the rights of this user.
+    pub fn extension(&self, user: &str, args: &[&str]) -> Result<Manager> {
+        Manager::start(self.server.dir(), "extension", None, &self.server.kubeconfig_file(user)?, args)
     }
 }
 
@@ -192,19 +197,37 @@ pub const SHORT_LEASE: [&str; 4] = [
 ];
 
 impl Manager {
-    fn start(dir: &Path, name: &str, bundle: Bundle, kubeconfig: &Path, args: &[&str]) -> Result<Self> {
+    /// Without a bundle it is the runtime extension.
+    fn start(
+        dir: &Path,
+        name: &str,
+        bundle: Option<Bundle>,
+        kubeconfig: &Path,
+        args: &[&str],
+    ) -> Result<Self> {
         let log = dir.join(format!("manager-{name}.log"));
         let ports = [Port::reserve()?, Port::reserve()?];
         let [health, diagnostics] = ports.each_ref().map(Port::number);
         let given = std::env::var_os("K0SMOTRON_MANAGER").filter(|path| !path.is_empty());
+        let mut program = PathBuf::from(given.unwrap_or(env!("CARGO_BIN_EXE_manager").into()));
+        let of_manager = bundle.map(|bundle| {
+            [
+                format!("--diagnostics-address=127.0.0.1:{diagnostics}"),
+                format!("--enable-controller={}", bundle.mode()),
+            ]
+        });
+        if bundle.is_none() {
+            let link = dir.join(manager::extension::PROGRAM);
+            std::os::unix::fs::symlink(program.canonicalize()?, &link)?;
+            program = link;
+        }
         // The kernel kills the manager if this test is killed.
         let child = Command::new("setpriv")
             .args(["--pdeathsig", "KILL", "--"])
-            .arg(given.unwrap_or(env!("CARGO_BIN_EXE_manager").into()))
+            .arg(program)
             .arg(format!("--kubeconfig={}", kubeconfig.display()))
             .arg(format!("--health-probe-bind-address=127.0.0.1:{health}"))
-            .arg(format!("--diagnostics-address=127.0.0.1:{diagnostics}"))
-            .arg(format!("--enable-controller={}", bundle.mode()))
+            .args(of_manager.into_iter().flatten())
             .args(args)
             .env("POD_NAME", name)
             .env("POD_NAMESPACE", NAMESPACE)

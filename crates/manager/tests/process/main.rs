@@ -4,6 +4,7 @@
 
 mod bed;
 mod diagnostics;
+mod extension;
 mod forbidden;
 mod infrastructure;
 mod late_core;

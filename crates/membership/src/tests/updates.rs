@@ -85,6 +85,21 @@ fn i17_a_plan_of_somebody_else_stays_whatever_its_state_and_holds_up_no_repair()
 }
 
 #[test]
+fn i18_a_plan_for_workers_is_replaced_when_it_has_completed_or_has_had_its_time() {
+    for (state, minutes) in [("Completed", 0), ("ApplyFailed", 5), ("SchedulableWait", 15)] {
+        let mut facts = with_plan("k0smotron-workers-1", state);
+        shown(&mut facts).plan.as_mut().unwrap().targets_controllers = false;
+        let due = facts.now + SignedDuration::from_mins(minutes);
+        if minutes > 0 {
+            facts.now = due - SignedDuration::from_secs(1);
+            assert_eq!(decide(&facts), Step::Wait(Cause::ForeignPlan), "{state}");
+            assert!(crate::timers::deadlines(&facts).contains(&due), "{state}");
+        }
+        assert_eq!(decide(&Facts { now: due, ..facts }), Step::StartUpdate(0), "{state}");
+    }
+}
+
+#[test]
 fn a_member_that_works_leaves_after_our_plan_and_a_dead_one_in_its_place() {
     let mut facts = with_plan("ours", "SchedulableWait");
     delete(&mut facts, 0);

@@ -35,8 +35,9 @@ pub struct OwnCertificate {
     pub secret: String,
     /// The names of the CRDs. Those that call another Service are left alone.
     pub crds: Vec<String>,
-    /// The name of the ValidatingWebhookConfiguration.
-    pub configuration: String,
+    /// The name of the ValidatingWebhookConfiguration. Without one, the Secret gets the key `ca.crt`, from which
+    /// Cluster API fills the CA bundle of an ExtensionConfig.
+    pub configuration: Option<String>,
     /// For how long a new certificate is valid.
     pub lifetime: Duration,
 }
@@ -65,9 +66,11 @@ pub async fn keep(client: Client, service: Service, own: OwnCertificate, served:
     let api = |resource| Api::<DynamicObject>::all_with(client.clone(), &resource);
     let crds =
         own.crds.iter().map(|name| (api(ApiResource::erase::<CustomResourceDefinition>(&())), name.clone()));
-    let configuration =
-        (api(ApiResource::erase::<ValidatingWebhookConfiguration>(&())), own.configuration.clone());
-    let apis: Vec<_> = crds.chain([configuration]).collect();
+    let configuration = own
+        .configuration
+        .clone()
+        .map(|name| (api(ApiResource::erase::<ValidatingWebhookConfiguration>(&())), name));
+    let apis: Vec<_> = crds.chain(configuration).collect();
     let secrets = Api::<Secret>::namespaced(client.clone(), &service.namespace);
 
     let mut watches = stream::select_all(apis.iter().enumerate().map(|(index, (api, name))| {
@@ -171,7 +174,13 @@ impl Keeper {
                 (format!("{name}.key"), ByteString(it.key_pem.clone())),
             ]
         });
-        secret.data = Some(files.collect());
+        let bundle = self.own.configuration.is_none().then(|| {
+            (
+                "ca.crt".to_owned(),
+                ByteString(certificates.iter().flat_map(|(_, it)| it.pem.clone()).collect()),
+            )
+        });
+        secret.data = Some(files.chain(bundle).collect());
         let params = PostParams { field_manager: Some(FIELD_MANAGER.to_owned()), ..PostParams::default() };
         let written = match self.secret {
             Some(_) => self.secrets.replace(&self.own.secret, &params, &secret).await,

@@ -1,20 +1,20 @@
 //! The Plan of autopilot and its signals: what is read of them, and the writes that begin and end an update.
 
 use jiff::Timestamp;
-use k0s::{PLAN_NAME, PlanFact, Signal};
-use kube::api::PostParams;
+use k0s::{PLAN_NAME, PlanFact, Signal, WorkerFact};
+use kube::api::{GetParams, PostParams};
 use kube::core::Request;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Deserializer};
 use serde_json::Value;
 
 use super::leave::delete;
-use super::objects::{Kind, Metadata, Text};
+use super::objects::{Kind, Metadata, Node, Text};
 use crate::cluster::WorkloadCluster;
 use crate::reach::Reach;
 
-/// More controllers than any cluster has (H-62).
-const MOST_TARGETS: usize = 32;
+/// So many controllers and so many workers of a Plan are read (H-62). No cluster has more controllers.
+pub const MOST_TARGETS: usize = 32;
 
 #[derive(Clone, Deserialize)]
 pub(super) struct Plan {
@@ -57,6 +57,7 @@ struct Targets {
 #[serde(default)]
 struct Roles {
     controllers: Role,
+    workers: Role,
 }
 
 #[derive(Clone, Default, Deserialize)]
@@ -68,8 +69,14 @@ struct Role {
 #[derive(Clone, Default, Deserialize)]
 #[serde(default)]
 struct Discovery {
-    r#static: Option<IgnoredAny>,
+    r#static: Option<Listed>,
     selector: Option<IgnoredAny>,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+struct Listed {
+    nodes: Vec<Text>,
 }
 
 #[derive(Clone, Default, Deserialize)]
@@ -87,8 +94,10 @@ struct Target {
 
 impl From<Plan> for PlanFact {
     fn from(Plan { metadata, spec, status }: Plan) -> Self {
-        let mut discoveries =
-            spec.commands.iter().filter_map(|it| Some(&it.k0supdate.as_ref()?.targets.controllers.discovery));
+        let roles = || spec.commands.iter().filter_map(|it| Some(&it.k0supdate.as_ref()?.targets));
+        let mut discoveries = roles().map(|it| &it.controllers.discovery);
+        let workers =
+            roles().filter_map(|it| it.workers.discovery.r#static.as_ref()).flat_map(|it| &it.nodes);
         let targets =
             status.commands.iter().filter_map(|it| it.k0supdate.as_ref()).flat_map(|it| &it.controllers);
         let description = status.commands.iter().map(|it| &it.description.0).find(|text| !text.is_empty());
@@ -111,11 +120,12 @@ impl From<Plan> for PlanFact {
                 .take(MOST_TARGETS)
                 .map(|it| (it.name.0.clone(), it.state.0.clone()))
                 .collect(),
+            workers: workers.take(MOST_TARGETS).map(|name| name.0.clone()).collect(),
         }
     }
 }
 
-/// Reads the annotation of a ControlNode. Autopilot ignores one that it cannot read.
+/// Reads the annotation of a ControlNode or a Node. Autopilot ignores one that it cannot read.
 pub(super) fn signal<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Signal>, D::Error> {
     let data: Value = serde_json::from_str(&String::deserialize(from)?).unwrap_or_default();
     let text = |path| Text::deserialize(data.pointer(path)?).ok().map(|text| text.0);
@@ -129,6 +139,18 @@ pub(super) fn signal<'de, D: Deserializer<'de>>(from: D) -> Result<Option<Signal
 }
 
 impl WorkloadCluster {
+    /// The Plan, if there is one.
+    pub async fn plan(&self) -> Reach<Option<PlanFact>> {
+        let found = self.ask("read the Plan of autopilot", |client| get::<Plan>(client, PLAN_NAME));
+        found.await.map(|plan| plan.map(PlanFact::from))
+    }
+
+    /// The worker with this Node, if that exists.
+    pub async fn worker(&self, node: &str) -> Reach<Option<WorkerFact>> {
+        let found = self.ask("read a node", |client| get::<Node>(client, node));
+        found.await.map(|node| node.map(WorkerFact::from))
+    }
+
     /// Creates the Plan. That fails if there is one.
     pub async fn create_plan(&self, plan: &Value) -> Reach<()> {
         self.ask("create the Plan of autopilot", |client| async move {
@@ -142,5 +164,13 @@ impl WorkloadCluster {
     /// Deletes the Plan that was observed, unless it is gone.
     pub async fn delete_plan(&self, plan: &PlanFact) -> Reach<()> {
         self.ask("delete the Plan of autopilot", |client| delete::<Plan>(client, PLAN_NAME, &plan.uid)).await
+    }
+}
+
+async fn get<K: Kind>(client: kube::Client, name: &str) -> kube::Result<Option<K>> {
+    let request = Request::new(K::PATH).get(name, &GetParams::default());
+    match client.request_text(request.map_err(kube::Error::BuildRequest)?).await {
+        Err(kube::Error::Api(status)) if status.code == 404 => Ok(None),
+        text => serde_json::from_str(&text?).map_err(kube::Error::SerdeError),
     }
 }

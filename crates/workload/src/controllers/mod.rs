@@ -11,6 +11,7 @@ mod watch;
 use k0s::Controllers;
 use reconcile::clock;
 
+pub use self::autopilot::MOST_TARGETS;
 use self::requests::Failure;
 use self::snapshot::Snapshot;
 pub(crate) use self::watch::Seen;

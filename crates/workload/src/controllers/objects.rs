@@ -2,7 +2,7 @@
 //! are shortened (H-62).
 
 use jiff::Timestamp;
-use k0s::{ControlNodeFact, MemberFact, Signal};
+use k0s::{ControlNodeFact, MemberFact, Signal, WorkerFact};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Deserializer};
 
@@ -40,6 +40,7 @@ macro_rules! kind {
 kind!(EtcdMember, "/apis/etcd.k0sproject.io/v1beta1/etcdmembers");
 kind!(ControlNode, "/apis/autopilot.k0sproject.io/v1beta2/controlnodes");
 kind!(Plan, "/apis/autopilot.k0sproject.io/v1beta2/plans");
+kind!(Node, "/api/v1/nodes");
 kind!(Lease, "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases");
 kind!(Crd, "/apis/apiextensions.k8s.io/v1/customresourcedefinitions");
 
@@ -173,6 +174,38 @@ impl From<ControlNode> for ControlNodeFact {
                 .collect(),
             version: status.k0s_version.0,
             leave: metadata.annotations.leave.is_some_and(|value| value.0 == "true"),
+            signal: metadata.annotations.signal,
+        }
+    }
+}
+
+#[derive(Clone, Deserialize)]
+pub(super) struct Node {
+    metadata: Metadata,
+    #[serde(default)]
+    status: NodeStatus,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+struct NodeStatus {
+    conditions: Vec<Condition>,
+    node_info: NodeInfo,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+struct NodeInfo {
+    architecture: Text,
+    kubelet_version: Text,
+}
+
+impl From<Node> for WorkerFact {
+    fn from(Node { metadata, status }: Node) -> Self {
+        Self {
+            kubelet: status.node_info.kubelet_version.0,
+            architecture: status.node_info.architecture.0,
+            ready: status.conditions.iter().any(|it| it.r#type.0 == "Ready" && it.status.0 == "True"),
             signal: metadata.annotations.signal,
         }
     }

@@ -7,6 +7,7 @@ mod downloads;
 mod edits;
 mod failures;
 mod health_checks;
+mod in_place;
 mod killed_manager;
 mod operation;
 mod partitions;
@@ -41,7 +42,7 @@ pub use stale_cache::a_cache_that_is_behind_causes_no_duplicate_and_keeps_the_fi
 const NAME: &str = "metal";
 
 /// The scenarios of the long run. Each has its own hosts, and a namespace of its name.
-pub const LONG: [&str; 10] = [
+pub const LONG: [&str; 11] = [
     KILLED,
     "updates",
     "rollouts",
@@ -51,6 +52,7 @@ pub const LONG: [&str; 10] = [
     "postgresql",
     "external-etcd",
     "single",
+    "in-place",
     "topology",
 ];
 /// The scenario that has a manager of its own.
@@ -58,7 +60,7 @@ pub const KILLED: &str = "killed-operation";
 
 pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
     let k0s = match name {
-        "topology" => e2e::machines::previous_minor_version()?,
+        "topology" | "in-place" => e2e::machines::previous_minor_version()?,
         KILLED => e2e::machines::versions_for_repairs()?.0,
         _ => shared.bed.k0s.clone(),
     };
@@ -76,6 +78,7 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         "external-etcd" => {
             Box::pin(storages::controllers_on_an_external_etcd_are_replaced_and_keep_their_data(run))
         }
+        "in-place" => Box::pin(in_place::workers_of_a_full_pool_are_updated_in_place(run, &shared.bed.k0s)),
         "single" => Box::pin(storages::a_single_node_is_updated_in_place(run)),
         "topology" => {
             Box::pin(topology::a_cluster_class_creates_scales_and_upgrades_a_cluster(run, &shared.bed.k0s))

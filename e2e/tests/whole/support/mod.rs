@@ -1,5 +1,6 @@
 //! Helpers for all scenarios.
 
+mod extension;
 mod faulty_manager;
 mod fleet;
 mod hosted;
@@ -19,6 +20,7 @@ use kube::Client;
 use serde_json::{Value, json};
 use testbed::Cluster;
 
+pub use extension::Extension;
 pub use faulty_manager::FaultyManager;
 pub use fleet::Fleet;
 pub use hosted::{hosted, hosted_ready, member, pods};
