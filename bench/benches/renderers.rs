@@ -1,10 +1,13 @@
-//! Benchmarks of bootstrap data: rendered as cloud-config, and parsed again.
+//! Benchmarks of bootstrap data: rendered as cloud-config and parsed again, and rendered for Ignition.
 
 #![allow(missing_docs, clippy::unwrap_used, clippy::expect_used)] // macros of criterion; a benchmark may panic
 
 use std::hint::black_box;
 
-use bootstrap_data::{Command, File, NodeSetup, Permissions, cloud_config, parse, shell, to_json};
+use bootstrap_data::{
+    Command, File, IgnitionOptions, NodeSetup, Permissions, Phase, ScriptOptions, Step, cloud_config,
+    ignition, parse, shell, to_json, with_bootstrap_script,
+};
 use criterion::{BatchSize, Criterion, Throughput, criterion_group, criterion_main};
 
 /// A worker with this number of additional files, of 1 KiB each.
@@ -57,5 +60,39 @@ fn renderers(criterion: &mut Criterion) {
     }
 }
 
-criterion_group!(benches, renderers);
+/// The first controller, which has the most files: four key pairs, the k0s configuration and the script.
+fn controller() -> NodeSetup {
+    let pem = |lines: usize| format!("{}\n", "A".repeat(64)).repeat(lines);
+    let mut files = vec![File::new("/etc/k0s.yaml", Permissions::PRIVATE, pem(10))];
+    for name in ["ca", "sa", "front-proxy-ca", "etcd/ca"] {
+        files.push(File::new(format!("/var/lib/k0s/pki/{name}.crt"), Permissions::PUBLIC, pem(17)));
+        files.push(File::new(format!("/var/lib/k0s/pki/{name}.key"), Permissions::PRIVATE, pem(26)));
+    }
+    let steps = [Step { phase: Phase::Guard, command: Command::Script(pem(50)) }];
+    with_bootstrap_script(files, &steps, ScriptOptions::default()).unwrap()
+}
+
+const BUTANE: &str = "variant: flatcar
+version: 1.1.0
+passwd:
+  users: [{name: core, ssh_authorized_keys: [ssh-ed25519 AAAA]}]
+storage:
+  filesystems: [{device: /dev/sdb, format: ext4, path: /var/lib/k0s/etcd, with_mount_unit: true}]
+";
+
+fn ignition_of_a_controller(criterion: &mut Criterion) {
+    let setup = controller();
+    let files: usize = setup.files.iter().map(|file| file.content.len()).sum();
+    let mut group = criterion.benchmark_group("Ignition data of a controller (target: 1 ms)");
+    for (name, additional_config) in [("alone", None), ("with additionalConfig", Some(BUTANE))] {
+        let options = IgnitionOptions { variant: "flatcar", version: "1.1.0", additional_config };
+        let size = ignition(&setup, options).unwrap().len();
+        let percent = 100 * size / files;
+        println!("Ignition data {name}: {size} bytes, {percent} % of the size of its files (target: 250 %)");
+        group.bench_function(name, |bencher| bencher.iter(|| ignition(black_box(&setup), options).unwrap()));
+    }
+    group.finish();
+}
+
+criterion_group!(benches, renderers, ignition_of_a_controller);
 criterion_main!(benches);

@@ -5,8 +5,8 @@
 use std::path::Path;
 
 use bootstrap_data::{
-    Argv, Command, Phase, SENTINEL, ScriptOptions, Step, cloud_config, download_commands, shell,
-    with_bootstrap_script,
+    Argv, Command, Phase, SENTINEL, ScriptOptions, Step, cloud_config, download_commands, download_once,
+    shell, with_bootstrap_script,
 };
 use k0s::{Checksums, Download, NodeArgs, START_WORKER, install_worker};
 
@@ -108,6 +108,30 @@ fn c12_a_successful_script_is_not_repeated_and_reports_its_success_again_after_a
     assert_eq!(run(&dir, &steps, false).0, 0);
     assert!(sentinel.exists());
     assert_eq!(std::fs::read_to_string(&out).unwrap(), "installed\n");
+    std::fs::remove_dir_all(dir).unwrap();
+}
+
+/// With Ignition the script runs again after a reboot, when k0s may run or have been updated.
+#[test]
+fn c12_a_bootstrap_that_continues_downloads_k0s_only_if_that_has_not_succeeded() {
+    let dir = new_dir("continued");
+    let [release, bin, binary, fixed] =
+        ["release", "opt/bin", "opt/bin/k0s", "fixed"].map(|name| dir.join(name).display().to_string());
+    let download = Download::Fetch { url: format!("file://{release}"), to: binary.clone() };
+    let steps = [
+        // The real one would wait for the disks of all other tests.
+        step(Phase::Guard, "sync() { :; }"),
+        Step { phase: Phase::Download, command: download_once(&download, &bin).unwrap() },
+        step(Phase::Start, &format!("test -e {fixed}")),
+    ];
+    assert!(run(&dir, &steps, false).1.starts_with("phase download failed"));
+    std::fs::write(&release, "first").unwrap();
+    assert!(run(&dir, &steps, false).1.starts_with("phase start failed"));
+    assert_eq!(std::fs::read_to_string(&binary).unwrap(), "first");
+    std::fs::write(&binary, "updated").unwrap();
+    std::fs::write(&fixed, "").unwrap();
+    assert_eq!(run(&dir, &steps, false).0, 0);
+    assert_eq!(std::fs::read_to_string(&binary).unwrap(), "updated");
     std::fs::remove_dir_all(dir).unwrap();
 }
 

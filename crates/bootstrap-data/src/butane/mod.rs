@@ -1,7 +1,7 @@
 //! Translating a Butane document into an Ignition config.
 //!
-//! A mistake in a config stops the first boot of a host, where nobody sees why. So this also refuses what Ignition
-//! would refuse, and unknown keys, about which Butane only warns.
+//! A mistake in a config stops the first boot of a host, where nobody sees why. So this also refuses the usual
+//! mistakes that Ignition would refuse, and unknown keys, about which Butane only warns.
 
 mod dialect;
 mod keys;

@@ -8,6 +8,7 @@ use std::fmt;
 use serde::de::{self, DeserializeSeed, IgnoredAny, MapAccess, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value, json};
+use serde_saphyr::{NonFiniteFloatPolicy, UserMessageFormatter};
 
 use super::keys::{self, Key, Shape};
 use super::{Dialect, MOST_PROBLEMS, Problem, data_url, join, none_of};
@@ -16,8 +17,13 @@ use super::{Dialect, MOST_PROBLEMS, Problem, data_url, join, none_of};
 const LARGEST: usize = 1 << 20;
 
 fn options() -> serde_saphyr::Options {
-    // The lines around an error may contain secrets.
-    serde_saphyr::options! { with_snippet: false }
+    // The lines around an error may contain secrets, and `.inf` may be a string.
+    serde_saphyr::options! { with_snippet: false, non_finite_float_policy: NonFiniteFloatPolicy::AsString }
+}
+
+fn unreadable(why: &serde_saphyr::Error) -> Problem {
+    let why = why.render_with_formatter(&UserMessageFormatter);
+    Problem::new("", "", format!("must be a Butane document in YAML: {why}"))
 }
 
 /// The variant and the version that a document names.
@@ -27,8 +33,7 @@ pub(super) fn dialect(text: &str) -> Result<Dialect, Problem> {
         variant: Option<String>,
         version: Option<String>,
     }
-    let head: Head = serde_saphyr::from_str_with_options(text, options())
-        .map_err(|why| Problem::new("", "", format!("must be a Butane document in YAML: {why}")))?;
+    let head: Head = serde_saphyr::from_str_with_options(text, options()).map_err(|why| unreadable(&why))?;
     match (head.variant, head.version) {
         (Some(variant), Some(version)) => Dialect::find(&variant, &version),
         (variant, _) => Err(Problem::new(
@@ -46,7 +51,7 @@ pub(super) fn document(text: &str, dialect: Dialect) -> Result<Value, Vec<Proble
     let read =
         serde_saphyr::with_deserializer_from_str_with_options(text, options(), |yaml| root.deserialize(yaml));
     none_of(reading.problems)?;
-    read.map_err(|why| vec![Problem::new("", "", format!("must be a Butane document in YAML: {why}"))])
+    read.map_err(|why| vec![unreadable(&why)])
 }
 
 struct Reading {
@@ -132,7 +137,10 @@ impl Node<'_> {
         }
         fields.insert("source".to_owned(), data_url("", content).into());
         // Without this key, a file would inherit the compression of the file with the same path in another config.
-        fields.entry("compression").or_insert(json!(""));
+        // Butane's first version leaves it out.
+        if self.reading.dialect.spec >= 1 {
+            fields.entry("compression").or_insert(json!(""));
+        }
     }
 }
 

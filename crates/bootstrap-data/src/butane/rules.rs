@@ -1,6 +1,6 @@
 //! Values that have the right type, but with which Ignition would stop the boot.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use serde_json::Value;
 
@@ -85,6 +85,8 @@ pub(super) fn problems(config: &Value, spec: u8) -> Vec<Problem> {
     check.unique(&["storage.disks[].partitions[]"], "label");
     check.unique(&["passwd.users[].sshAuthorizedKeys[]"], "");
     check.unique(&["passwd.users[].groups[]"], "");
+    check.unique(&["ignition.proxy.noProxy[]"], "");
+    check.unique(&["storage.raid[].devices[]"], "");
     check.unique(&["kernelArguments.shouldExist[]", "kernelArguments.shouldNotExist[]"], "");
     check.problems
 }
@@ -216,7 +218,7 @@ impl Check<'_> {
 
     /// The entries of these lists of one parent differ in this key, or in themselves if the key is empty.
     fn unique(&mut self, lists: &[&str], key: &str) {
-        let mut seen = BTreeMap::new();
+        let mut seen = BTreeSet::new();
         self.each(lists, |entry| {
             let value = entry.at(key);
             // Partitions with the number 0 get the next free one.
@@ -224,10 +226,7 @@ impl Check<'_> {
                 return;
             }
             let parent = entry.path.rsplit_once('.').map_or("", |(parent, _)| parent).to_owned();
-            if let Some(former) = seen.insert((parent, shown(value)), entry.path.clone()) {
-                let former = former.rsplit('.').next().unwrap_or_default();
-                entry.must(false, key, &format!("is already used by {former}; remove one of them"));
-            }
+            entry.must(seen.insert((parent, shown(value))), key, "is used twice; remove one of the entries");
         });
     }
 

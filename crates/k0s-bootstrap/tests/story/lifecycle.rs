@@ -194,3 +194,28 @@ async fn user_of(world: &World, join: &JoinToken) -> Result<String> {
     let answer: Value = client.request(request).await?;
     Ok(answer["status"]["userInfo"]["username"].as_str().unwrap_or_default().to_owned())
 }
+
+#[tokio::test]
+async fn a_worker_with_ignition_gets_data_of_that_format_once_its_butane_document_is_correct() -> Result<()> {
+    let world = World::new().await?;
+    world.complete("default").await?;
+    let with = |key: &str| {
+        let document = format!("variant: flatcar\nversion: 1.0.0\npasswd: {{users: [{{{key}: core}}]}}");
+        let ignition = json!({"variant": "flatcar", "version": "1.1.0", "additionalConfig": document});
+        json!({"spec": {"provisioner": {"type": "ignition", "ignition": ignition}}})
+    };
+    world.patch("default", "K0sWorkerConfig", "w1", with("login")).await?;
+    let process = World::start(world.client.clone(), "default");
+    let why = world.reason("default", "DataSecretAvailable", "InvalidSpec").await?;
+    assert!(why.starts_with("spec.provisioner.ignition.additionalConfig.passwd.users[0].login: "), "{why}");
+    world.patch("default", "K0sWorkerConfig", "w1", with("name")).await?;
+    world.reason("default", "DataSecretAvailable", "Available").await?;
+
+    let data = Api::<Secret>::namespaced(world.client.clone(), "default").get("w1").await?;
+    assert_eq!(text(&data, "format"), "ignition");
+    let config: Value = serde_json::from_str(&text(&data, "value"))?;
+    assert_eq!(config["ignition"]["version"], "3.4.0");
+    assert_eq!(config["ignition"]["config"]["merge"].as_array().map(Vec::len), Some(2));
+    process.stop().await;
+    Ok(())
+}

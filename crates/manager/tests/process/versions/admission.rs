@@ -45,6 +45,8 @@ fn for_webhooks() -> Vec<(&'static str, Value)> {
         file(json!({"path": "/b", "contentFrom": {"secretRef": {"name": "", "key": "k"}}})),
         json!({"provisioner": {"customUserDataRef": {"secretRef": {"name": "../other", "key": "k"}}}}),
         json!({"version": "v1.34.1-k0s.0"}),
+        json!({"provisioner": {"type": "ignition", "ignition": {"variant": "fcos", "version": "1.4.0"},
+            "customUserDataRef": {"secretRef": {"name": "s", "key": "k"}}}}),
     ];
     let storage = |storage: Value| json!({"k0s": {"spec": {"storage": storage}}});
     let on_machines = [
@@ -56,6 +58,8 @@ fn for_webhooks() -> Vec<(&'static str, Value)> {
         json!({"machineNaming": {"template": "CP-{{ .random }}"}}),
         json!({"k0sConfigSpec": {"k0s": {"spec": {"api": {"noSuchField": 1}}}}}),
         json!({"k0sConfigSpec": {"downloadURL": "oci://registry/k0s"}}),
+        json!({"k0sConfigSpec": {"provisioner":
+            {"type": "ignition", "ignition": {"variant": "fcos", "version": "1.7.0-experimental"}}}}),
         json!({"version": "v1.36.3", "replicas": 2}),
     ];
     let hosted = hosted.into_iter().zip(["Cluster", "K0smotronControlPlane"].into_iter().cycle());
@@ -117,6 +121,32 @@ pub async fn p_12_bad_objects_get_their_messages(this: &Installation) -> Result<
     }
     assert!(refused >= 150, "{refused}");
     insta::assert_snapshot!("bad_objects", table);
+    Ok(())
+}
+
+pub fn kubectl_names_the_path_of_a_mistake_in_a_butane_document(this: &Installation) -> Result<()> {
+    let apply = |version, key: &str| {
+        let document = format!(
+            "variant: flatcar\nversion: 1.1.0\nstorage: {{disks: [{{device: /dev/sdb, partitions: [{{number: 1, {key}: 9}}]}}]}}"
+        );
+        let ignition = json!({"variant": "flatcar", "version": "1.1.0", "additionalConfig": document});
+        let spec = json!({"provisioner": {"type": "ignition", "ignition": ignition}});
+        let file = this.bed.server.dir().join("butane.json");
+        std::fs::write(
+            &file,
+            in_version(version, &object("K0sWorkerConfig", V1Beta2, "butane", &spec))?.to_string(),
+        )?;
+        this.kubectl(&["apply", "--validate=false", "--filename", &file.to_string_lossy()])
+    };
+    for (version, field) in [(V1Beta2, "spec.provisioner.ignition"), (V1Beta1, "spec.ignition")] {
+        let refusal = apply(version, "size_mb").unwrap_err().to_string();
+        let path = format!("{field}.additionalConfig.storage.disks[0].partitions[0].size_mb");
+        assert!(
+            refusal.contains(&path) && refusal.contains("use one of label, number, size_mib"),
+            "{refusal}"
+        );
+    }
+    assert!(apply(V1Beta2, "size_mib")?.contains("created"));
     Ok(())
 }
 

@@ -91,6 +91,7 @@ async fn manifests_in_both_versions_work_with_the_three_providers() -> Result<()
     manifests::a_topology_moves_its_control_plane_on_to_v1beta2(&this).await?;
     round_trips::p_5_random_objects_come_back_unchanged(&this).await?;
     admission::p_12_bad_objects_get_their_messages(&this).await?;
+    admission::kubectl_names_the_path_of_a_mistake_in_a_butane_document(&this)?;
     admission::changes_are_judged_by_what_they_change(&this).await?;
     intruders::a_deep_object_is_converted_but_not_admitted(&this).await?;
     intruders::bad_requests_get_an_answer_and_delay_nobody(&this).await?;
