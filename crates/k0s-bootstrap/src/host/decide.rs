@@ -111,6 +111,10 @@ fn care_for_token<S: Spec>(facts: &HostFacts<S>, owner: &OwnerFacts) -> HostStep
     let Some(expires) = token.and_then(|token| token.expires) else {
         return HostStep::Settled { next: Next::OnChange };
     };
+    if S::ROLE == k0s::Role::Worker && may_have_a_former_node(facts, owner) {
+        // The host may still need the token. If the Node is its own after all, the token expires by itself.
+        return HostStep::Settled { next: Next::OnChange };
+    }
     let released = S::ROLE == k0s::Role::Controller && owner.deleting && !owner.held;
     if owner.joined || released {
         return HostStep::RemoveToken;
@@ -120,4 +124,11 @@ fn care_for_token<S: Spec>(facts: &HostFacts<S>, owner: &OwnerFacts) -> HostStep
         Ok(wait) if !wait.is_zero() => HostStep::Settled { next: Next::In(wait) },
         _ => HostStep::ExtendToken,
     }
+}
+
+/// All Machines on a host have the same provider ID. After a restart of the API server, the cache of Cluster API can be
+/// minutes behind, and it then gives a new Machine the deleted Node of the former one (C-51).
+fn may_have_a_former_node<S: Spec>(facts: &HostFacts<S>, owner: &OwnerFacts) -> bool {
+    let has_the_name_of_its_machine = !facts.config.spec.common().use_system_hostname;
+    owner.remote && has_the_name_of_its_machine && owner.node.as_ref().is_some_and(|node| *node != owner.name)
 }

@@ -80,6 +80,9 @@ pub struct OwnerFacts {
     pub version: Option<String>,
     /// The Machine has joined its cluster.
     pub joined: bool,
+    /// The Node that Cluster API has found for it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub node: Option<String>,
     /// It is being deleted.
     pub deleting: bool,
     /// It has the pre-terminate hook of a K0sControlPlane.
@@ -223,6 +226,7 @@ impl Hosts {
                 cluster: entry.fact.spec.cluster_name.clone(),
                 version: entry.fact.spec.version.clone(),
                 joined: S::joined(&entry.fact),
+                node: entry.fact.node_name().map(str::to_owned),
                 held: entry.annotation(ANNOTATION_CONTROL_PLANE_HOOK).is_some(),
                 deleting: entry.deleting(),
                 remote: crate::is_remote(&entry.fact),
@@ -236,6 +240,7 @@ impl Hosts {
             cluster: entry.fact.spec.cluster_name.clone(),
             version: entry.fact.spec.template.spec.version.clone(),
             joined: false,
+            node: None,
             held: false,
             deleting: entry.deleting(),
             remote: false,

@@ -26,6 +26,12 @@ pub enum Step {
         /// Its provider ID.
         found: String,
     },
+    /// Remove `status.nodeRef`, which Cluster API never changes. It has taken the deleted Node of a former Machine on
+    /// the same host from a cache that was behind, and would not drain the right one.
+    ForgetNode {
+        /// The Node that fits.
+        fitting: String,
+    },
     /// Set the label of the Node and, if it has none, the provider ID.
     Link {
         /// The Node.
@@ -84,14 +90,14 @@ fn is_loopback(address: &str) -> bool {
 /// The rules, in order:
 ///
 /// 1. The Machine is not ours, is paused or is being deleted, or is a k0s controller without a kubelet: do nothing.
-/// 2. Cluster API has found its Node: linked.
+/// 2. Cluster API has found its Node, and does not report it as deleted: linked.
 /// 3. It has no provider ID yet: wait.
 /// 4. The workload cluster does not answer: wait.
 /// 5. No Node fits, not counting those that are being deleted: wait.
 /// 6. Several Nodes fit equally well, and none better: report them.
 /// 7. The Node that fits best has the provider ID of the Machine: set the label if it is missing.
 /// 8. It has another provider ID: report it, and never overwrite it.
-/// 9. It has none: link it.
+/// 9. It has none: link it. If the Machine names another Node, which is deleted, remove that name first.
 pub fn decide(observed: &Observed) -> Step {
     before_reads(observed).unwrap_or_else(|| after_reads(observed))
 }
@@ -113,7 +119,7 @@ pub fn before_reads(observed: &Observed) -> Option<Step> {
     if machine.deleting {
         return Some(Step::Leave("the Machine is being deleted"));
     }
-    if machine.node.is_some() {
+    if machine.node.is_some() && !machine.node_deleted {
         return Some(Step::Linked);
     }
     machine.provider_id.is_none().then_some(Step::Wait(Wait::ProviderId))
@@ -145,6 +151,9 @@ fn after_reads(observed: &Observed) -> Step {
             Step::Link { node: node.clone(), provider_id: None }
         }
         Some(found) => Step::Mismatch { node: node.name.clone(), found: found.clone() },
+        None if machine.node.as_ref().is_some_and(|deleted| *deleted != node.name) => {
+            Step::ForgetNode { fitting: node.name.clone() }
+        }
         None => Step::Link { node: node.clone(), provider_id: machine.provider_id.clone() },
     }
 }

@@ -37,6 +37,8 @@ pub struct MachineFacts {
     pub namespace: String,
     /// Its uid.
     pub uid: String,
+    /// Its `resourceVersion`.
+    pub version: String,
     /// Its Cluster.
     pub cluster: String,
     /// The control plane of that Cluster runs in pods of this management cluster.
@@ -58,6 +60,8 @@ pub struct MachineFacts {
     /// The Node that Cluster API found for it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub node: Option<String>,
+    /// Cluster API reports that this Node has been deleted.
+    pub node_deleted: bool,
     /// Our condition, if it exists.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub condition: Option<Condition>,
@@ -80,6 +84,7 @@ impl MachineFacts {
             name: meta.name.clone().unwrap_or_default(),
             namespace: meta.namespace.clone().unwrap_or_default(),
             uid: meta.uid.clone().unwrap_or_default(),
+            version: meta.resource_version.clone().unwrap_or_default(),
             cluster: spec.cluster_name.clone(),
             hosted: cluster.is_some_and(crate::is_hosted),
             ours: config
@@ -92,6 +97,9 @@ impl MachineFacts {
             provider_id: spec.provider_id.clone().filter(|id| !id.is_empty()),
             addresses: status.map(addresses).unwrap_or_default(),
             node: machine.node_name().map(str::to_owned),
+            node_deleted: status
+                .and_then(|status| cluster_api::conditions::find(&status.conditions, "NodeHealthy"))
+                .is_some_and(|condition| condition.reason == "NodeDeleted"),
             condition: status
                 .and_then(|status| cluster_api::conditions::find(&status.conditions, node_linked::TYPE))
                 .cloned(),

@@ -1,8 +1,9 @@
 //! What follows from the step: effects and events.
 
 use api::reasons::machine::{events, node_linked};
-use cluster_api::Reason;
-use reconcile::{Effect, Event, Plan};
+use cluster_api::{Machine, Reason};
+use reconcile::{Effect, Event, ObjectId, Plan};
+use serde_json::json;
 
 use super::act::Action;
 use super::decide::{Step, Wait, decide};
@@ -46,6 +47,15 @@ pub fn plan(observed: &Observed) -> LinkPlan {
                 machine.provider_id.as_deref().unwrap_or_default()
             );
             warn(observed, node_linked::PROVIDER_ID_MISMATCH, message)
+        }
+        Step::ForgetNode { fitting } => {
+            let forget = Effect::PatchStatus {
+                what: ObjectId::of::<Machine>(&machine.namespace, &machine.name),
+                version: machine.version.clone(),
+                patch: json!({"status": {"nodeRef": null}}),
+            };
+            let message = format!("the Machine names a deleted Node, but its own is {fitting}");
+            Plan { effects: vec![forget], ..Plan::nothing("ForgetNode", message) }
         }
         Step::Link { node, provider_id } => {
             let message = match &provider_id {

@@ -57,6 +57,20 @@ fn rule_2_the_workload_cluster_is_not_asked_for_a_machine_with_a_node() {
 }
 
 #[test]
+fn rule_9_a_machine_that_got_the_deleted_node_of_a_former_one_is_linked_to_its_own() {
+    let mut observed = observed(&[node("m1", None, Some("m1"), "10.0.0.1")]);
+    observed.machine.node = Some("m0".to_owned());
+    observed.machine.node_deleted = true;
+    let effects = plan(&observed).effects;
+    let forget = json!({"status": {"nodeRef": null}});
+    assert!(matches!(&effects[..], [Effect::PatchStatus { patch, .. }] if *patch == forget), "{effects:?}");
+    let without_a_node = Observed { nodes: Some(Reach::Yes(Vec::new())), ..observed.clone() };
+    assert!(plan(&without_a_node).effects.is_empty(), "a MachineHealthCheck must still see the deleted Node");
+    observed.machine.node = None;
+    assert_eq!(linked_to(decide(&observed)), Some(("m1".to_owned(), Some(ID.to_owned()))));
+}
+
+#[test]
 fn rules_3_to_5_wait_for_provider_id_workload_cluster_and_node() {
     let mut waiting = observed(&[]);
     assert_eq!(decide(&waiting), Step::Wait(Wait::Node));

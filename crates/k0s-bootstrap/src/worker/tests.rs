@@ -92,6 +92,22 @@ fn rule_3_a_token_is_extended_after_half_an_hour_while_the_machine_has_no_node()
 }
 
 #[test]
+fn rule_3_a_token_stays_while_the_machine_has_the_node_of_a_former_machine_on_its_host() {
+    let step = |node: &str, system_hostname: bool| {
+        let mut changes = data(json!({"id": "abcdef", "expires": "2026-01-01T00:50:00Z"}));
+        let owner = json!({"joined": true, "remote": true, "node": node});
+        merge(
+            &mut changes,
+            json!({"owner": owner, "config": {"spec": {"useSystemHostname": system_hostname}}}),
+        );
+        decide(&with(changes))
+    };
+    assert_eq!(step("m0", false), Step::Host(HostStep::Settled { next: Next::OnChange }));
+    assert_eq!(step("m1", false), Step::Host(HostStep::RemoveToken));
+    assert_eq!(step("host", true), Step::Host(HostStep::RemoveToken));
+}
+
+#[test]
 fn rule_3_a_token_is_removed_when_the_machine_has_a_node_and_never_in_a_pool() {
     let joined = |pool: bool, token: Value| {
         let mut changes = data(token);
