@@ -6177,6 +6177,12 @@ spec:
               rollout:
                 description: How changes reach the pods.
                 properties:
+                  after:
+                    description: >-
+                      Control plane pods that are older than this time are restarted once it has
+                      passed, one at a time.
+                    format: date-time
+                    type: string
                   progressDeadlineSeconds:
                     description: >-
                       Seconds that a pod of a new revision has to become Ready. After that the
@@ -9394,6 +9400,12 @@ spec:
               rollout:
                 description: How changes reach the pods.
                 properties:
+                  after:
+                    description: >-
+                      Control plane pods that are older than this time are restarted once it has
+                      passed, one at a time.
+                    format: date-time
+                    type: string
                   progressDeadlineSeconds:
                     description: >-
                       Seconds that a pod of a new revision has to become Ready. After that the
@@ -13024,7 +13036,6 @@ spec:
                             type: object
                         type: object
                       replicas:
-                        default: 1
                         description: |-
                           Number of control plane pods. Default 1. With storage `kine` more than 1 requires a data source, because each
                           pod would otherwise have its own database. For the number of etcd members see `storage.etcd.replicas`.
@@ -13082,6 +13093,12 @@ spec:
                       rollout:
                         description: How changes reach the pods.
                         properties:
+                          after:
+                            description: >-
+                              Control plane pods that are older than this time are restarted once it has
+                              passed, one at a time.
+                            format: date-time
+                            type: string
                           progressDeadlineSeconds:
                             description: >-
                               Seconds that a pod of a new revision has to become Ready. After that the
@@ -16112,7 +16129,6 @@ spec:
                         properties: {}
                         type: object
                       replicas:
-                        default: 1
                         description: |-
                           Number of control plane pods. Default 1. With storage `kine` more than 1 requires a data source, because each
                           pod would otherwise have its own database. For the number of etcd members see `etcd.replicas`.
@@ -16161,6 +16177,12 @@ spec:
                       rollout:
                         description: How changes reach the pods.
                         properties:
+                          after:
+                            description: >-
+                              Control plane pods that are older than this time are restarted once it has
+                              passed, one at a time.
+                            format: date-time
+                            type: string
                           progressDeadlineSeconds:
                             description: >-
                               Seconds that a pod of a new revision has to become Ready. After that the
@@ -19697,6 +19719,12 @@ spec:
               rollout:
                 description: How changes reach the pods.
                 properties:
+                  after:
+                    description: >-
+                      Control plane pods that are older than this time are restarted once it has
+                      passed, one at a time.
+                    format: date-time
+                    type: string
                   progressDeadlineSeconds:
                     description: >-
                       Seconds that a pod of a new revision has to become Ready. After that the
@@ -22999,6 +23027,12 @@ spec:
               rollout:
                 description: How changes reach the pods.
                 properties:
+                  after:
+                    description: >-
+                      Control plane pods that are older than this time are restarted once it has
+                      passed, one at a time.
+                    format: date-time
+                    type: string
                   progressDeadlineSeconds:
                     description: >-
                       Seconds that a pod of a new revision has to become Ready. After that the

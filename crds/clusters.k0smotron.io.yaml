@@ -3276,6 +3276,12 @@ spec:
               rollout:
                 description: How changes reach the pods.
                 properties:
+                  after:
+                    description: >-
+                      Control plane pods that are older than this time are restarted once it has
+                      passed, one at a time.
+                    format: date-time
+                    type: string
                   progressDeadlineSeconds:
                     description: >-
                       Seconds that a pod of a new revision has to become Ready. After that the
@@ -6578,6 +6584,12 @@ spec:
               rollout:
                 description: How changes reach the pods.
                 properties:
+                  after:
+                    description: >-
+                      Control plane pods that are older than this time are restarted once it has
+                      passed, one at a time.
+                    format: date-time
+                    type: string
                   progressDeadlineSeconds:
                     description: >-
                       Seconds that a pod of a new revision has to become Ready. After that the

@@ -3232,7 +3232,6 @@ spec:
                             type: object
                         type: object
                       replicas:
-                        default: 1
                         description: |-
                           Number of control plane pods. Default 1. With storage `kine` more than 1 requires a data source, because each
                           pod would otherwise have its own database. For the number of etcd members see `storage.etcd.replicas`.
@@ -3290,6 +3289,12 @@ spec:
                       rollout:
                         description: How changes reach the pods.
                         properties:
+                          after:
+                            description: >-
+                              Control plane pods that are older than this time are restarted once it has
+                              passed, one at a time.
+                            format: date-time
+                            type: string
                           progressDeadlineSeconds:
                             description: >-
                               Seconds that a pod of a new revision has to become Ready. After that the
@@ -6320,7 +6325,6 @@ spec:
                         properties: {}
                         type: object
                       replicas:
-                        default: 1
                         description: |-
                           Number of control plane pods. Default 1. With storage `kine` more than 1 requires a data source, because each
                           pod would otherwise have its own database. For the number of etcd members see `etcd.replicas`.
@@ -6369,6 +6373,12 @@ spec:
                       rollout:
                         description: How changes reach the pods.
                         properties:
+                          after:
+                            description: >-
+                              Control plane pods that are older than this time are restarted once it has
+                              passed, one at a time.
+                            format: date-time
+                            type: string
                           progressDeadlineSeconds:
                             description: >-
                               Seconds that a pod of a new revision has to become Ready. After that the

@@ -129,6 +129,11 @@ fn hub_schema(kind: &Kind) -> Value {
     let mut spec = (kind.hub.spec)();
     if kind.template {
         schema::without_transitions(&mut spec);
+        // Cluster API applies all fields of a template to the control plane, and would undo each `kubectl scale` (K-27).
+        let replicas = spec.pointer_mut("/properties/template/properties/spec/properties/replicas");
+        if let Some(Value::Object(replicas)) = replicas {
+            replicas.remove("default");
+        }
     }
     if let Some(default) = kind.hub.spec_default {
         spec["default"] = default();

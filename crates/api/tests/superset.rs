@@ -113,7 +113,14 @@ fn p_4_both_versions_of_all_kinds_contain_the_released_fields_and_columns() {
             assert_eq!(is, json!(row[2..]), "{} {}", kind.kind, version.name());
         }
     }
-    assert!(found.is_empty(), "{}", found.join("\n"));
+    // The only exception (K-27). A control plane without the field still gets one replica.
+    let exception = Version::ALL.map(|version| {
+        let name = version.name();
+        format!(
+            "K0smotronControlPlaneTemplate {name}: spec.template.spec.replicas has default null instead of 1"
+        )
+    });
+    assert_eq!(found, exception);
     assert_eq!(fields, 10_650);
 }
 

@@ -1,6 +1,7 @@
 //! How users customise the generated objects, and how changes reach running pods.
 
 use k8s_openapi::api::networking::v1::NetworkPolicyPeer;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -99,6 +100,9 @@ pub struct NetworkPolicy {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Rollout {
+    /// Control plane pods that are older than this time are restarted once it has passed, one at a time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub after: Option<Time>,
     /// Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
     /// Not supported yet.
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -25,6 +25,8 @@ pub struct Rollout<'a> {
     pub replicas: i32,
     /// Pods must be restarted before their certificates expire.
     pub expires: bool,
+    /// Pods that were created before this time are restarted once it has passed (`spec.rollout.after`).
+    pub after: Option<Timestamp>,
     /// The pod that restarts last, because it is the leader of etcd.
     pub last: Option<&'a str>,
     /// Missing pods are created although others are not Ready (`podManagementPolicy: Parallel`).
@@ -69,11 +71,12 @@ impl Rollout<'_> {
     /// 2. A pod is being deleted: wait for its successor.
     /// 3. A pod of an outdated revision is not Ready: restart it at once (H-24), unless it may recover by itself and
     ///    the current revision is not known to work.
-    /// 4. No other pod is outdated or has run for 305 days: nothing.
+    /// 4. No other pod is outdated, has run for 305 days, or is older than `spec.rollout.after`: nothing.
     /// 5. A pod of the current revision is not Ready within the deadline: stop (H-25).
     /// 6. A pod is missing or not Ready, or has been Ready for less than five seconds: wait (H-23).
     /// 7. Pods of an outdated revision: restart the one with the highest ordinal, and the leader of etcd last.
     /// 8. A pod has run for 305 days: restart it (H-12).
+    /// 9. `spec.rollout.after` has passed, and a pod is older: restart the one with the highest ordinal (K-27).
     pub fn next(&self) -> Restart {
         if !self.set.fact.current {
             return Restart::Wait(
@@ -100,7 +103,8 @@ impl Rollout<'_> {
             .iter()
             .filter(|pod| self.due(pod, RESTART_DUE))
             .min_by_key(|pod| pod.fact.running_since);
-        if outdated.is_empty() && due.is_none() {
+        let requested = self.pods.iter().filter(|pod| self.is_requested(pod)).max_by_key(|pod| pod.ordinal());
+        if outdated.is_empty() && due.is_none() && requested.is_none() {
             return Restart::Nothing;
         }
         if let Some(stalled) = self.stalled() {
@@ -124,11 +128,16 @@ impl Rollout<'_> {
                 Some(until),
             );
         }
-        match (outdated.last(), due) {
-            (Some(pod), _) => restart(pod, "a new revision is rolled out", false),
-            (None, Some(pod)) => restart(pod, "its certificates expire within 60 days", false),
-            (None, None) => Restart::Nothing,
+        match (outdated.last(), due, requested) {
+            (Some(pod), _, _) => restart(pod, "a new revision is rolled out", false),
+            (None, Some(pod), _) => restart(pod, "its certificates expire within 60 days", false),
+            (None, None, Some(pod)) => restart(pod, "it is older than spec.rollout.after", false),
+            (None, None, None) => Restart::Nothing,
         }
+    }
+
+    fn is_requested(&self, pod: &Seen<PodFact>) -> bool {
+        self.after.zip(pod.created).is_some_and(|(after, created)| created < after && after <= self.now)
     }
 
     /// Whether a pod is not Ready and will not become so. One that was Ready before may recover, for example when its
@@ -196,7 +205,7 @@ impl Rollout<'_> {
         // The next restart waits until the last restarted pod has been Ready for a while.
         let settled = self.pods.iter().filter_map(|pod| pod.fact.ready_since?.checked_add(READY_FOR).ok());
         // What was due earlier and has not happened waits for something that is watched.
-        due.chain(late).chain(settled).filter(|at| *at > self.now).min()
+        due.chain(late).chain(settled).chain(self.after).filter(|at| *at > self.now).min()
     }
 }
 

@@ -216,6 +216,7 @@ impl<'a> Situation<'a> {
             replicas: self.wanted.spec.effective_replicas(),
             // If the data is deleted with the pod, its script restarts the container instead (H-12).
             expires: !self.wanted.loses_data_with_its_pod(),
+            after: self.wanted.spec.rollout.as_ref().and_then(|rollout| Some(rollout.after.as_ref()?.0)),
             last: None,
             parallel: false,
             deadline: self.deadline(),
@@ -233,6 +234,7 @@ impl<'a> Situation<'a> {
             pods,
             replicas: set.fact.replicas,
             expires: false,
+            after: None,
             last: leader.map(|leader| leader.name.as_str()),
             parallel: true,
             deadline: self.deadline(),

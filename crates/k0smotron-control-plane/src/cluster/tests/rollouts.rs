@@ -183,6 +183,29 @@ fn a_container_that_has_run_305_days_restarts() {
     );
 }
 
+#[test]
+fn k_27_pods_that_are_older_than_rollout_after_restart_once_when_it_has_passed() {
+    let mut seen = settled(ETCD);
+    let time = seen.now + SignedDuration::from_hours(1);
+    seen.spec.rollout = serde_json::from_value(serde_json::json!({"after": time.to_string()})).unwrap();
+    let recorded = plan(&seen);
+    assert!(!recorded.disruptive);
+    let mut seen = after(seen, &recorded);
+    let waits = plan(&seen);
+    assert!(effects(&waits).is_empty(), "{:?}", effects(&waits));
+    assert!(matches!(waits.next, Next::In(left) if left <= Duration::from_hours(1)), "{:?}", waits.next);
+    seen.now = time;
+    for ordinal in [2, 1, 0] {
+        assert_eq!(effects(&plan(&seen)), [format!("delete Pod kmc-one-{ordinal}")]);
+        seen.pods[ordinal].created = Some(seen.now);
+        seen.pods[ordinal].fact.ready_since = None;
+        assert!(!plan(&seen).disruptive, "the next one waits for it");
+        seen.pods[ordinal].fact.ready_since = Some(seen.now);
+        seen.now += SignedDuration::from_secs(10);
+    }
+    assert!(effects(&plan(&seen)).is_empty());
+}
+
 /// H-27.
 #[test]
 fn a_version_skip_is_blocked_and_rolls_nothing_out() {
