@@ -14,6 +14,7 @@ mod requests;
 mod scale;
 mod simulated;
 mod table;
+mod topology;
 mod unresponsive;
 mod usage;
 
@@ -36,6 +37,8 @@ enum Command {
     Ready(ready::Args),
     /// Compares a K0sControlPlane on hosts with the same joins by shell commands, and measures its requests and memory
     Machines(machines::Args),
+    /// Compares a cluster from a ClusterClass with the same one from the plain template, and counts its writes when settled
+    Topology(topology::Args),
     /// Measures how much objects are delayed by others whose workload cluster, etcd or host does not answer
     Unresponsive(unresponsive::Args),
     /// Measures the conversion between v1beta1 and v1beta2, alone and behind an API server
@@ -51,6 +54,7 @@ async fn main() -> Result<()> {
         Command::Convert(args) => Box::pin(convert::run(args)).await,
         Command::Ready(args) => ready::run(args).await,
         Command::Machines(args) => Box::pin(machines::run(args)).await,
+        Command::Topology(args) => Box::pin(topology::run(args)).await,
         Command::Unresponsive(args) => Box::pin(unresponsive::run(args)).await,
     }
 }
