@@ -314,7 +314,8 @@ spec:
   template:
     spec:
       backend:
-        docker: {}
+        docker:
+          customImage: kindest/node:v1.36.4
 ---
 apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
 kind: K0sWorkerConfigTemplate

@@ -25,6 +25,9 @@ const STOPS_FIRST: &str = "v1.35.2+k0s.0";
 /// `--ignore-pre-flight-checks`, which the next minor version needs on hosts with cgroup v1.
 const PREVIOUS_MINOR: &str = "v1.35.7+k0s.0";
 
+/// The one before that, in the first release that can be installed with this flag.
+const SECOND_PREVIOUS_MINOR: &str = "v1.34.8+k0s.0";
+
 /// Options of a host with k0s and its own containerd.
 pub(crate) fn options(k0s: &K0s, images: &HostImages) -> MachineOptions {
     MachineOptions {
@@ -75,6 +78,15 @@ pub fn old_version() -> Result<K0s> {
 /// The k0s from which a cluster is upgraded by one minor version: `K0S_BINARY_PREVIOUS`, or one that is found as usual.
 pub fn previous_minor_version() -> Result<K0s> {
     named_by("K0S_BINARY_PREVIOUS").unwrap_or_else(|| K0s::find(PREVIOUS_MINOR))
+}
+
+/// The two minor versions before this k0s, and then this one. With `K0S_BINARY`, only `K0S_BINARY_PREVIOUS` comes
+/// before it, if that is set.
+pub fn upgrades_to(last: &K0s) -> Result<Vec<K0s>> {
+    let mut all = vec![K0s::find(SECOND_PREVIOUS_MINOR)?, previous_minor_version()?];
+    all.retain(|k0s| k0s.version != last.version);
+    all.push(last.clone());
+    Ok(all)
 }
 
 /// A k0s that removes a dead etcd member at once, and its successor. With `K0S_BINARY` they are that program and

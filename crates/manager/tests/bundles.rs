@@ -1,6 +1,8 @@
 //! The files in `clusterctl/` are up to date, and meet the requirements of clusterctl.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test")]
 
+mod classes;
+
 use std::path::Path;
 
 use manager::bundle::{self, Bundle, PLACEHOLDER_IMAGE, extension};

@@ -17,6 +17,8 @@ pub enum Group {
     Ignition,
     Kwok,
     CertManager,
+    /// Infrastructure providers, of which only the CRDs are used.
+    Providers,
 }
 
 /// The folder of the groups.
@@ -25,8 +27,15 @@ pub fn folder() -> PathBuf {
 }
 
 impl Group {
-    pub const ALL: [Self; 6] =
-        [Self::Programs, Self::Etcdctl, Self::Frp, Self::Ignition, Self::Kwok, Self::CertManager];
+    pub const ALL: [Self; 7] = [
+        Self::Programs,
+        Self::Etcdctl,
+        Self::Frp,
+        Self::Ignition,
+        Self::Kwok,
+        Self::CertManager,
+        Self::Providers,
+    ];
 
     pub fn of(tool: Tool) -> Self {
         match tool {
@@ -46,6 +55,7 @@ impl Group {
             Self::Ignition => "ignition",
             Self::Kwok => "kwok",
             Self::CertManager => "cert-manager",
+            Self::Providers => "providers",
         }
     }
 
@@ -146,6 +156,12 @@ pub fn files(files: Files) -> (Group, &'static str, &'static [&'static str]) {
     match files {
         Files::ClusterApi => (Group::Programs, CLUSTER_API, &["core/config", "metadata.yaml"]),
         Files::CertManager => (Group::CertManager, "github.com/cert-manager/cert-manager", &["deploy/crds"]),
+        Files::AwsProvider => {
+            (Group::Providers, "sigs.k8s.io/cluster-api-provider-aws/v2", &["config/crd/bases"])
+        }
+        Files::DockerProvider => {
+            (Group::Providers, "sigs.k8s.io/cluster-api/test", &["infrastructure/docker/config/crd/bases"])
+        }
         Files::Kwok => (Group::Kwok, KWOK, &["kustomize/stage"]),
     }
 }

@@ -130,6 +130,10 @@ pub enum Files {
     ClusterApi,
     /// cert-manager: `deploy/crds/`.
     CertManager,
+    /// The AWS provider: `config/crd/bases/`.
+    AwsProvider,
+    /// The Docker provider: `infrastructure/docker/config/crd/bases/`.
+    DockerProvider,
     /// kwok: `kustomize/stage/`.
     Kwok,
 }

@@ -41,6 +41,7 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
         "machines" => Box::pin(on_machines(run)).await?,
         "faults" => with_other_namespaces_left_alone(run, &[], Box::pin(faults(run))).await?,
         "upgrade" => Box::pin(upgrade(run)).await?,
+        "defaults" => Box::pin(defaults(run)).await?,
         "operation" => Box::pin(operation(run)).await?,
         names => long_scenarios(run, &names.split(',').collect::<Vec<_>>()).await?,
     }
@@ -80,7 +81,8 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
         )
     });
     let ((on_machines, hosted), (smallest, operated)) = try_join!(in_default, others)?;
-    on_machines.explain_failure(an_upgrade_of_the_managers_writes_nothing(run)).await?;
+    let new_managers = Box::pin(an_upgrade_of_the_managers_writes_nothing(run));
+    on_machines.explain_failure(smallest.keeps_its_objects_during(new_managers)).await?;
     if testbed::is_long_run() {
         versions::clusterctl_upgrades_the_providers_and_changes_no_cluster(run).await?;
     }
@@ -126,6 +128,13 @@ async fn on_machines(run: &TestRun) -> Result<()> {
     on_machines.explain_failure(silence(run)).await?;
     on_machines.shrinks().await?;
     on_machines.delete().await
+}
+
+async fn defaults(shared: &TestRun) -> Result<()> {
+    let run = shared.within("defaults", shared.bed.k0s.clone())?;
+    let smallest = machines::defaults_that_are_written_out_replace_nothing(&run).await?;
+    smallest.keeps_its_objects_during(Box::pin(an_upgrade_of_the_managers_writes_nothing(shared))).await?;
+    smallest.ends().await
 }
 
 async fn operation(shared: &TestRun) -> Result<()> {

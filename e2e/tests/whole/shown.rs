@@ -13,7 +13,7 @@ const NOT_USED: [&str; 1] = ["POOL"];
 
 /// For a cluster that is ready. Cluster API reads our objects after we have written them, so its lines may change a
 /// moment later.
-pub async fn clusterctl_and_kubectl_show_a_healthy_cluster(run: &TestRun, demo: &Demo) -> Result<()> {
+pub async fn clusterctl_shows_all_objects_available(run: &TestRun, demo: &Demo) -> Result<()> {
     eventually("clusterctl describe shows every object Ready or Available", || async {
         let tree = clusterctl(&run.bed.cluster, &["describe", "cluster", &demo.name, "-n", &demo.namespace])?;
         let objects: Vec<&str> = tree.lines().filter(|line| line.contains('/')).collect();
@@ -27,7 +27,11 @@ pub async fn clusterctl_and_kubectl_show_a_healthy_cluster(run: &TestRun, demo: 
         );
         Ok(true)
     })
-    .await?;
+    .await
+}
+
+pub async fn clusterctl_and_kubectl_show_a_healthy_cluster(run: &TestRun, demo: &Demo) -> Result<()> {
+    clusterctl_shows_all_objects_available(run, demo).await?;
     for kind in KINDS {
         let table = kubectl(&run.kubeconfig(), &["get", kind, "-n", &demo.namespace, "-o", "wide"]).await?;
         let (header, rows) = table.split_once('\n').context("the table is empty")?;

@@ -4,6 +4,7 @@
 
 mod bed;
 mod diagnostics;
+mod examples;
 mod extension;
 mod forbidden;
 mod infrastructure;

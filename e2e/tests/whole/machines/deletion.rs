@@ -11,6 +11,7 @@ use crate::support::{CONTROL_PLANE, REMOTE_MACHINE, TestRun, answer, condition, 
 
 const LONGEST_DELETION: Duration = Duration::from_mins(3);
 const KINDS: &str = "clusters.cluster.x-k8s.io,k0scontrolplane,machinedeployment,machineset,machine,k0scontrollerconfig,\
+    k0smotroncontrolplane,clusters.k0smotron.io,\
     k0sworkerconfig,k0sworkerconfigtemplate,remotemachine,remotemachinetemplate,remotecluster,pooledremotemachine,secret,configmap";
 
 impl OnMachines<'_> {

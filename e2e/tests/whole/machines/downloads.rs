@@ -10,6 +10,9 @@ use testbed::tools::{architecture, pages};
 
 use crate::support::TestRun;
 
+/// The k0s in the default directory is a read-only mount.
+const INSTALL_DIR: &str = "/usr/local/sbin";
+
 pub struct Downloads {
     pub server: String,
     /// The version and the checksum of each k0s.
@@ -36,9 +39,17 @@ impl Downloads {
     /// Changes the spec of a worker, or `k0sConfigSpec`, so that hosts download the version of their Machine.
     pub fn instead_of_installed(&self, spec: &mut Value) {
         spec["preInstalledK0s"] = json!(false);
-        // The k0s in the default directory is a read-only mount.
-        spec["k0sInstallDir"] = json!("/usr/local/sbin");
-        spec["downloadURL"] = json!(format!("{}/k0s-{{version}}-{{arch}}", self.server));
+        spec["k0sInstallDir"] = json!(INSTALL_DIR);
+        spec["downloadURL"] = json!(self.url());
+    }
+
+    /// The same as the value of the variable `k0s` of the shipped classes.
+    pub fn variable(&self) -> Value {
+        json!({"downloadURL": self.url(), "installDir": INSTALL_DIR})
+    }
+
+    fn url(&self) -> String {
+        format!("{}/k0s-{{version}}-{{arch}}", self.server)
     }
 
     /// Changes the spec of a control plane, or a patch for it, so that it downloads and checks this k0s.

@@ -42,7 +42,7 @@ pub use stale_cache::a_cache_that_is_behind_causes_no_duplicate_and_keeps_the_fi
 const NAME: &str = "metal";
 
 /// The scenarios of the long run. Each has its own hosts, and a namespace of its name.
-pub const LONG: [&str; 11] = [
+pub const LONG: [&str; 13] = [
     KILLED,
     "updates",
     "rollouts",
@@ -54,17 +54,20 @@ pub const LONG: [&str; 11] = [
     "single",
     "in-place",
     "topology",
+    "hcp-topology",
+    "topology-v1beta1",
 ];
 /// The scenario that has a manager of its own.
 pub const KILLED: &str = "killed-operation";
 
 pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
-    let k0s = match name {
-        "topology" | "in-place" => e2e::machines::previous_minor_version()?,
-        KILLED => e2e::machines::versions_for_repairs()?.0,
-        _ => shared.bed.k0s.clone(),
+    let versions = match name {
+        "topology" | "hcp-topology" => e2e::machines::upgrades_to(&shared.bed.k0s)?,
+        "in-place" => vec![e2e::machines::previous_minor_version()?],
+        KILLED => vec![e2e::machines::versions_for_repairs()?.0],
+        _ => vec![shared.bed.k0s.clone()],
     };
-    let run = &shared.within(name, k0s)?;
+    let run = &shared.within(name, versions[0].clone())?;
     let scenario: LocalBoxFuture<_> = match name {
         KILLED => Box::pin(operation::a_killed_manager_repairs_updates_and_replaces_a_control_plane(run)),
         "updates" => Box::pin(updates::a_control_plane_is_updated_in_place_twice_while_a_client_writes(run)),
@@ -81,11 +84,15 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         "in-place" => Box::pin(in_place::workers_of_a_full_pool_are_updated_in_place(run, &shared.bed.k0s)),
         "single" => Box::pin(storages::a_single_node_is_updated_in_place(run)),
         "topology" => {
-            Box::pin(topology::a_cluster_class_creates_scales_and_upgrades_a_cluster(run, &shared.bed.k0s))
+            Box::pin(topology::a_cluster_of_the_shipped_class_is_changed_through_its_topology(run, &versions))
         }
+        "hcp-topology" => Box::pin(
+            topology::a_hosted_cluster_of_the_shipped_class_is_changed_through_its_topology(run, &versions),
+        ),
+        "topology-v1beta1" => Box::pin(topology::classes_in_v1beta1_work_and_move_on_to_v1beta2(run)),
         _ => {
             bail!(
-                "K0SMOTRON_SCENARIO={name}: use hosted, machines, operation, faults, upgrade, standalone, any of {}, or unset it",
+                "K0SMOTRON_SCENARIO={name}: use hosted, machines, operation, faults, upgrade, defaults, standalone, any of {}, or unset it",
                 LONG.join(", ")
             )
         }
@@ -175,8 +182,17 @@ impl<'a> OnMachines<'a> {
 
     /// Applies the template, after `edit` has changed its objects.
     fn apply(run: &'a TestRun, pool: Pool, edit: impl Fn(Vec<Value>) -> Vec<Value>) -> Result<Self> {
-        let demo = Demo { name: NAME.into(), namespace: run.namespace.clone() };
-        let mut objects = edit(pool.cluster(&run.bed, &demo)?);
+        let objects = edit(pool.cluster(&run.bed, &Self::demo(run))?);
+        Self::with_objects(run, pool, objects)
+    }
+
+    fn demo(run: &TestRun) -> Demo {
+        Demo { name: NAME.into(), namespace: run.namespace.clone() }
+    }
+
+    /// Applies objects that end with the PooledRemoteMachines.
+    fn with_objects(run: &'a TestRun, pool: Pool, mut objects: Vec<Value>) -> Result<Self> {
+        let demo = Self::demo(run);
         let spare = objects.split_off(objects.len() - pool.hosts.len().saturating_sub(4));
         let audit_start = run.bed.cluster.audit_position()?;
         demo.apply_objects(&run.bed, &objects)?;

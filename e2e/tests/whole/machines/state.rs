@@ -49,7 +49,9 @@ impl OnMachines<'_> {
     }
 
     pub(super) async fn workers(&self) -> Result<Vec<Value>> {
-        self.run.list(MACHINE, &format!("cluster.x-k8s.io/deployment-name={NAME}-workers")).await
+        self.run
+            .list(MACHINE, &format!("cluster.x-k8s.io/cluster-name={NAME},cluster.x-k8s.io/deployment-name"))
+            .await
     }
 
     /// How many Machines the manager has created in this scenario, including any that are gone again.
@@ -172,7 +174,7 @@ impl OnMachines<'_> {
                 kubectl(&kubeconfig, &["logs", "-n", e2e::bed::NAMESPACE, &manager, "--tail=30"]).await,
             );
         }
-        let kinds = "pooledremotemachine,k0scontrollerconfig,remotemachine,machine,k0scontrolplane";
+        let kinds = "pooledremotemachine,k0scontrollerconfig,remotemachine,machine,k0scontrolplane,k0smotroncontrolplane,clusters.cluster.x-k8s.io";
         print("conditions", kubectl(&kubeconfig, &["get", kinds, "-o", CONDITIONS]).await);
         // The managers of a test bed that is kept would go on connecting to addresses that are no longer local.
         if let Err(error) = super::deletion::remove_objects(self.run).await {

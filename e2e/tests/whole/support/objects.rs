@@ -22,10 +22,13 @@ pub const POOLED: Kind =
     ("infrastructure.cluster.x-k8s.io", "v1beta2", "PooledRemoteMachine", "pooledremotemachines");
 pub const CONTROL_PLANE: Kind =
     ("controlplane.cluster.x-k8s.io", "v1beta2", "K0sControlPlane", "k0scontrolplanes");
+pub const HOSTED_CONTROL_PLANE: Kind =
+    ("controlplane.cluster.x-k8s.io", "v1beta2", "K0smotronControlPlane", "k0smotroncontrolplanes");
 pub const CONTROLLER_CONFIG: Kind =
     ("bootstrap.cluster.x-k8s.io", "v1beta2", "K0sControllerConfig", "k0scontrollerconfigs");
 pub const CAPI_CLUSTER: Kind = ("cluster.x-k8s.io", "v1beta2", "Cluster", "clusters");
 pub const MACHINE: Kind = ("cluster.x-k8s.io", "v1beta2", "Machine", "machines");
+pub const POD: Kind = ("", "v1", "Pod", "pods");
 pub const SECRET: Kind = ("", "v1", "Secret", "secrets");
 pub const SERVICE: Kind = ("", "v1", "Service", "services");
 
@@ -177,10 +180,15 @@ pub fn condition<'a>(object: &'a Value, type_: &str) -> Option<(&'a str, &'a str
 /// All objects that the managers can write, by kind and name.
 pub async fn written(run: &TestRun) -> Result<BTreeMap<String, Value>> {
     let kinds = "kmc,k0smotroncontrolplane,k0scontrolplane,k0scontrollerconfig,pooledremotemachine,k0sworkerconfig,remotemachine,remotecluster,statefulset,service,configmap,secret,jointokenrequest";
+    objects_of(run, kinds).await
+}
+
+/// All objects of these kinds, by kind and name.
+pub async fn objects_of(run: &TestRun, kinds: &str) -> Result<BTreeMap<String, Value>> {
     let text = kubectl(&run.kubeconfig(), &["get", kinds, "-o", "json"]).await?;
     let all: Value = serde_json::from_str(&text)?;
     let items = all["items"].as_array().context("no list")?;
-    let name = |item: &Value| format!("{} {}", item["kind"], item["metadata"]["name"]);
+    let name = |item: &Value| format!("{} {} {}", item["apiVersion"], item["kind"], item["metadata"]["name"]);
     Ok(items.iter().map(|item| (name(item), item.clone())).collect())
 }
 

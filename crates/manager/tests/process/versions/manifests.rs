@@ -12,7 +12,7 @@ use super::bad::control_plane;
 use super::{Installation, object};
 use crate::bed::eventually;
 
-fn file(version: Version) -> String {
+pub fn file(version: Version) -> String {
     format!("{}/tests/process/versions/manifests/{}.yaml", env!("CARGO_MANIFEST_DIR"), version.name())
 }
 

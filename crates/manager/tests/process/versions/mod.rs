@@ -8,6 +8,7 @@ mod manifests;
 mod migration;
 mod owners;
 mod round_trips;
+mod topology;
 
 use std::collections::BTreeMap;
 
@@ -89,6 +90,7 @@ async fn manifests_in_both_versions_work_with_the_three_providers() -> Result<()
 
     manifests::are_accepted_and_a_second_apply_changes_nothing(&this).await?;
     manifests::a_topology_moves_its_control_plane_on_to_v1beta2(&this).await?;
+    topology::k_36_a_second_apply_by_cluster_api_finds_no_difference(&this).await?;
     round_trips::p_5_random_objects_come_back_unchanged(&this).await?;
     admission::p_12_bad_objects_get_their_messages(&this).await?;
     admission::kubectl_names_the_path_of_a_mistake_in_a_butane_document(&this)?;

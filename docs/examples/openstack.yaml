@@ -1,0 +1,111 @@
+# A class and a cluster with a hosted control plane and workers on OpenStack. The management cluster needs the OpenStack
+# provider, the Secret `cloud-config` with your clouds.yaml, and Services of type LoadBalancer that the workers can
+# reach. Set the external network, the flavor and the image.
+apiVersion: cluster.x-k8s.io/v1beta2
+kind: ClusterClass
+metadata:
+  name: k0smotron-openstack
+spec:
+  infrastructure:
+    templateRef:
+      apiVersion: infrastructure.cluster.x-k8s.io/v1beta1
+      kind: OpenStackClusterTemplate
+      name: k0smotron-openstack
+  controlPlane:
+    templateRef:
+      apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+      kind: K0smotronControlPlaneTemplate
+      name: k0smotron-openstack
+  workers:
+    machineDeployments:
+    - class: worker
+      bootstrap:
+        templateRef:
+          apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
+          kind: K0sWorkerConfigTemplate
+          name: k0smotron-openstack-worker
+      infrastructure:
+        templateRef:
+          apiVersion: infrastructure.cluster.x-k8s.io/v1beta1
+          kind: OpenStackMachineTemplate
+          name: k0smotron-openstack-worker
+---
+apiVersion: infrastructure.cluster.x-k8s.io/v1beta1
+kind: OpenStackClusterTemplate
+metadata:
+  name: k0smotron-openstack
+spec:
+  template:
+    spec:
+      identityRef:
+        name: cloud-config
+        cloudName: openstack
+      # The control plane has its own endpoint, which k0smotron writes to the OpenStackCluster.
+      disableAPIServerFloatingIP: true
+      externalNetwork:
+        filter:
+          name: public
+      managedSubnets:
+      - cidr: 10.6.0.0/24
+      managedSecurityGroups:
+        allowAllInClusterTraffic: true
+---
+apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+kind: K0smotronControlPlaneTemplate
+metadata:
+  name: k0smotron-openstack
+spec:
+  template:
+    spec:
+      service:
+        type: LoadBalancer
+        apiPort: 6443
+        konnectivityPort: 8132
+      k0sConfig:
+        apiVersion: k0s.k0sproject.io/v1beta1
+        kind: ClusterConfig
+        spec:
+          network:
+            # The network of the cloud drops packets from addresses of pods, so they are sent through VXLAN.
+            provider: calico
+---
+apiVersion: infrastructure.cluster.x-k8s.io/v1beta1
+kind: OpenStackMachineTemplate
+metadata:
+  name: k0smotron-openstack-worker
+spec:
+  template:
+    spec:
+      flavor: m1.medium
+      # Any image with cloud-init and systemd; k0s is downloaded.
+      image:
+        filter:
+          name: ubuntu-24.04
+---
+apiVersion: bootstrap.cluster.x-k8s.io/v1beta2
+kind: K0sWorkerConfigTemplate
+metadata:
+  name: k0smotron-openstack-worker
+spec:
+  template:
+    spec: {}
+---
+apiVersion: cluster.x-k8s.io/v1beta2
+kind: Cluster
+metadata:
+  name: my-cluster
+spec:
+  clusterNetwork:
+    pods:
+      cidrBlocks: [192.168.0.0/16]
+    services:
+      cidrBlocks: [10.128.0.0/12]
+  topology:
+    classRef:
+      name: k0smotron-openstack
+    version: v1.36.3+k0s
+    workers:
+      machineDeployments:
+      - class: worker
+        name: workers
+        replicas: 2

@@ -1,0 +1,117 @@
+//! The flavor `hcp-topology`, with the class `k0smotron-remote`.
+
+use std::collections::BTreeSet;
+
+use anyhow::{Context, Result, ensure};
+use e2e::k0s::K0s;
+use e2e::topology::{self, set_variable};
+use serde_json::{Value, json};
+
+use crate::machines::downloads::Downloads;
+use crate::machines::state::name;
+use crate::machines::{NAME, OnMachines};
+use crate::shown::clusterctl_shows_all_objects_available;
+use crate::support::{HOSTED_CONTROL_PLANE, POD, POOLED, TestRun, eventually, workload_client};
+
+const SECOND_POOL: &str = "edge";
+
+/// `run` has the first of the versions.
+pub async fn a_hosted_cluster_of_the_shipped_class_is_changed_through_its_topology(
+    run: &TestRun,
+    versions: &[K0s],
+) -> Result<()> {
+    let programs: Vec<_> = versions.iter().collect();
+    for k0s in versions {
+        e2e::images::import_k0s(&run.bed.cluster, k0s)?;
+    }
+    let pool = OnMachines::pool_with_images(run, 2, &programs).await?;
+    let downloads = Downloads::of(run, &pool, &programs).await?;
+    let this = OnMachines::of_class(run, pool, "hcp-topology", 1, |cluster| {
+        set_variable(cluster, "k0s", downloads.variable());
+        // Two pods would otherwise get three members.
+        set_variable(cluster, "storage", json!({"etcd": {"replicas": 1, "autoDeletePVCs": true}}));
+    })?;
+    let steps = async {
+        this.until_available(1).await?;
+        clusterctl_shows_all_objects_available(run, &this.demo).await?;
+        this.log("the class has created a cluster");
+        this.variables_that_the_control_plane_would_refuse_are_refused_at_once().await?;
+        this.a_changed_variable_reaches_the_workers(1).await?;
+        this.a_second_machine_deployment_has_its_own_pool().await?;
+        for (replicas, workers) in [(0, 1), (1, 2)] {
+            this.set_workers(replicas).await?;
+            this.until_available(workers).await?;
+        }
+        for next in &versions[1..] {
+            let api_runs_it = async || {
+                let served = workload_client(run, NAME).await?.apiserver_version().await?.git_version;
+                ensure!(served == topology::version(next), "the API server is {served}");
+                Ok(())
+            };
+            Box::pin(this.is_upgraded(next, api_runs_it)).await?;
+        }
+        this.set_replicas("k0smotroncontrolplane", NAME, 2).await?;
+        this.rollout_after_restarts_the_pods().await?;
+        this.no_object_changes_for_a_minute().await?;
+        let replicas = run.get(HOSTED_CONTROL_PLANE, NAME).await?["spec"]["replicas"].take();
+        ensure!(replicas == 2, "the topology has scaled the control plane back to {replicas}");
+        this.log("kubectl scale has lasted");
+        this.nothing_is_left(this.start_deletion().await?).await
+    };
+    this.explain_failure(Box::pin(steps)).await
+}
+
+impl OnMachines<'_> {
+    async fn variables_that_the_control_plane_would_refuse_are_refused_at_once(&self) -> Result<()> {
+        for (variable, value, remedy) in [
+            ("service", json!({"type": "LoadBalancer", "portAllocation": "Auto"}), "remove portAllocation"),
+            ("storage", json!({"type": "kine"}), "set it back"),
+        ] {
+            let answer = self.edit_cluster(|cluster| set_variable(cluster, variable, value)).await;
+            let refusal = format!("{:#}", answer.err().with_context(|| format!("{variable} was accepted"))?);
+            ensure!(
+                refusal.contains(&format!("variables[{variable}]")) && refusal.contains(remedy),
+                "{refusal}"
+            );
+        }
+        Ok(())
+    }
+
+    async fn a_second_machine_deployment_has_its_own_pool(&self) -> Result<()> {
+        let hosts = self.run.list(POOLED, "").await?;
+        let free = hosts.iter().find(|one| one["status"]["reserved"] != true).context("no host is free")?;
+        self.run.patch(POOLED, name(free), json!({"spec": {"pool": SECOND_POOL}})).await?;
+        let second = json!({
+            "class": "worker", "name": "second", "replicas": 1,
+            "variables": {"overrides": [{"name": "pool", "value": SECOND_POOL}]},
+        });
+        self.edit_cluster(|cluster| {
+            cluster["spec"]["topology"]["workers"]["machineDeployments"].as_array_mut().unwrap().push(second);
+        })
+        .await?;
+        // No other host is free.
+        self.until_available(2).await?;
+        self.log("a second MachineDeployment has taken the host of its own pool");
+        Ok(())
+    }
+
+    /// Cluster API applies the control plane for this, which must leave its replicas alone.
+    async fn rollout_after_restarts_the_pods(&self) -> Result<()> {
+        let ready_pods = async || -> Result<BTreeSet<String>> {
+            let mut all = self.run.list(POD, &format!("cluster={NAME}")).await?;
+            all.retain(|pod| !name(pod).contains("-etcd-") && e2e::demo::condition(pod, "Ready"));
+            Ok(all.iter().map(|pod: &Value| pod["metadata"]["uid"].to_string()).collect())
+        };
+        eventually("two pods are Ready", || async { Ok(ready_pods().await?.len() == 2) }).await?;
+        let before = ready_pods().await?;
+        let now = reconcile::clock::now().strftime("%FT%TZ").to_string();
+        self.edit_topology(json!({"controlPlane": {"rollout": {"after": now}}})).await?;
+        eventually("two new pods are Ready", || async {
+            let pods = ready_pods().await?;
+            Ok(pods.len() == 2 && pods.is_disjoint(&before))
+        })
+        .await?;
+        self.log("rollout.after of the topology has restarted the pods");
+        Ok(())
+    }
+}

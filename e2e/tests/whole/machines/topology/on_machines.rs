@@ -1,0 +1,61 @@
+//! The flavor `topology`, with the class `k0s-remote`.
+
+use anyhow::{Result, ensure};
+use e2e::k0s::K0s;
+use e2e::topology::{ON_MACHINES, set_variable};
+use serde_json::json;
+
+use crate::machines::OnMachines;
+use crate::machines::downloads::Downloads;
+use crate::machines::state::name;
+use crate::machines::updates::LONGEST_GAP;
+use crate::shown::clusterctl_shows_all_objects_available;
+use crate::support::TestRun;
+
+/// `run` has the first of the versions.
+pub async fn a_cluster_of_the_shipped_class_is_changed_through_its_topology(
+    run: &TestRun,
+    versions: &[K0s],
+) -> Result<()> {
+    let programs: Vec<_> = versions.iter().collect();
+    let pool = OnMachines::pool_with_images(run, 4, &programs).await?;
+    let downloads = Downloads::of(run, &pool, &programs).await?;
+    let this = OnMachines::of_class(run, pool, ON_MACHINES, 1, |cluster| {
+        set_variable(cluster, "k0s", downloads.variable());
+    })?;
+    let steps = async {
+        this.until_controllers(1).await?;
+        this.until_available(1).await?;
+        clusterctl_shows_all_objects_available(run, &this.demo).await?;
+        for workers in [2, 1] {
+            this.set_workers(workers).await?;
+            this.until_available(workers).await?;
+        }
+        this.edit_topology(json!({"controlPlane": {"replicas": 3}})).await?;
+        this.until_controllers(3).await?;
+        for machine in this.controllers().await? {
+            let limits = &machine["spec"]["deletion"];
+            ensure!(
+                limits["nodeDrainTimeoutSeconds"] == 600,
+                "{} has the time limits {limits}",
+                name(&machine)
+            );
+        }
+        this.log("the class has created a cluster, and its topology has scaled workers and controllers");
+        this.a_changed_variable_reaches_the_workers(1).await?;
+        for next in &versions[1..] {
+            let controllers_run_it = async || {
+                for machine in this.controllers().await? {
+                    this.ensure_runs(&machine, next).await?;
+                }
+                Ok(())
+            };
+            let upgrade = Box::pin(this.is_upgraded(next, controllers_run_it));
+            this.observed_with_gaps_of(LONGEST_GAP, "the cluster was upgraded", upgrade).await?;
+        }
+        ensure!(this.created_machines()? == 3, "a controller was replaced");
+        this.no_object_changes_for_a_minute().await?;
+        this.nothing_is_left(this.start_deletion().await?).await
+    };
+    this.explain_failure(Box::pin(steps)).await
+}
