@@ -88,6 +88,23 @@ pub fn etcd() -> Result<PathBuf> {
         .build_cached()
 }
 
+/// Builds the image of tunnel servers.
+pub fn tunnel_server() -> Result<PathBuf> {
+    of_frp(Tool::Frps)
+}
+
+/// Builds the image of tunnel clients.
+pub fn tunnel_client() -> Result<PathBuf> {
+    of_frp(Tool::Frpc)
+}
+
+/// It has the name of the official image of the version that was built, which must be the default of the manager.
+fn of_frp(tool: Tool) -> Result<PathBuf> {
+    ImageBuilder::new(&format!("docker.io/fatedier/{}:{}", tool.name(), tools::version(tool)?))
+        .file(&tools::path(tool)?, &format!("/usr/bin/{}", tool.name()), 0o755)
+        .build_cached()
+}
+
 fn with_busybox(name: &str) -> Result<ImageBuilder> {
     let program = Path::new("/bin/busybox");
     let mut image = ImageBuilder::new(name).file(program, "/bin/busybox", 0o755);

@@ -17,6 +17,7 @@ pub mod pool;
 pub mod progress;
 pub mod repo;
 mod run;
+pub mod site;
 pub mod stand_in;
 pub mod table;
 pub mod topology;

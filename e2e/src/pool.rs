@@ -17,8 +17,8 @@ use crate::{machines, topology};
 
 /// The default port of the API through which controllers join.
 pub const JOIN_PORT: u16 = 9443;
-const API_PORT: u16 = 6443;
-const KONNECTIVITY_PORT: u16 = 8132;
+pub(crate) const API_PORT: u16 = 6443;
+pub(crate) const KONNECTIVITY_PORT: u16 = 8132;
 
 /// Hosts behind a load balancer, in a network of their own. All of it is removed when this value is dropped.
 #[derive(Debug)]

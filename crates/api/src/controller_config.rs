@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     FreeForm, cel,
+    hosted::ServiceType,
     shared::{File, LabelsAndAnnotations},
     worker_config::{ConfigStatus, Provisioner},
 };
@@ -82,7 +83,7 @@ pub struct K0sConfigSpec {
     /// Directory on the host for the configuration `k0s.yaml` and the join token `k0s.token`. Default `/etc`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub working_dir: Option<String>,
-    /// A tunnel through which the management cluster reaches the API server. Not supported yet.
+    /// A tunnel through which the management cluster reaches the API server. It needs a K0sControlPlane.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tunneling: Option<Tunneling>,
 }
@@ -92,18 +93,22 @@ pub struct K0sConfigSpec {
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = cel::tunneling)]
 pub struct Tunneling {
-    /// Whether there is a tunnel. Default false; true is not supported yet.
+    /// Whether there is a tunnel. Default false. Its client is a pod, so controllers need
+    /// `--enable-worker` unless the endpoint can be reached too.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = false))]
     pub enabled: Option<bool>,
-    /// Address at which controllers reach the server of the tunnel. Default: that of a node of the management cluster.
+    /// DNS name or IP address at which hosts reach the server of the tunnel. Default: that of a node of the management
+    /// cluster, of the load balancer or of the Service, depending on `serviceType`. A change replaces the Machines.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub server_address: Option<String>,
-    /// Node port to which controllers connect. Default 31700.
+    /// Port to which the clients of the tunnel connect. Default 31700; with 0, Kubernetes chooses a node port, and other
+    /// types of Services use 7000. A change replaces the Machines.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = 31700))]
     pub server_node_port: Option<i32>,
-    /// Node port at which the API server is reached through the tunnel. Default 31443.
+    /// Port at which the API server is reached through the tunnel. Default 31443; with 0, Kubernetes chooses a node port,
+    /// and other types of Services use 6443.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = 31443))]
     pub tunneling_node_port: Option<i32>,
@@ -111,6 +116,15 @@ pub struct Tunneling {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = "tunnel"))]
     pub mode: Option<TunnelingMode>,
+    /// Type of the Service that has both ports. Default `NodePort`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub service_type: Option<ServiceType>,
+    /// Image with `frps` in its `PATH`, in version 0.64 or later. Default: the official one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub server_image: Option<String>,
+    /// The same for `frpc`. A change replaces the Machines.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub client_image: Option<String>,
 }
 
 /// How clients use a tunnel.

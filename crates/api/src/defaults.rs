@@ -10,6 +10,7 @@ mod host;
 mod hosted;
 mod join_token_request;
 mod remote_machine;
+mod tunnel;
 
 pub use control_plane::RANDOM_LETTERS;
 pub use host::*;

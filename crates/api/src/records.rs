@@ -18,3 +18,11 @@ pub const INIT_LOCK_KEY: &str = "machine";
 pub fn init_lock(cluster: &str) -> String {
     format!("{cluster}-k0s-init")
 }
+
+/// The key in the Secret [`tunnel_secret`] whose value each controller gets as a manifest for k0s.
+pub const TUNNEL_MANIFEST: &str = "manifest";
+
+/// The name of the Secret with the credentials of a tunnel and the manifest of its client.
+pub fn tunnel_secret(cluster: &str) -> String {
+    format!("{cluster}-frp-token")
+}

@@ -11,12 +11,13 @@ use serde_json::json;
 use workload::{WorkloadCluster, keys};
 
 use crate::observe::Observed;
-use crate::{ControlPlanes, in_place, objects};
+use crate::{ControlPlanes, in_place, objects, tunnel};
 
 /// Objects of the workload cluster are given by the name of their Machine, and taken from the live observation.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Action {
     Keys(keys::Action),
+    Tunnel(tunnel::Action),
     PushConfig,
     RecordClusterId,
     /// Ask a member to leave, or withdraw the request.
@@ -51,7 +52,11 @@ pub async fn act(
         |name: &str| observed.control_node(name).with_context(|| format!("there is no ControlNode {name}"));
     match action {
         Action::Keys(action) => {
-            return controller.keys.act(reconcile, &objects::wanted_keys(observed, cluster), action).await;
+            let wanted = tunnel::for_cluster_api(observed, objects::wanted_keys(observed, cluster));
+            return controller.keys.act(reconcile, &wanted, action).await;
+        }
+        Action::Tunnel(action) => {
+            return tunnel::act(controller, reconcile, (observed, cluster), action).await;
         }
         Action::RecordClusterId => {
             let id = format!("kube-system:{}", workload().await?.uid().await.required()?);

@@ -36,6 +36,9 @@ pub const CONFIG_HASH: &str = "k0s.controlplane.cluster.x-k8s.io/k0s-config-hash
 pub const TEMPLATE: &str = "k0smotron.io/machine-template";
 /// On a Machine: its storage and network, which its successors must have too, as JSON.
 pub const FIXED: &str = "k0smotron.io/storage-and-network";
+/// On a Machine: identifies the manifest of the tunnel client that it gets. On the Secret with that manifest: its settings,
+/// as JSON.
+pub const TUNNEL: &str = "k0smotron.io/tunnel";
 
 type Annotations = BTreeMap<String, String>;
 

@@ -1,8 +1,10 @@
 //! The k0s configuration: that of the user, with what follows from the Cluster.
 
 use api::{FreeForm, K0sConfigSpec, K0sControlPlaneSpec};
-use cluster_api::Cluster;
 use k0s::{ClusterConfig, Feature, Storage, Version};
+
+use crate::observe::Observed;
+use crate::tunnel;
 
 /// What a valid spec asks for.
 #[derive(Clone)]
@@ -15,7 +17,8 @@ pub struct Desired {
 
 impl Desired {
     /// `None` if the spec is invalid or the Cluster has no endpoint.
-    pub fn of(spec: &K0sControlPlaneSpec, cluster: &Cluster) -> Option<Self> {
+    pub fn of(observed: &Observed) -> Option<Self> {
+        let (spec, cluster) = (&observed.object.spec, observed.cluster.as_ref()?);
         let (version, mut config) = (spec.k0s_version()?, spec.k0s_config_spec.cluster_config().ok()?);
         let host = cluster.endpoint()?.host.trim_matches(['[', ']']);
         match config.text("api.externalAddress").filter(|address| !address.is_empty()) {
@@ -23,6 +26,10 @@ impl Desired {
             None if !config.node_local_load_balancing() => config.set("api.externalAddress", host.into()),
             // The kubeconfig names the endpoint, so the certificate must be valid for it.
             _ => config.add_sans([host.to_owned()]),
+        }
+        if let Some(tunnel) = tunnel::in_use(observed) {
+            // For tools that ignore `tls-server-name` in a kubeconfig.
+            config.add_sans([tunnel.server.address.to_ascii_lowercase()]);
         }
         if let Some(network) = &cluster.spec.cluster_network {
             config.fill_network(network, &version);

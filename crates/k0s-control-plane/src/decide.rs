@@ -8,7 +8,7 @@ use membership::{Cause, Facts};
 use workload::keys;
 
 use crate::observe::{Observed, Template};
-use crate::{FINALIZER, objects, refused};
+use crate::{FINALIZER, objects, refused, tunnel};
 
 /// What is done next.
 #[derive(Debug, PartialEq)]
@@ -118,6 +118,9 @@ fn creation_obstacle(observed: &Observed) -> Option<(Reason, String)> {
             reconciled::WAITING_FOR_CERTIFICATES,
             observed.keys.problem.clone().unwrap_or_default(),
         ));
+    }
+    if let Some(why) = tunnel::obstacle(observed) {
+        return Some((reconciled::WAITING_FOR_TUNNEL, why));
     }
     if let Some(change) = refused::impossible_for_new_machine(observed) {
         return Some((reconciled::CHANGE_REFUSED, change));

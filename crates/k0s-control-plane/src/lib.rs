@@ -17,6 +17,7 @@ mod observe;
 mod plan;
 mod refused;
 mod status;
+mod tunnel;
 mod up_to_date;
 mod upkeep;
 
@@ -31,7 +32,8 @@ use cluster_api::names::LABEL_CLUSTER_NAME;
 use cluster_api::{Cluster, Machine, MachinePool};
 use kube::api::ApiResource;
 use reconcile::{
-    Cache, Change, Context, Controller, Entry, FieldManager, Key, Plan, Reconcile, Referred, Triggers,
+    Cache, Change, Condition, Context, Controller, Effect, Entry, FieldManager, Key, Plan, Reconcile,
+    Referred, Triggers,
 };
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use workload::keys::Keys;
@@ -57,6 +59,7 @@ struct ControlPlanes {
     /// The `spec.template` of templates for infrastructure machines.
     templates: Referred<serde_json::Value>,
     keys: Keys,
+    tunnels: tunnel::Watches,
     pushes: ConfigPushes,
     workloads: WorkloadClusters,
     wake: UnboundedSender<Key>,
@@ -67,6 +70,7 @@ pub async fn run(context: Context, workloads: WorkloadClusters, concurrency: usi
     let primary = context.primary::<K0sControlPlane>();
     let (wake, woken) = unbounded_channel();
     let (keys, triggers) = Keys::new(&context, Triggers::new());
+    let (tunnels, triggers) = tunnel::Watches::new(&context, triggers);
     let controller = Arc::new(ControlPlanes {
         client: context.client().clone(),
         clusters: context.typed(""),
@@ -76,20 +80,25 @@ pub async fn run(context: Context, workloads: WorkloadClusters, concurrency: usi
         infrastructure: Referred::new(&context, kept::infrastructure),
         templates: Referred::new(&context, kept::template),
         keys,
+        tunnels,
         pushes: ConfigPushes::default(),
         workloads,
         wake,
     });
     let (for_clusters, for_templates) = (primary.clone(), primary.clone());
-    // Of workers it matters only that they are gone.
+    // Of workers it matters only whether there are any.
     let triggers = triggers
         .by(&controller.clusters, move |change| {
-            of_cluster(&for_clusters, &change.key.namespace, &change.key.name)
+            let Key { namespace, name } = &change.key;
+            let names = [name.as_str()].into_iter().chain(tunnel::rival_of(name));
+            names.flat_map(|name| of_cluster(&for_clusters, namespace, name)).collect()
         })
         .owned(&controller.machines)
         .by(
             &controller.machines,
-            by_label(&primary, |it| it.after.as_ref().is_none_or(|it| Option::is_some(&it.fact))),
+            by_label(&primary, |it| {
+                it.before.is_none() || it.after.as_ref().is_none_or(|it| Option::is_some(&it.fact))
+            }),
         )
         .by(&controller.machine_pools, by_label(&primary, |change| change.after.is_none()))
         .referred(&controller.configs, by_label(&primary, |_| true))
@@ -134,6 +143,15 @@ impl Controller for ControlPlanes {
         action: &Action,
     ) -> anyhow::Result<bool> {
         Box::pin(act::act(self, reconcile, observed, action)).await
+    }
+
+    async fn refused(
+        &self,
+        observed: &Observed,
+        effect: &Effect<Action>,
+        error: &kube::Error,
+    ) -> Option<Condition> {
+        tunnel::refused(&self.client, observed, effect, error).await
     }
 
     fn forget(&self, key: &Key) {

@@ -19,9 +19,9 @@ use membership::Facts;
 use serde_json::{Value, json};
 use workload::keys;
 
-use crate::annotations::{CONFIG, CONFIG_HASH, CREATED_FROM, FIXED, TEMPLATE};
+use crate::annotations::{CONFIG, CONFIG_HASH, CREATED_FROM, FIXED, TEMPLATE, TUNNEL};
 use crate::observe::{Observed, WORKER_ENABLED};
-use crate::{machine_template, refused, up_to_date};
+use crate::{machine_template, refused, tunnel, up_to_date};
 
 /// All annotations of an object together may have 256 KiB.
 const LONGEST_RECORD: usize = 100 * 1024;
@@ -47,6 +47,7 @@ pub fn wanted_keys(observed: &Observed, cluster: &Cluster) -> keys::Wanted {
         endpoint: cluster.endpoint().cloned(),
         labels: metadata.labels,
         annotations: metadata.annotations,
+        route: None,
     }
 }
 
@@ -109,8 +110,9 @@ pub fn of_machine(observed: &Observed, facts: &Facts, name: &str) -> Option<[Dyn
     set(annotations, FIXED, refused::fixed(spec.storage(), &desired.config).to_string());
     set(annotations, CREATED_FROM, up_to_date::created_from(observed));
     let remediation = observed.object.annotations().get(ANNOTATION_REMEDIATION_IN_PROGRESS).cloned();
-    let records =
-        config_records(&spec.k0s_config_spec).into_iter().chain([(ANNOTATION_REMEDIATION_FOR, remediation)]);
+    let records = config_records(&spec.k0s_config_spec)
+        .into_iter()
+        .chain([(ANNOTATION_REMEDIATION_FOR, remediation), (TUNNEL, tunnel::of_new_machines(observed))]);
     annotations.extend(records.filter_map(|(key, value)| Some((key.to_owned(), value?))));
     Some([clone, config, machine])
 }

@@ -25,7 +25,7 @@ pub use outage::LostQuorum;
 
 use crate::annotations::UNHEALTHY_SINCE;
 use crate::config::Desired;
-use crate::{ControlPlanes, GROUP, KIND, objects};
+use crate::{ControlPlanes, GROUP, KIND, objects, tunnel};
 
 /// The facts of a reconcile.
 #[derive(Clone)]
@@ -41,9 +41,10 @@ pub struct Observed {
     pub machines: Vec<OwnMachine>,
     /// Control plane Machines of the Cluster that this control plane does not own.
     pub others: Vec<Arc<Machine>>,
-    /// The number of worker Machines and MachinePools, counted only during a deletion.
+    /// The number of worker Machines and MachinePools, counted only during a deletion or for a tunnel.
     pub workers: usize,
     pub keys: keys::Verdict,
+    pub tunnel: tunnel::Facts,
     pub template: Result<Template, String>,
     pub parts: Vec<Part>,
     /// What a new Machine would lack. It is read only when one is due.
@@ -70,6 +71,7 @@ impl Observed {
             others: Vec::new(),
             workers: 0,
             keys: keys::Verdict::default(),
+            tunnel: tunnel::Facts::default(),
             template: Err(String::new()),
             parts: Vec::new(),
             missing: None,
@@ -146,10 +148,9 @@ pub async fn observe(
         return Ok(observed);
     };
     let key = Key::of(&cluster);
-    let secrets = controller.keys.observe(reconcile, &key.name).await?;
-    observed.keys = keys::check(&objects::wanted_keys(&observed, &cluster), &secrets, reconcile.now);
+    observed.tunnel = controller.tunnels.objects(&controller.client, &observed).await?;
     if observed.errors.is_empty() {
-        observed.desired = Desired::of(&object.spec, &cluster);
+        observed.desired = Desired::of(&observed);
         observed.template = creation::template(controller, reconcile).await;
     }
     observed.parts = creation::parts(controller, reconcile).await?;
@@ -160,12 +161,30 @@ pub async fn observe(
     } else {
         observed.init_lock = creation::lock(&controller.client, &key.namespace, &key.name).await?;
     }
+    observed.tunnel.clients_have_moved = tunnel::Watches::clients_have_moved(controller, &observed).await?;
+    read_keys(controller, reconcile, &mut observed, &cluster).await?;
     let facts = observed.facts();
     observed.lost_quorum = outage::lost_quorum(controller, &observed, &facts, &key).await?;
     if membership::decide(&facts).needs_new_machine() {
         observed.missing = creation::missing_reference(controller, &observed).await?;
     }
     Ok(observed)
+}
+
+/// This follows the workload cluster, because the kubeconfig depends on whether the endpoint answers.
+async fn read_keys(
+    controller: &ControlPlanes,
+    reconcile: &Reconcile<K0sControlPlane>,
+    observed: &mut Observed,
+    cluster: &Cluster,
+) -> anyhow::Result<()> {
+    let plain = objects::wanted_keys(observed, cluster);
+    let for_users = tunnel::for_users(observed, plain.clone());
+    let further = for_users.iter().flat_map(keys::Wanted::kubeconfig_secrets).collect();
+    let secrets = controller.keys.observe(reconcile, &plain.cluster, further).await?;
+    observed.keys = keys::check(&tunnel::for_cluster_api(observed, plain), &secrets, reconcile.now);
+    observed.tunnel.keys = for_users.map(|it| keys::check(&it, &secrets, reconcile.now)).unwrap_or_default();
+    Ok(())
 }
 
 async fn read_machines(
@@ -175,7 +194,8 @@ async fn read_machines(
 ) -> anyhow::Result<()> {
     let label = cluster_name(&reconcile.object.metadata).map(|name| (LABEL_CLUSTER_NAME, name));
     let all = reconcile.list_here(&controller.machines, label.as_slice()).await?;
-    if observed.is_deleting() && label.is_some() {
+    if (observed.is_deleting() || observed.object.spec.k0s_config_spec.tunnel().is_some()) && label.is_some()
+    {
         observed.workers = all.iter().filter(|entry| entry.fact.is_none()).count()
             + reconcile.list_here(&controller.machine_pools, label.as_slice()).await?.len();
     }

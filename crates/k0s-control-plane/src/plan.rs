@@ -19,7 +19,7 @@ use crate::annotations::{
 use crate::decide::{Step, decide};
 use crate::observe::Observed;
 use crate::status::Report;
-use crate::{in_place, machine_template, messages, objects, up_to_date, upkeep};
+use crate::{in_place, machine_template, messages, objects, tunnel, up_to_date, upkeep};
 
 type OwnPlan = Plan<K0sControlPlaneStatus, Action>;
 
@@ -46,6 +46,7 @@ pub fn plan(observed: &Observed) -> OwnPlan {
     if plan.effects.is_empty() && facts.replicas.is_some() && !facts.deleting && !observed.is_paused() {
         plan.effects = machine_template::effects(observed);
     }
+    plan.events.extend(tunnel::route_event(observed));
     plan.next = upkeep::next(observed, &facts);
 
     let compared = up_to_date::compare(observed);

@@ -10,7 +10,7 @@ use api::K0sControlPlaneStatus;
 use api::control_plane::LastRemediation;
 use api::hosted::{ControlPlaneInitialization, DynamicConfigStatus};
 use api::reasons::k0s_control_plane::{
-    certificates_available, events, k0s_config_synced, reconciled, remediating,
+    certificates_available, events, k0s_config_synced, reconciled, remediating, tunnel_ready,
 };
 use api::shared::VersionCount;
 use cluster_api::Reason;
@@ -27,16 +27,17 @@ use reconcile::{Condition, Event, PublishWhen};
 
 use crate::observe::{Observed, OwnMachine};
 use crate::up_to_date::Comparison;
-use crate::{annotations, in_place};
+use crate::{annotations, in_place, tunnel};
 
 /// A controller without a Node counts as available when it has been a member for this long.
 pub const AVAILABLE_AFTER: SignedDuration = SignedDuration::from_mins(1);
 
 /// Reasons of Reconciled that need no user.
-const NORMAL: [Reason; 12] = [
+const NORMAL: [Reason; 13] = [
     reconciled::RECONCILED,
     reconciled::PROGRESSING,
     reconciled::WAITING_FOR_CLUSTER,
+    reconciled::WAITING_FOR_TUNNEL,
     reconciled::WAITING_FOR_JOIN,
     reconciled::WAITING_FOR_LEAVE,
     reconciled::WAITING_FOR_LEASE,
@@ -157,6 +158,7 @@ impl Report<'_> {
             k0s_config_synced::TYPE | remediating::TYPE if !condition.message.is_empty() => {
                 Some(Event::of(condition, true))
             }
+            tunnel_ready::TYPE if tunnel::needs_user(condition) => Some(Event::of(condition, true)),
             _ => None,
         });
         let object = &self.observed.object;

@@ -1,6 +1,7 @@
 //! An observation, and the plan that must follow from it. The rules for members are tested in their own crate.
 
 mod changes;
+mod tunnel;
 
 use std::sync::Arc;
 
@@ -31,9 +32,9 @@ fn edit(observed: &mut Observed, change: Value) {
     let mut spec = json!(observed.object.spec);
     k0s::merge(&mut spec, change);
     let spec: K0sControlPlaneSpec = from_value(spec).unwrap();
-    observed.desired = Desired::of(&spec, observed.cluster.as_ref().unwrap());
     let object = Arc::make_mut(&mut observed.object);
     (object.spec, object.metadata.generation) = (spec, object.metadata.generation.map(|it| it + 1));
+    observed.desired = Desired::of(observed);
 }
 
 fn machine(observed: &mut Observed, at: usize) -> &mut Machine {

@@ -9,9 +9,9 @@ use k0s::{ClusterConfig, Flag, NODE_LOCAL};
 use kube::ResourceExt;
 use serde_json::json;
 
-use crate::annotations::{self, CONFIG, CONFIG_HASH, CREATED_FROM};
-use crate::in_place;
+use crate::annotations::{self, CONFIG, CONFIG_HASH, CREATED_FROM, TUNNEL};
 use crate::observe::{Observed, OwnMachine};
+use crate::{in_place, tunnel};
 
 /// A later release that compares in another way uses another prefix, and then the two do not misread each other.
 const HASH_FORMAT: &str = "v1:";
@@ -47,7 +47,8 @@ impl Comparison {
     }
 }
 
-/// The digest of what is written to a host only once. It does not depend on whether defaults are spelled out.
+/// The digest of what is written to a host only once. It does not depend on whether defaults are spelled out. The tunnel is
+/// compared separately, because its address and port need not be in the spec.
 pub fn config_hash(spec: &K0sConfigSpec) -> String {
     let host = spec.host();
     let mut value = json!(K0sConfigSpec { k0s: None, tunneling: None, ..spec.clone() });
@@ -62,7 +63,9 @@ pub fn config_hash(spec: &K0sConfigSpec) -> String {
 pub fn created_from(observed: &Observed) -> String {
     let meta = &observed.object.metadata;
     let cluster = observed.cluster.as_ref().map(|it| json!([it.endpoint(), it.spec.cluster_network]));
-    k0s::digest(&json!([meta.uid, meta.generation, cluster]))
+    let mut sources = vec![json!(meta.uid), json!(meta.generation), json!(cluster)];
+    sources.extend(tunnel::of_new_machines(observed).map(Into::into));
+    k0s::digest(&sources.into())
 }
 
 /// One for each Machine, in their order.
@@ -111,6 +114,11 @@ fn with_spec(observed: &Observed, machine: &OwnMachine, hash: &str) -> Compariso
             found.download = true;
         }
         Some(_) => found.others.push("spec.k0sConfigSpec has changed".to_owned()),
+    }
+    // Until the manifest for the present spec exists, it is not known whether it will be another one.
+    let is_known = !found.unknown && observed.desired.is_some() && tunnel::obstacle(observed).is_none();
+    if is_known && machine.annotation(TUNNEL) != tunnel::of_new_machines(observed).as_deref() {
+        found.others.push("spec.k0sConfigSpec.tunneling has changed".to_owned());
     }
     let includes_local = spec.rollout.as_ref().and_then(|it| it.include_node_local_config) == Some(true);
     if includes_local && has_drifted(observed, machine) {

@@ -14,7 +14,7 @@ use crate::act::Action;
 use crate::messages::SLOW_JOIN;
 use crate::observe::Observed;
 use crate::status::AVAILABLE_AFTER;
-use crate::{refused, up_to_date};
+use crate::{refused, tunnel, up_to_date};
 
 /// Referenced Secrets, ConfigMaps and pools are not watched, because they matter only before a Machine is created.
 const LOOK_FOR_REFERENCES: Duration = Duration::from_secs(10);
@@ -30,7 +30,7 @@ pub fn config_digest(observed: &Observed) -> Option<String> {
     Some(k0s::digest(&desired.config.dynamic_part()))
 }
 
-/// The kubeconfig, the k0s configuration, the id of the cluster and the owner of the template.
+/// The kubeconfig, the k0s configuration, the id of the cluster, the owner of the template and the tunnel.
 pub fn effects(observed: &Observed, facts: &Facts) -> Vec<Effect<Action>> {
     let Some(cluster) = observed.cluster.as_ref().filter(|cluster| !cluster.paused()) else {
         return Vec::new();
@@ -42,12 +42,13 @@ pub fn effects(observed: &Observed, facts: &Facts) -> Vec<Effect<Action>> {
             .keys
             .action
             .clone()
-            .filter(|action| *action == keys::Action::WriteKubeconfig)
+            .filter(|action| matches!(action, keys::Action::WriteKubeconfig(_)))
             .map(Action::Keys),
         (answers && is_due && up_to_date::is_dynamic(observed)).then_some(Action::PushConfig),
         (answers && !cluster.annotations().contains_key(CLUSTER_ID)).then_some(Action::RecordClusterId),
     ];
-    actions.into_iter().flatten().map(Effect::Act).chain(own_template(observed, cluster)).collect()
+    let effects = actions.into_iter().flatten().map(Effect::Act);
+    effects.chain(own_template(observed, cluster)).chain(tunnel::effects(observed)).collect()
 }
 
 /// `clusterctl move` takes along what a Cluster owns.
@@ -80,7 +81,11 @@ pub fn next(observed: &Observed, facts: &Facts) -> Next {
     let of_rollouts =
         observed.machines.iter().flat_map(|it| up_to_date::rollout_times(observed, it)).map(|(at, _)| at);
     let is_out = facts.initialized && !facts.deleting && observed.workload.why_not().is_some();
-    let polls = [observed.missing.as_ref().map(|_| LOOK_FOR_REFERENCES), is_out.then_some(LOOK_AT_OUTAGE)];
+    let polls = [
+        observed.missing.as_ref().map(|_| LOOK_FOR_REFERENCES),
+        is_out.then_some(LOOK_AT_OUTAGE),
+        tunnel::next(observed),
+    ];
     let times =
         of_messages.chain([observed.keys.timer, observed.push.failed.as_ref().map(|it| it.again)]).flatten();
     let waits = times

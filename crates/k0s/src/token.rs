@@ -146,6 +146,7 @@ impl JoinToken {
             server: server.clone(),
             ca: ca.clone(),
             proxy_url: None,
+            server_name: None,
             credentials: Credentials::Token(token.bearer()),
         };
         let yaml = kubeconfig.to_yaml().map_err(|why| TokenError::Kubeconfig(why.to_string()))?;

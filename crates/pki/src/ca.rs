@@ -8,7 +8,8 @@ use x509_parser::prelude::FromDer;
 use crate::{KeyKind, PemPair, PkiError, certificate, key, pem_blocks};
 
 /// Ten years, the same as for CAs of Cluster API and k0s.
-const CA_LIFETIME: SignedDuration = SignedDuration::from_hours(3650 * 24);
+pub(crate) const CA_DAYS: u32 = 3650;
+const CA_LIFETIME: SignedDuration = SignedDuration::from_hours(CA_DAYS as i64 * 24);
 
 /// The three CAs of a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

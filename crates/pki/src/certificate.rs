@@ -119,7 +119,7 @@ impl Ca {
     }
 }
 
-fn params(
+pub(crate) fn params(
     template: &CertificateTemplate,
     now: Timestamp,
     latest: Timestamp,

@@ -21,6 +21,8 @@ pub struct Kubeconfig {
     pub ca: Vec<u8>,
     /// The proxy for all requests.
     pub proxy_url: Option<String>,
+    /// The name that the certificate of the server must have, if that is not the host in `server`.
+    pub server_name: Option<String>,
     /// The credentials of the user.
     pub credentials: Credentials,
 }
@@ -52,6 +54,8 @@ pub struct ClientKubeconfig {
     pub server: String,
     /// The proxy for all requests.
     pub proxy_url: Option<String>,
+    /// The name that the certificate of the server must have, if that is not the host in `server`.
+    pub server_name: Option<String>,
     /// The client certificate, see [`crate::cluster_admin`].
     pub certificate: CertificateTemplate,
 }
@@ -67,6 +71,7 @@ impl ClientKubeconfig {
             server: self.server.clone(),
             ca: ca.certificate_pem().into(),
             proxy_url: self.proxy_url.clone(),
+            server_name: self.server_name.clone(),
             credentials: Credentials::Certificate { certificate: pair.certificate.into(), key: pair.key },
         };
         kubeconfig.to_yaml()

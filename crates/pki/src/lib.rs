@@ -19,6 +19,7 @@ mod key;
 mod kubeconfig;
 mod names;
 mod pem_blocks;
+mod pinned;
 mod secret;
 mod service_account;
 
@@ -31,6 +32,7 @@ pub use digest::{ca_digest, certificates_digest};
 pub use error::PkiError;
 pub use key::KeyKind;
 pub use kubeconfig::{ClientKubeconfig, Credentials, Kubeconfig};
+pub use pinned::{generate_pinned, generate_token};
 pub use secret::SecretBytes;
 pub use service_account::{check_service_account, generate_service_account};
 

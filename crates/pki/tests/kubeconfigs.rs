@@ -20,6 +20,7 @@ fn admin() -> ClientKubeconfig {
         user: "a-admin".into(),
         server: "https://10.0.0.1:30443".into(),
         proxy_url: None,
+        server_name: None,
         certificate: cluster_admin("kubernetes-admin", &["system:masters".into()], 365),
     }
 }
@@ -62,7 +63,7 @@ proptest! {
     ) {
         let [cluster, user, context, server] = names;
         let credentials = Credentials::Token(SecretBytes::from(token));
-        let written = Kubeconfig { cluster, user, context, server, ca, proxy_url: None, credentials };
+        let written = Kubeconfig { cluster, user, context, server, ca, proxy_url: None, server_name: None, credentials };
         let yaml = written.to_yaml().unwrap();
         prop_assert_eq!(Kubeconfig::parse(yaml.expose()).unwrap(), written);
     }

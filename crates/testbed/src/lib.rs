@@ -12,6 +12,7 @@
 //! * [`faults`]: a client whose requests a test can make fail.
 //! * [`Cluster`]: a management cluster whose only node is this computer; only one can run at a time; needs root.
 //! * [`machine`]: hosts with systemd in network namespaces, reached over SSH; needs root.
+//! * [`dev_provider`]: an infrastructure provider that creates such hosts for Machines.
 //! * [`postgres`]: a PostgreSQL server for a test; needs root.
 //! * [`cluster_api`], [`image`], [`tools`], [`debian`]: what these are made from.
 
@@ -22,6 +23,7 @@ pub mod cluster;
 pub mod cluster_api;
 pub mod control_plane;
 pub mod debian;
+pub mod dev_provider;
 pub mod dice;
 pub mod faults;
 pub mod image;

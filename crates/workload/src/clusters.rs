@@ -96,6 +96,12 @@ impl WorkloadClusters {
         let Some(found) = found else {
             return Ok(Reach::No(format!("Secret {secret} does not exist yet")));
         };
+        // Cluster `a` with a tunnel has a Secret `a-proxy-kubeconfig` until it notices that there is a Cluster `a-proxy`.
+        if let Some(other) = cluster_api::cluster_name_label(&found.metadata)
+            && cluster.name.strip_prefix(other).is_some_and(|rest| rest.starts_with('-'))
+        {
+            return Ok(Reach::No(format!("Secret {secret} belongs to Cluster {other}")));
+        }
         let data = found.data.as_ref().and_then(|data| data.get("value"));
         let Some(ByteString(kubeconfig)) = data else {
             return Ok(Reach::No(format!("Secret {secret} has no key value")));

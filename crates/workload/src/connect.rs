@@ -29,6 +29,7 @@ pub(crate) async fn client(kubeconfig: &[u8], way: &Way, fence: &Fence) -> Resul
         config.cluster_url =
             url.parse().map_err(|_| KubeconfigError::Unusable(format!("{url} is not a valid URL")))?;
         config.tls_server_name = Some(SERVER_NAME.to_owned());
+        config.proxy_url = None;
     }
     config.connect_timeout = Some(PATIENCE);
     config.read_timeout = Some(SILENCE);

@@ -45,8 +45,13 @@ pub(crate) async fn config(bytes: &[u8]) -> Result<Config, KubeconfigError> {
         return Err(KubeconfigError::Refused(what));
     }
     let options = KubeConfigOptions::default();
+    let names_proxy =
+        parsed.clusters.iter().any(|named| named.cluster.iter().any(|it| it.proxy_url.is_some()));
     let config = Config::from_custom_kubeconfig(parsed, &options).await;
-    config.map_err(|error| KubeconfigError::Unusable(message(&error)))
+    let mut config = config.map_err(|error| KubeconfigError::Unusable(message(&error)))?;
+    // The library would use `HTTPS_PROXY` for all clusters, also for those in `NO_PROXY`.
+    config.proxy_url.take_if(|_| !names_proxy);
+    Ok(config)
 }
 
 fn message(error: &kube::config::KubeconfigError) -> String {
@@ -61,7 +66,7 @@ fn message(error: &kube::config::KubeconfigError) -> String {
     }
 }
 
-/// What is not allowed in a kubeconfig: programs, files of the manager, proxies, and servers without TLS.
+/// What is not allowed in a kubeconfig: programs, files of the manager, and servers without TLS.
 fn refused(kubeconfig: &Kubeconfig) -> Option<&'static str> {
     for user in kubeconfig.auth_infos.iter().filter_map(|named| named.auth_info.as_ref()) {
         let refusals = [
@@ -78,7 +83,13 @@ fn refused(kubeconfig: &Kubeconfig) -> Option<&'static str> {
     for cluster in kubeconfig.clusters.iter().filter_map(|named| named.cluster.as_ref()) {
         let refusals = [
             (cluster.certificate_authority.is_some(), "certificate-authority (a file)"),
-            (cluster.proxy_url.is_some(), "proxy-url"),
+            (
+                cluster
+                    .proxy_url
+                    .as_ref()
+                    .is_some_and(|url| !url.starts_with("http://") && !url.starts_with("https://")),
+                "a proxy-url without http or https",
+            ),
             // Otherwise whoever writes the Secret could make the manager send requests to services in its network, and
             // read their answers in a condition. A Kubernetes API always has TLS.
             (
@@ -114,6 +125,7 @@ mod tests {
             with("", "client-certificate: /etc/passwd"),
             with("", "client-key: /etc/passwd"),
             with(", certificate-authority: /etc/passwd", "token: t"),
+            with(", proxy-url: 'socks5://proxy'", "token: t"),
             with("", "token: t").replace("https://", "http://"),
         ];
         for text in files {
@@ -126,6 +138,21 @@ mod tests {
     async fn an_error_never_quotes_the_kubeconfig() {
         let error = config(b"users: [{name: u, user: {token: hunter2}").await.unwrap_err();
         assert!(!format!("{error} {error:?}").contains("hunter2"));
+    }
+
+    #[tokio::test]
+    async fn requests_go_through_the_proxy_that_a_kubeconfig_names() {
+        use tokio::io::AsyncReadExt as _;
+        let proxy = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let text = with(&format!(", proxy-url: 'http://{}'", proxy.local_addr().unwrap()), "token: t");
+        let client = kube::Client::try_from(config(text.as_bytes()).await.unwrap()).unwrap();
+        let mut request = [0; 19];
+        let received = async { proxy.accept().await.unwrap().0.read_exact(&mut request).await };
+        tokio::select! {
+            answer = client.apiserver_version() => panic!("{answer:?}"),
+            received = received => received.unwrap(),
+        };
+        assert_eq!(&request, b"CONNECT 127.0.0.1:1");
     }
 
     #[tokio::test]

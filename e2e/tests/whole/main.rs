@@ -12,6 +12,7 @@ mod machines;
 mod rights;
 mod shown;
 mod silence;
+mod sites;
 mod standalone;
 mod storage;
 mod support;
@@ -24,6 +25,7 @@ use e2e::demo::Demo;
 use futures::future::join_all;
 use machines::{OnMachines, Operation};
 use silence::{an_upgrade_of_the_managers_writes_nothing, settled_clusters_cost_no_request};
+use sites::OnSite;
 use storage::Storages;
 use support::{FaultyManager, Fleet, TestRun, with_other_namespaces_left_alone};
 use tokio::sync::oneshot;
@@ -43,6 +45,7 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
         "upgrade" => Box::pin(upgrade(run)).await?,
         "defaults" => Box::pin(defaults(run)).await?,
         "operation" => Box::pin(operation(run)).await?,
+        "edge" => Box::pin(edge(run)).await?,
         names => long_scenarios(run, &names.split(',').collect::<Vec<_>>()).await?,
     }
     rights::no_manager_lacks_a_right(run)
@@ -98,7 +101,7 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
     with_other_namespaces_left_alone(run, &[], Box::pin(async { try_join!(ends, other_ends, faults(run)) }))
         .await?;
     if testbed::is_long_run() {
-        for name in machines::LONG {
+        for name in machines::LONG.into_iter().chain(sites::LONG) {
             long_scenarios(run, &[name]).await?;
         }
     }
@@ -144,10 +147,21 @@ async fn operation(shared: &TestRun) -> Result<()> {
     Operation::comes_up(&run, pool, next).await?.goes_on_while_a_client_writes_and_a_user_watches().await
 }
 
+async fn edge(shared: &TestRun) -> Result<()> {
+    let run = shared.within("edge", shared.bed.k0s.clone())?;
+    let edge = OnSite::behind_a_nat(&run).await?;
+    edge.a_neighbour_gets_other_ports_and_gives_them_back().await?;
+    edge.delete().await
+}
+
 /// Runs them at the same time. One that fails does not end the others.
 async fn long_scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
     let each = names.iter().map(async |name| {
-        let result = Box::pin(machines::long_scenario(run, name)).await;
+        let result = if sites::LONG.contains(name) {
+            Box::pin(sites::long_scenario(run, name)).await
+        } else {
+            Box::pin(machines::long_scenario(run, name)).await
+        };
         result.inspect_err(|error| run.log(&format!("scenario {name} has failed: {error:#}")))
     });
     let all = async { join_all(each).await.into_iter().collect() };

@@ -13,7 +13,7 @@ pub mod data_secret_available {
             remedy: "",
         }
         WAITING_FOR_KEYS "WaitingForKeys" {
-            meaning: "Secrets with the CAs or the service account key of the Cluster are missing or incomplete.",
+            meaning: "Secrets with the CAs, the service account key or the tunnel of the Cluster are missing or incomplete.",
             next: "The controller looks again every 15 seconds.",
             remedy: "Without a K0sControlPlane, create the Secrets that the message names.",
         }

@@ -47,6 +47,11 @@ reasons! {
             next: "The controller creates no Machine until then.",
             remedy: "Restore the Secret that the message names.",
         }
+        WAITING_FOR_TUNNEL "WaitingForTunnel" {
+            meaning: "The manifest of the tunnel client, which each controller gets, does not exist yet.",
+            next: "The controller creates no Machine until then.",
+            remedy: "See the condition TunnelReady.",
+        }
         REFERENCE_MISSING "ReferenceMissing" {
             meaning: "A template, Secret, ConfigMap or pool that new Machines need does not exist.",
             next: "The controller creates no Machine until then.",
@@ -335,6 +340,56 @@ reasons! {
         }
     }
 
+    condition tunnel_ready "TunnelReady" {
+        tells: "Whether the API can be reached through the tunnel. Without a tunnel there is no such condition.",
+
+        CONNECTED "Connected" {
+            meaning: "A client in the workload cluster is connected to the server.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        PENDING "Pending" {
+            meaning: "The tunnel is being set up or removed.",
+            next: "The controller waits.",
+            remedy: "",
+        }
+        PORT_CONFLICT "PortConflict" {
+            meaning: "Another Service holds one of the node ports.",
+            next: "The controller tries again every few seconds.",
+            remedy: "Choose another port, or 0.",
+        }
+        PORT_REFUSED "PortRefused" {
+            meaning: "The API server refuses the Service, usually for a port outside the range of node ports.",
+            next: "The controller tries again every few seconds.",
+            remedy: "Choose another port, or 0.",
+        }
+        NAME_TAKEN "NameTaken" {
+            meaning: "An object of somebody else has a name that the tunnel needs.",
+            next: "The controller creates no Machine until then.",
+            remedy: "Delete or rename that object.",
+        }
+        CREDENTIALS_LOST "CredentialsLost" {
+            meaning: "The Secret lacks the token or the certificates that the controllers have.",
+            next: "The controller creates no Machine until then.",
+            remedy: "Restore the Secret.",
+        }
+        STILL_NEEDED "StillNeeded" {
+            meaning: "The tunnel is disabled, but the kubeconfig of Cluster API leads through it.",
+            next: "The controller keeps the tunnel, and creates no Machine.",
+            remedy: "Enable it again, or make the endpoint reachable and delete the Secret with that kubeconfig.",
+        }
+        NEEDS_NODE "NeedsNode" {
+            meaning: "No node can run the client, which is a pod.",
+            next: "The controller waits.",
+            remedy: "Add --enable-worker to the arguments of the controllers.",
+        }
+        NOT_REACHED "NotReached" {
+            meaning: "No client is connected at the present address and port, although there was time for it.",
+            next: "The controller waits, and keeps former ports open.",
+            remedy: "Let the hosts connect to that address, or correct it.",
+        }
+    }
+
     condition scaling_up "ScalingUp" {
         tells: "Whether there are fewer controllers than desired.",
 
@@ -481,6 +536,11 @@ reasons! {
             meaning: "Fewer than three controllers cannot spare one, so RecreateDeleteFirst acts like Recreate.",
             next: "The controller creates each replacement first.",
             remedy: "Provide one more host, or use three replicas.",
+        }
+        TUNNEL_CHOSEN "TunnelChosen" {
+            meaning: "Only the tunnel answers, so the kubeconfig of Cluster API leads through it.",
+            next: "That stays until the Secret is deleted.",
+            remedy: "",
         }
         EVEN_REPLICAS "EvenReplicas" {
             meaning: "An even number of etcd members survives no more failures than one member less.",

@@ -52,7 +52,7 @@ impl K0sConfigSpec {
         let mut errors = host(spec, common);
         // The Go implementation refuses these only for workers.
         errors.extend(repeated_paths(spec, common.files).map(ValidationError::tolerated));
-        errors.extend(not_yet::controller(spec, self));
+        errors.extend(self.tunnel().into_iter().flat_map(|tunnel| super::tunnel::errors(spec, tunnel)));
         errors.extend(checksums(spec, common));
         let config = self.cluster_config();
         errors.extend(config.as_ref().ok().and_then(|config| ignition::error_of_k0s(spec, common, config)));

@@ -12,6 +12,7 @@ mod pooled_remote_machine;
 mod remote_machine;
 mod text;
 mod token;
+mod tunnel;
 
 use cluster_api::{Validate, ValidationError, WithoutRules};
 

@@ -8,7 +8,6 @@ use cluster_api::ValidationError;
 
 use crate::{
     control_plane::K0sControlPlaneSpec,
-    controller_config::K0sConfigSpec,
     defaults::HostSpec,
     hosted::{HostedControlPlaneSpec, StorageType},
     join_token_request::{JoinRole, JoinTokenRequestSpec},
@@ -115,15 +114,6 @@ pub(super) fn host(spec: &str, host: HostSpec<'_>) -> Vec<ValidationError> {
         ),
         (host.platform() != Platform::Linux, &format!("{spec}.provisioner.platform"), "use linux"),
     ])
-}
-
-/// Fields that only controllers have.
-pub(super) fn controller(spec: &str, config: &K0sConfigSpec) -> Vec<ValidationError> {
-    refuse([(
-        config.tunneling.as_ref().and_then(|tunneling| tunneling.enabled) == Some(true),
-        &format!("{spec}.tunneling.enabled"),
-        "set it to false, and make the endpoint of the Cluster reachable from the management cluster",
-    )])
 }
 
 /// Fields of a RemoteMachine.

@@ -2,7 +2,9 @@
 
 use anyhow::Context as _;
 use api::K0sControllerConfig;
+use api::records::{TUNNEL_MANIFEST, tunnel_secret};
 use cluster_api::names::{SECRET_KEY_CERTIFICATE, SECRET_KEY_PRIVATE_KEY, ca_secret};
+use pki::SecretBytes;
 use reconcile::{Key, Reconcile};
 
 use super::address;
@@ -45,6 +47,10 @@ async fn make_data(
     let secrets = Secrets {
         keys: keys(hosts, &host.cluster_key(), start).await?,
         token: token.as_ref().map(|token| token.join.encode()).transpose()?,
+        tunnel: match host.config.spec.config.tunnel() {
+            Some(_) => Some(tunnel_manifest(hosts, &host.cluster_key()).await?),
+            None => None,
+        },
     };
     let data = hosts.render(host, |parts| ours(parts, &host.config.spec.config, endpoint, secrets)).await?;
     let record = match &token {
@@ -76,4 +82,10 @@ async fn keys(hosts: &Hosts, cluster: &Key, start: Start) -> anyhow::Result<Data
         }
     }
     Ok(files)
+}
+
+async fn tunnel_manifest(hosts: &Hosts, cluster: &Key) -> anyhow::Result<SecretBytes> {
+    let secret = Key::new(&*cluster.namespace, tunnel_secret(&cluster.name));
+    let mut data = content::secret(&hosts.client, &secret).await?.unwrap_or_default();
+    data.remove(TUNNEL_MANIFEST).with_context(|| format!("Secret {secret} has no key {TUNNEL_MANIFEST}"))
 }

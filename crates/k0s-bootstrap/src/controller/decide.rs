@@ -48,6 +48,8 @@ pub enum Wait {
     Deletion,
     /// These Secrets with keys of the Cluster.
     Keys(Vec<String>),
+    /// The manifest of the tunnel client.
+    Tunnel,
     /// This Machine, which initializes the cluster.
     FirstController(String),
     /// The removal of the init lock, which names this Machine that is gone.
@@ -69,7 +71,7 @@ pub enum Wait {
 /// 5. The Machine is being deleted: it gets no data. The control plane relies on this when it lets such a Machine go.
 /// 6. The spec is invalid: report the errors.
 /// 7. Cluster, infrastructure or endpoint are missing: wait.
-/// 8. Keys of the Cluster, or content that the config refers to, are missing: wait.
+/// 8. Keys of the Cluster, the manifest of its tunnel, or content that the config refers to, are missing: wait.
 /// 9. The cluster was never initialized: wait if another controller has data or the init lock. Otherwise take the
 ///    lock, and then make data that initializes the cluster (C-4).
 /// 10. The storage cannot be shared with another controller, or no K0sControlPlane holds the Machine, so that nobody
@@ -122,6 +124,9 @@ pub fn start(observed: &Observed) -> Start {
 fn after_reads(observed: &Observed, owner: &OwnerFacts) -> Result<Step, HostStep> {
     if !observed.missing_keys.is_empty() {
         return Ok(Step::Wait(Wait::Keys(observed.missing_keys.clone())));
+    }
+    if observed.lacks_tunnel {
+        return Ok(Step::Wait(Wait::Tunnel));
     }
     has_content(&observed.host)?;
     match start(observed) {

@@ -1,7 +1,7 @@
 //! Everything that a decision looks at, and the reads that find it out.
 
 use anyhow::Context as _;
-use api::records::{INIT_LOCK_KEY, JOINED_AT, init_lock};
+use api::records::{INIT_LOCK_KEY, JOINED_AT, TUNNEL_MANIFEST, init_lock, tunnel_secret};
 use api::{K0sControllerConfig, K0sControllerConfigSpec};
 use cluster_api::names::{LABEL_CLUSTER_NAME, ca_secret};
 use cluster_api::{Machine, MachineAddress};
@@ -28,6 +28,9 @@ pub struct Observed {
     pub peers: Vec<Peer>,
     /// The Secrets with keys that the host needs and that are missing or incomplete.
     pub missing_keys: Vec<String>,
+    /// The host needs the manifest of a tunnel client, which does not exist.
+    #[serde(default)]
+    pub lacks_tunnel: bool,
     /// The Machine in the init lock. Read only while the cluster is not initialized.
     pub lock: Option<String>,
     /// Whether the workload cluster answers. Read only for a join.
@@ -79,6 +82,7 @@ pub async fn observe(hosts: &Hosts, reconcile: &Reconcile<K0sControllerConfig>) 
         host,
         peers: Vec::new(),
         missing_keys: Vec::new(),
+        lacks_tunnel: false,
         lock: None,
         workload: None,
         answering: None,
@@ -91,6 +95,10 @@ pub async fn observe(hosts: &Hosts, reconcile: &Reconcile<K0sControllerConfig>) 
     let start = start(&observed);
     hosts.observe_content(&mut observed.host).await?;
     observed.missing_keys = missing_keys(hosts, reconcile, &cluster.name, start).await?;
+    if observed.host.config.spec.config.tunnel().is_some() {
+        let secret = hosts.key_secret(reconcile, &tunnel_secret(&cluster.name)).await?;
+        observed.lacks_tunnel = secret.is_none_or(|secret| !secret.digests.contains_key(TUNNEL_MANIFEST));
+    }
     if start == Start::Initialize {
         observed.lock = lock(hosts, &cluster).await?;
         for peer in &mut observed.peers {

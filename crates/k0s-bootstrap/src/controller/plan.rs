@@ -50,7 +50,7 @@ pub fn plan(observed: &Observed) -> HostPlan<Start> {
 fn retry(wait: &Wait) -> Next {
     match wait {
         Wait::Deletion | Wait::Member => Next::OnChange,
-        Wait::Keys(_) => Next::In(CONTENT_RETRY),
+        Wait::Keys(_) | Wait::Tunnel => Next::In(CONTENT_RETRY),
         Wait::FirstController(_) | Wait::AbandonedLock(_) => Next::In(LOCK_RETRY),
         Wait::Address => Next::In(ADDRESS_RETRY),
     }

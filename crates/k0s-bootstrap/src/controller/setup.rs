@@ -17,6 +17,8 @@ pub struct Secrets {
     pub keys: Data,
     /// The join token. A controller without one initializes a cluster.
     pub token: Option<SecretBytes>,
+    /// The manifest of the tunnel client, with its credentials.
+    pub tunnel: Option<SecretBytes>,
 }
 
 /// What a controller adds to the parts of its config. `endpoint` is that of the Cluster.
@@ -45,6 +47,13 @@ pub fn ours(
     }
     ours.files.extend(key_files(data_dir, secrets.keys));
     ours.files.extend(secrets.token.map(|token| token_file(parts, token)));
+    ours.files.extend(secrets.tunnel.map(|manifest| {
+        File::new(
+            format!("{data_dir}/manifests/k0smotron-tunneling/manifest.yaml"),
+            Permissions::PRIVATE,
+            manifest,
+        )
+    }));
     if is_first {
         ours.before_download.push(guard::refuse_running_cluster(endpoint, data_dir, own_etcd));
     }

@@ -2,7 +2,7 @@
 
 use api::reasons::controller_config::data_secret_available as reasons;
 use api::reasons::worker_config::data_secret_available::TYPE;
-use api::records::{JOINED_AT, init_lock};
+use api::records::{JOINED_AT, TUNNEL_MANIFEST, init_lock, tunnel_secret};
 use reconcile::Condition;
 
 use super::address;
@@ -21,6 +21,14 @@ pub fn waiting(observed: &Observed, wait: &Wait) -> Condition {
                 "waiting for tls.crt and tls.key in PEM format in these Secrets: {}; without a K0sControlPlane, \
                  create them yourself",
                 names.join(", ")
+            ),
+        ),
+        Wait::Tunnel => (
+            reasons::WAITING_FOR_KEYS,
+            format!(
+                "waiting for the key {TUNNEL_MANIFEST} in Secret {}, which a K0sControlPlane writes; without one, set \
+                 spec.tunneling.enabled to false",
+                tunnel_secret(&observed.host.cluster_key().name)
             ),
         ),
         Wait::FirstController(name) => (

@@ -82,7 +82,11 @@ fn flatcar() -> Value {
 #[test]
 fn rule_6_what_cannot_work_is_refused_with_its_field() {
     for (bad, text) in [
-        (json!({"tunneling": {"enabled": true}}), "spec.tunneling.enabled: has no effect in this release"),
+        (
+            json!({"tunneling": {"enabled": true, "serverAddress": "a:1"}}),
+            "spec.tunneling.serverAddress: \"a:1\"",
+        ),
+        (json!({"tunneling": {"enabled": true, "serverNodePort": 31443}}), "is also the serverNodePort"),
         (json!({"provisioner": {"type": "ignition"}}), "spec.provisioner.ignition: is required"),
         (
             json!({"provisioner": flatcar(), "k0s": {"spec": {"api": {"address": "{{ ds.meta_data.local_ipv4 }}"}}}}),
@@ -142,6 +146,7 @@ fn rules_7_and_8_the_lock_is_not_taken_while_anything_is_missing() {
         "Cluster",
     );
     assert_refused(first(json!({"lock": null, "missingKeys": ["c1-sa"]})), "WaitingForKeys", "c1-sa");
+    assert_refused(first(json!({"lock": null, "lacksTunnel": true})), "WaitingForKeys", "c1-frp-token");
     let missing = json!([{"field": "spec.files[0].contentFrom", "what": "Secret ns/s"}]);
     assert_refused(first(json!({"lock": null, "missing": missing})), "WaitingForContent", "ns/s");
 }
@@ -235,6 +240,7 @@ fn data(observed: Observed) -> NodeSetup {
     let secrets = Secrets {
         keys: names.map(|name| (name.to_owned(), SecretBytes::new(name))).collect(),
         token: (start == Start::Join).then(|| SecretBytes::new("TOKEN")),
+        tunnel: None,
     };
     let parts = Parts::new(&host.config.spec, host.owner.as_ref().unwrap()).unwrap();
     let ours = ours(&parts, &host.config.spec.config, host.endpoint().unwrap(), secrets).unwrap();

@@ -13,7 +13,7 @@ use reconcile::{Condition, ConditionStatus};
 use super::{Report, problem, works};
 use crate::messages::{is_slow, lost_quorum, of_cause, why_unknown};
 use crate::observe::OwnMachine;
-use crate::{refused, up_to_date, upkeep};
+use crate::{refused, tunnel, up_to_date, upkeep};
 
 /// A condition that has the `usual` status and reason unless there is a message.
 pub fn unless(
@@ -54,6 +54,7 @@ impl Report<'_> {
             (observed.joined().filter(|it| !it.object.is_deleting()).count(), facts.machines.len());
         let unready = self.those(|it| !self.is_ready(it)).map(|names| format!("not ready: {names}"));
         all.push(self.certificates());
+        all.extend(tunnel::condition(observed));
         all.extend(facts.storage.is_etcd().then(|| self.etcd()));
         all.extend([
             self.components(),

@@ -168,6 +168,7 @@ impl Hosted {
             user: format!("{cluster}-admin"),
             server: server.clone(),
             proxy_url: None,
+            server_name: None,
             certificate: pki::cluster_admin(
                 wanted.spec.kubeconfig_user(),
                 &wanted.spec.kubeconfig_groups(),

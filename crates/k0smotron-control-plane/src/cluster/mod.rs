@@ -19,7 +19,6 @@ pub mod inputs;
 pub mod labels;
 pub mod membership;
 pub mod names;
-mod node_ports;
 pub mod objects;
 pub mod observe;
 pub mod plan;

@@ -21,7 +21,7 @@ use super::observe::Observed;
 use super::template::Template;
 use super::validation::wanted;
 use super::wanted::Wanted;
-use super::{Hosted, node_ports, volumes};
+use super::{Hosted, volumes};
 
 /// A refused spec is tried again after this time, because a quota or a policy may have changed, which is not watched.
 const RETRY: SignedDuration = SignedDuration::from_mins(5);
@@ -73,10 +73,15 @@ impl Hosted {
     /// Remembers that the API server has refused an object that follows from the spec.
     pub(super) async fn remember_refusal(&self, seen: &Observed, status: &Status) -> Trial {
         let origin = &seen.origin;
-        let port = node_ports::explain(self.context.client(), &origin.namespace, &status.message).await;
+        let port = workload::taken_node_port(&status.message);
         let delay = if port.is_none() && is_refusal(status) { RETRY } else { RETRY_SOON };
         let error = match port {
-            Some(message) => ValidationError::new("spec.service", "", message),
+            Some(port) => {
+                let holder = workload::node_port_holder(self.context.client(), &origin.namespace, port).await;
+                let message =
+                    format!("{port} is held by {holder}; choose another port, or portAllocation: Auto");
+                ValidationError::new("spec.service", "", message)
+            }
             None => ValidationError::new(
                 "spec",
                 "",

@@ -70,6 +70,8 @@ const CONTROL_PLANE: &[Rule] = &[
     ("bootstrap.cluster.x-k8s.io", &["k0scontrollerconfigs"], OWN),
     ("controlplane.cluster.x-k8s.io", &["k0smotroncontrolplanes", "k0scontrolplanes"], READ_PATCH),
     ("controlplane.cluster.x-k8s.io", &["k0smotroncontrolplanes/status", "k0scontrolplanes/status"], PATCH),
+    // The server of a tunnel.
+    ("apps", &["deployments"], OWN),
     // The k0smotron.io Cluster of a K0smotronControlPlane.
     ("k0smotron.io", &["clusters"], &["create", "delete"]),
     // The endpoint is written to the infrastructure object of any provider, and its machines are made from templates.

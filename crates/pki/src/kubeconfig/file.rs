@@ -40,6 +40,8 @@ struct Cluster {
     certificate_authority_data: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     proxy_url: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    tls_server_name: Option<String>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -78,7 +80,7 @@ struct Context {
 impl Kubeconfig {
     /// The YAML text.
     pub fn to_yaml(&self) -> Result<SecretBytes, PkiError> {
-        let Self { cluster, user, context, server, ca, proxy_url, credentials } = self;
+        let Self { cluster, user, context, server, ca, proxy_url, server_name, credentials } = self;
         let entry = match credentials {
             Credentials::Certificate { certificate, key } => User {
                 client_certificate_data: Some(STANDARD.encode(certificate)),
@@ -100,6 +102,7 @@ impl Kubeconfig {
                     server: server.clone(),
                     certificate_authority_data: STANDARD.encode(ca),
                     proxy_url: proxy_url.clone(),
+                    tls_server_name: server_name.clone(),
                 },
             }],
             users: vec![NamedUser { name: user.clone(), user: entry }],
@@ -143,6 +146,7 @@ impl Kubeconfig {
             server: cluster.server.clone(),
             ca: decode("certificate-authority-data", &cluster.certificate_authority_data)?,
             proxy_url: cluster.proxy_url.clone(),
+            server_name: cluster.tls_server_name.clone(),
             credentials: credentials(user)?,
         })
     }

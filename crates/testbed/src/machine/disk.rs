@@ -40,7 +40,7 @@ pub(super) fn write_files(
     options: &MachineOptions,
 ) -> Result<()> {
     let name = &record.name;
-    let disk = Disk { root: root(folder) };
+    let disk = Disk::of(folder);
     disk.write("/etc/hostname", &format!("{name}\n"), 0o644)?;
     disk.write("/etc/hosts", &hosts(record), 0o644)?;
     disk.write("/etc/machine-id", "", 0o444)?;
@@ -142,6 +142,10 @@ pub(super) struct Disk {
 }
 
 impl Disk {
+    pub(super) fn of(folder: &Path) -> Self {
+        Self { root: root(folder) }
+    }
+
     /// The path on this computer for a path in the machine. Creates its folder. Fails if a symbolic link leads out of
     /// the machine, because the file would be written to this computer.
     fn path(&self, path: &str) -> Result<PathBuf> {
@@ -159,7 +163,7 @@ impl Disk {
         Ok(file)
     }
 
-    fn write(&self, path: &str, content: &str, mode: u32) -> Result<()> {
+    pub(super) fn write(&self, path: &str, content: &str, mode: u32) -> Result<()> {
         let file = self.path(path)?;
         Self::clear(&file)?;
         let mut handle = OpenOptions::new()
@@ -191,7 +195,7 @@ impl Disk {
 
 /// The public host keys, in the format of `known_hosts` but without the address.
 pub(super) fn host_keys(folder: &Path) -> Result<Vec<String>> {
-    let disk = Disk { root: root(folder) };
+    let disk = Disk::of(folder);
     keys::TYPES
         .iter()
         .map(|kind| {

@@ -8,15 +8,10 @@ use std::net::Ipv4Addr;
 /// Accepts the traffic of machines, also if this computer drops forwarded packets by default, and keeps it from other
 /// computers.
 pub(super) fn open(record: &NetworkRecord) -> Result<()> {
-    let (tag, bridge) = (record.tag(), record.bridge());
-    let rule = |rest: &[&str]| {
-        let comment = ["-m", "comment", "--comment", tag.as_str()];
-        let arguments: Vec<&str> = ["-w"].into_iter().chain(rest.iter().copied()).chain(comment).collect();
-        shell::run("iptables", &arguments).map(drop)
-    };
+    let (bridge, subnet) = (record.bridge(), subnet(record));
+    let rule = |words: &[&str]| add(record, words);
     rule(&["-I", "FORWARD", "-i", &bridge, "-j", "ACCEPT"])?;
     rule(&["-I", "FORWARD", "-o", &bridge, "-j", "ACCEPT"])?;
-    let subnet = format!("{}/{}", Ipv4Addr::from(record.base()), record.prefix);
     for device in default_devices()? {
         if record.internet {
             rule(&["-t", "nat", "-A", "POSTROUTING", "-s", &subnet, "-o", &device, "-j", "MASQUERADE"])?;
@@ -27,9 +22,25 @@ pub(super) fn open(record: &NetworkRecord) -> Result<()> {
     Ok(())
 }
 
+/// Drops new connections from these addresses to the machines and to the gateway, as a NAT does.
+pub(super) fn drop_connections_from(record: &NetworkRecord, source: &str) -> Result<()> {
+    let new = ["-s", source, "-d", &subnet(record), "-m", "conntrack", "--ctstate", "NEW", "-j", "DROP"];
+    ["FORWARD", "INPUT"].into_iter().try_for_each(|chain| add(record, &[&["-I", chain], &new[..]].concat()))
+}
+
+/// Adds a rule that has the tag of the network.
+fn add(record: &NetworkRecord, words: &[&str]) -> Result<()> {
+    shell::run("iptables", &[&["-w"], words, &["-m", "comment", "--comment", &record.tag()]].concat())
+        .map(drop)
+}
+
+fn subnet(record: &NetworkRecord) -> String {
+    format!("{}/{}", Ipv4Addr::from(record.base()), record.prefix)
+}
+
 /// Removes all rules that have the tag of the network.
 pub(super) fn close(tag: &str) -> Result<()> {
-    for (table, chain) in [("filter", "FORWARD"), ("nat", "POSTROUTING")] {
+    for (table, chain) in [("filter", "FORWARD"), ("filter", "INPUT"), ("nat", "POSTROUTING")] {
         let rules = shell::run("iptables", &["-w", "-t", table, "-S", chain])?;
         for rule in rules.lines().filter(|rule| rule.contains(tag)) {
             let words: Vec<&str> = rule.split_whitespace().map(|word| word.trim_matches('"')).collect();

@@ -4,7 +4,7 @@ use super::network::{self, Network};
 use super::options::MachineOptions;
 use super::record::{self, MachineRecord};
 use super::registry::{self, NetworkRecord};
-use super::{container, disk, paths, rootfs};
+use super::{container, disk, ignition, paths, rootfs};
 use anyhow::{Context, Result, bail};
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
@@ -186,6 +186,9 @@ fn start(network: NetworkRecord, options: &MachineOptions) -> Result<Machine> {
     let folder = machine.folder();
     disk::mount(&machine.record, &folder)?;
     disk::write_files(&machine.record, &machine.network, &folder, options)?;
+    if let Some(config) = &options.ignition {
+        ignition::run(&folder, config)?;
+    }
     container::boot(&machine.record, &machine.network)?;
     Ok(machine)
 }

@@ -14,6 +14,7 @@ mod disk;
 mod firewall;
 pub mod fleet;
 mod host;
+mod ignition;
 mod inside;
 pub mod keys;
 mod mounts;

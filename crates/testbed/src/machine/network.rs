@@ -85,6 +85,11 @@ impl Network {
         self.record.gateway
     }
 
+    /// From now on no connection can be opened from this subnet into the network. The other way stays open.
+    pub fn drop_connections_from(&self, subnet: &str) -> Result<()> {
+        firewall::drop_connections_from(&self.record, subnet)
+    }
+
     /// The name of the bridge interface.
     pub fn bridge(&self) -> String {
         self.record.bridge()

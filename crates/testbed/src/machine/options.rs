@@ -26,6 +26,8 @@ pub struct MachineOptions {
     pub authorized_keys: Vec<String>,
     /// User data for cloud-init: a cloud-config or a script, which is executed at the first boot.
     pub user_data: Option<String>,
+    /// A config for Ignition, which prepares the disk before the first boot. cloud-init does not run then.
+    pub ignition: Option<String>,
     /// Folders and files of this computer that are mounted in the machine, for example a k0s binary.
     pub mounts: Vec<Mount>,
     /// Files that are written before the first boot.
@@ -45,6 +47,7 @@ impl Default for MachineOptions {
             ip: None,
             authorized_keys: Vec::new(),
             user_data: None,
+            ignition: None,
             mounts: Vec::new(),
             files: Vec::new(),
             worker: false,

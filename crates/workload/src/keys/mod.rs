@@ -25,7 +25,7 @@ use crate::{References, SecretFact};
 pub use issue::{create_cas, issue_kubeconfig, pair_data, read_ca, secret_body};
 pub use rules::{CaState, ISSUED_FOR, KubeconfigState, Purpose, check_ca, check_expiry, issued};
 pub use verdict::{Action, KeyFacts, Verdict, check};
-pub use wanted::Wanted;
+pub use wanted::{Route, Wanted};
 
 /// Reads and writes the Secrets for the control planes of one controller.
 #[derive(Clone, Debug)]
@@ -57,10 +57,17 @@ impl Keys {
         (keys, triggers)
     }
 
-    /// The Secrets of the Cluster of this name. Only those that the cache lacks cost a request.
-    pub async fn observe<K>(&self, reconcile: &Reconcile<K>, cluster: &str) -> anyhow::Result<KeyFacts> {
+    /// The Secrets of the Cluster of this name, and those with `further` kubeconfigs. Only those that the cache lacks cost
+    /// a request.
+    pub async fn observe<K>(
+        &self,
+        reconcile: &Reconcile<K>,
+        cluster: &str,
+        further: Vec<String>,
+    ) -> anyhow::Result<KeyFacts> {
         let mut names = Purpose::ALL.map(|purpose| purpose.secret(cluster)).to_vec();
         names.push(kubeconfig_secret(cluster));
+        names.extend(further);
         self.followed().insert(reconcile.key.clone(), names.clone());
         let (mut facts, mut unlabelled) = (KeyFacts::default(), Vec::new());
         for name in names {
@@ -93,11 +100,17 @@ impl Keys {
                     purposes.iter().map(|purpose| (*purpose, purpose.secret(&wanted.cluster))).collect();
                 create_cas(reconcile, cas, |name, pair| wanted.ca_secret(name, pair).within(namespace)).await
             }
-            Action::WriteKubeconfig => {
+            Action::WriteKubeconfig(names) => {
                 let kubeconfig = wanted.kubeconfig().context("the Cluster has no endpoint")?;
                 let ca = Purpose::Ca.secret(&wanted.cluster);
                 let (text, ca) = issue_kubeconfig(self.context.client(), reconcile, &ca, &kubeconfig).await?;
-                reconcile.apply(&wanted.kubeconfig_secret(&text, &ca).within(namespace)).await
+                let mut changed = false;
+                for name in names {
+                    changed |= reconcile
+                        .apply(&wanted.kubeconfig_secret(name, &text, &ca).within(namespace))
+                        .await?;
+                }
+                Ok(changed)
             }
         }
     }

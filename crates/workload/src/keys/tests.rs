@@ -32,7 +32,11 @@ fn settled() -> (Wanted, KeyFacts) {
     let ca = pki::Ca::parse(certificate, Some(CA.key.expose())).unwrap();
     let text = wanted.kubeconfig().unwrap().issue(&ca, NOW).unwrap();
     let mut objects = Purpose::ALL.map(|purpose| wanted.ca_secret(&purpose.secret("c"), &CA)).to_vec();
-    objects.push(wanted.kubeconfig_secret(&text, &pki::certificates_digest(certificate).unwrap()));
+    objects.push(wanted.kubeconfig_secret(
+        &wanted.kubeconfig_secrets()[0],
+        &text,
+        &pki::certificates_digest(certificate).unwrap(),
+    ));
     let secrets = objects.into_iter().map(|object| object.try_parse::<Secret>().unwrap());
     let facts =
         secrets.map(|secret| (secret.name_any(), (secret.metadata.clone(), SecretFact::from(&secret))));
@@ -57,7 +61,10 @@ fn nothing_is_due_until_half_of_the_kubeconfigs_year_has_passed() {
     let timer = verdict.timer.unwrap();
     assert_eq!(verdict, Verdict { available: true, timer: Some(timer), ..Verdict::default() });
     assert!((after(182)..after(183)).contains(&timer));
-    assert_eq!(check(&wanted, &facts, timer).action, Some(Action::WriteKubeconfig));
+    assert_eq!(
+        check(&wanted, &facts, timer).action,
+        Some(Action::WriteKubeconfig(wanted.kubeconfig_secrets()))
+    );
 }
 
 #[test]
@@ -67,7 +74,10 @@ fn h9_a_missing_ca_is_generated_only_before_the_cas_are_in_use() {
     let lost = check(&wanted, &facts, NOW);
     assert_eq!((lost.available, lost.action), (false, None));
     assert!(lost.problem.unwrap().starts_with("Secret c-etcd is missing; restore it"));
-    assert_eq!(check(&wanted, &facts, after(200)).action, Some(Action::WriteKubeconfig));
+    assert_eq!(
+        check(&wanted, &facts, after(200)).action,
+        Some(Action::WriteKubeconfig(wanted.kubeconfig_secrets()))
+    );
     wanted.in_use = false;
     let new = check(&wanted, &facts, NOW);
     assert_eq!((new.available, new.action), (false, Some(Action::GenerateCas(vec![Purpose::Etcd]))));
@@ -94,7 +104,7 @@ fn a_new_cluster_does_not_use_the_cas_of_a_deleted_control_plane() {
 
 #[test]
 fn the_kubeconfig_follows_endpoint_and_metadata_and_is_repaired() {
-    let due = Some(Action::WriteKubeconfig);
+    let due = Some(Action::WriteKubeconfig(wanted.kubeconfig_secrets()));
     assert_eq!(action(NOW, |wanted, _, _| wanted.endpoint.as_mut().unwrap().port = 443), due);
     assert_eq!(action(NOW, |wanted, _, _| wanted.labels.clear()), due);
     assert_eq!(action(NOW, |wanted, _, _| wanted.annotations.clear()), due);

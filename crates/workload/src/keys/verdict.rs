@@ -1,8 +1,8 @@
 //! What follows from the Secrets of a control plane on machines.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use cluster_api::names::{SECRET_TYPE, kubeconfig_secret};
+use cluster_api::names::SECRET_TYPE;
 use jiff::{SignedDuration, Timestamp};
 use kube::api::ObjectMeta;
 use serde::{Deserialize, Serialize};
@@ -20,8 +20,8 @@ pub struct KeyFacts(pub(super) BTreeMap<String, (ObjectMeta, SecretFact)>);
 pub enum Action {
     /// Generate these CAs.
     GenerateCas(Vec<Purpose>),
-    /// Issue the kubeconfig.
-    WriteKubeconfig,
+    /// Issue the kubeconfig, and write it to these Secrets.
+    WriteKubeconfig(Vec<String>),
 }
 
 /// The state of CAs and kubeconfig.
@@ -79,11 +79,19 @@ pub fn check(wanted: &Wanted, facts: &KeyFacts, now: Timestamp) -> Verdict {
     if !missing.is_empty() {
         verdict.action = Some(Action::GenerateCas(missing));
     } else if let Some(ca) = cluster_ca.filter(|_| wanted.endpoint.is_some()) {
-        match kubeconfig(wanted, facts, ca, now) {
-            KubeconfigState::Due => verdict.action = Some(Action::WriteKubeconfig),
-            KubeconfigState::UpToDate(renewal) => verdict.sooner(renewal),
-            KubeconfigState::NotOurs => {}
+        let (mut ours, mut is_due) = (Vec::new(), false);
+        for name in wanted.kubeconfig_secrets() {
+            match kubeconfig(wanted, facts.0.get(&name), ca, now) {
+                KubeconfigState::Due => is_due = true,
+                KubeconfigState::UpToDate(renewal) => verdict.sooner(renewal),
+                KubeconfigState::NotOurs => continue,
+            }
+            ours.push(name);
         }
+        // A write that was interrupted leaves them with different certificates.
+        let contents: BTreeSet<_> =
+            ours.iter().map(|name| facts.0.get(name).map(|(_, it)| &it.digest)).collect();
+        verdict.action = (is_due || contents.len() > 1).then_some(Action::WriteKubeconfig(ours));
     }
     verdict
 }
@@ -97,8 +105,13 @@ fn is_left_over(wanted: &Wanted, meta: &ObjectMeta) -> bool {
             if owner.kind == ours.kind && owner.name == ours.name && owner.uid != ours.uid)
 }
 
-fn kubeconfig(wanted: &Wanted, facts: &KeyFacts, ca: &str, now: Timestamp) -> KubeconfigState {
-    let Some((meta, found)) = facts.0.get(&kubeconfig_secret(&wanted.cluster)) else {
+fn kubeconfig(
+    wanted: &Wanted,
+    found: Option<&(ObjectMeta, SecretFact)>,
+    ca: &str,
+    now: Timestamp,
+) -> KubeconfigState {
+    let Some((meta, found)) = found else {
         return KubeconfigState::Due;
     };
     let annotation = meta.annotations.as_ref().and_then(|all| all.get(ISSUED_FOR)).map(String::as_str);

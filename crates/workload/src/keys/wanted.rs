@@ -33,11 +33,35 @@ pub struct Wanted {
     pub labels: BTreeMap<String, String>,
     /// The user's annotations for it.
     pub annotations: BTreeMap<String, String>,
+    /// Another way to the API than the endpoint.
+    pub route: Option<Route>,
 }
+
+/// A way to the API, such as a tunnel, and the Secrets whose kubeconfig takes it.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct Route {
+    /// The names of the Secrets. They have the same content.
+    pub secrets: Vec<String>,
+    /// `https://host:port`.
+    pub server: String,
+    /// An HTTP proxy.
+    pub proxy_url: Option<String>,
+}
+
+/// A name in the certificate of every API server. With it, a route can move without a new certificate.
+const SERVER_NAME: &str = "kubernetes";
 
 impl Wanted {
     pub(super) fn server(&self) -> Option<String> {
-        self.endpoint.as_ref().map(|endpoint| format!("https://{endpoint}"))
+        let of_endpoint = || self.endpoint.as_ref().map(|endpoint| format!("https://{endpoint}"));
+        self.route.as_ref().map(|route| route.server.clone()).or_else(of_endpoint)
+    }
+
+    /// The names of the Secrets with the kubeconfig.
+    pub fn kubeconfig_secrets(&self) -> Vec<String> {
+        self.route
+            .as_ref()
+            .map_or_else(|| vec![kubeconfig_secret(&self.cluster)], |route| route.secrets.clone())
     }
 
     pub(super) fn kubeconfig(&self) -> Option<ClientKubeconfig> {
@@ -45,14 +69,16 @@ impl Wanted {
             cluster: self.cluster.clone(),
             user: format!("{}-admin", self.cluster),
             server: self.server()?,
-            proxy_url: None,
+            proxy_url: self.route.as_ref().and_then(|route| route.proxy_url.clone()),
+            server_name: self.route.as_ref().map(|_| SERVER_NAME.to_owned()),
             certificate: pki::cluster_admin("kubernetes-admin", &["system:masters".to_owned()], 365),
         })
     }
 
     /// A digest of what the kubeconfig is issued for. It covers the metadata, so that a removed label is noticed.
     pub(super) fn issued_for(&self, ca: &str) -> String {
-        k0s::digest(&json!([self.server(), ca, self.kubeconfig_labels(), self.annotations]))
+        let to = self.route.as_ref().map_or_else(|| json!(self.server()), |route| json!(route));
+        k0s::digest(&json!([to, ca, self.kubeconfig_labels(), self.annotations]))
     }
 
     pub(super) fn kubeconfig_labels(&self) -> BTreeMap<String, String> {
@@ -70,7 +96,7 @@ impl Wanted {
     }
 
     /// `ca` is the digest of the certificate of the CA that has issued `text`.
-    pub(super) fn kubeconfig_secret(&self, text: &SecretBytes, ca: &str) -> DynamicObject {
+    pub(super) fn kubeconfig_secret(&self, name: &str, text: &SecretBytes, ca: &str) -> DynamicObject {
         let owner = OwnerReference {
             api_version: format!("{}/{}", cluster_api::GROUP, cluster_api::VERSION),
             kind: "Cluster".to_owned(),
@@ -81,7 +107,7 @@ impl Wanted {
         let mut annotations = self.annotations.clone();
         let body =
             secret_body(&[(SECRET_KEY_VALUE, text.expose())], Some(&self.issued_for(ca)), &mut annotations);
-        let mut object = secret(&kubeconfig_secret(&self.cluster), self.kubeconfig_labels(), owner, body);
+        let mut object = secret(name, self.kubeconfig_labels(), owner, body);
         object.metadata.annotations = Some(annotations);
         object
     }

@@ -1,0 +1,247 @@
+//! The tunnel. `settle` plays the API server for its effects.
+
+use api::records::TUNNEL_MANIFEST;
+use kube::api::DynamicObject;
+use workload::SecretFact;
+
+use super::*;
+use crate::Action;
+use crate::annotations::TUNNEL;
+use crate::tunnel::{self, Record, ServiceFact};
+
+fn set(observed: &mut Observed, tunneling: &Value) {
+    edit(observed, json!({"k0sConfigSpec": {"args": ["--enable-worker"], "tunneling": tunneling}}));
+}
+
+fn service(object: &DynamicObject) -> Arc<Entry<ServiceFact>> {
+    let mut fact = ServiceFact { cluster_ip: Some("10.96.0.9".into()), ..ServiceFact::default() };
+    fact.ports = from_value(object.data["spec"]["ports"].clone()).unwrap();
+    for (port, chosen) in fact.ports.iter_mut().zip(32000..) {
+        port.node_port.get_or_insert(chosen);
+    }
+    if object.data["spec"]["type"] == "LoadBalancer" {
+        fact.balancers.push("balancer".into());
+    }
+    entry(object.metadata.clone(), fact)
+}
+
+fn settle(observed: &mut Observed) {
+    for _ in 0..4 {
+        for effect in tunnel::effects(observed) {
+            let meta = observed.tunnel.public.as_ref().map(|it| it.meta.clone()).unwrap_or_default();
+            let facts = &mut observed.tunnel;
+            match effect {
+                Effect::Apply(it) if it.data["spec"]["replicas"] == 1 => {
+                    facts.server.get_or_insert(entry(it.metadata, false));
+                }
+                Effect::Apply(it) if it.name_any() == "cp-frps" => facts.public = Some(service(&it)),
+                Effect::Apply(it) if it.name_any() == "cp-frps-internal" => {
+                    facts.internal = Some(service(&it))
+                }
+                Effect::Act(Action::Tunnel(tunnel::Action::WriteSecret(record))) => {
+                    let keys =
+                        ["value", "server.crt", "server.key", "client.crt", "client.key", TUNNEL_MANIFEST];
+                    let digests = keys.map(|key| (key.to_owned(), String::new())).into();
+                    facts.secret = Some(entry(meta, SecretFact { digests, ..SecretFact::default() }));
+                    facts.record = Some(record);
+                }
+                _ => {}
+            }
+        }
+    }
+    observed.desired = Desired::of(observed);
+}
+
+/// Replaces the Machines by three that are made from the present spec.
+fn replace_machines(observed: &mut Observed) {
+    for at in 0..3 {
+        let [.., new] = objects::of_machine(observed, &observed.facts(), &format!("m{at}")).unwrap();
+        let annotations = machine(observed, at).annotations_mut();
+        annotations.remove(TUNNEL);
+        annotations.extend(new.annotations().clone());
+    }
+}
+
+fn connect(observed: &mut Observed) {
+    observed.tunnel.server = Some(entry(observed.tunnel.server.as_ref().unwrap().meta.clone(), true));
+}
+
+fn tunnelled(tunneling: &Value) -> Observed {
+    let mut observed = with_controllers(3);
+    observed.tunnel.node_address = Some("10.0.0.1".into());
+    set(&mut observed, &json!({"enabled": true}));
+    set(&mut observed, tunneling);
+    settle(&mut observed);
+    replace_machines(&mut observed);
+    connect(&mut observed);
+    observed
+}
+
+fn record(observed: &Observed) -> &Record {
+    observed.tunnel.record.as_ref().unwrap()
+}
+
+fn outdated(observed: &Observed) -> bool {
+    crate::up_to_date::compare(observed).iter().any(|it| !it.is_up_to_date())
+}
+
+/// The type of the public Service, and its ports as `port:nodePort`.
+fn exposed(observed: &Observed) -> String {
+    let Effect::Apply(service) = &tunnel::effects(observed)[0] else { unreachable!() };
+    let spec = &service.data["spec"];
+    let ports =
+        spec["ports"].as_array().unwrap().iter().map(|it| format!("{}:{}", it["port"], it["nodePort"]));
+    format!("{} {}", spec["type"].as_str().unwrap(), ports.collect::<Vec<_>>().join(" "))
+}
+
+#[track_caller]
+fn assert_condition(observed: &Observed, reason: &str, text: &str) {
+    let condition = tunnel::condition(observed).unwrap();
+    assert!(condition.reason == reason && condition.message.contains(text), "{condition:?}");
+}
+
+#[test]
+fn no_machine_is_created_before_the_manifest_exists() {
+    let mut observed = with_controllers(0);
+    set(&mut observed, &json!({"enabled": true, "serverNodePort": 0}));
+    settle(&mut observed);
+    assert_eq!(plan(&observed).step, "WaitingForTunnel");
+    assert_condition(&observed, "Pending", "no Ready node");
+    observed.tunnel.node_address = Some("10.0.0.1".into());
+    settle(&mut observed);
+    assert_eq!(exposed(&observed), "NodePort 7000:32000 6443:31443");
+    let plan = plan(&observed);
+    let [.., Effect::Create(config), Effect::Create(machine)] = &plan.effects[..] else { panic!("{plan:?}") };
+    assert_eq!(config.data["spec"]["k0s"]["spec"]["api"]["sans"], json!(["10.0.0.1"]));
+    assert_eq!(machine.annotations()[TUNNEL], record(&observed).digest());
+}
+
+#[test]
+fn c46_only_what_the_clients_know_replaces_machines() {
+    for (change, replaces) in [
+        (json!({"mode": "proxy", "tunnelingNodePort": 0, "serverImage": "frps"}), false),
+        (json!({"serverNodePort": 0}), false),
+        (json!({"serverAddress": "10.0.0.1"}), false),
+        (json!({"serverAddress": "10.0.0.1", "serviceType": "ClusterIP"}), false),
+        (json!({"serviceType": "LoadBalancer"}), true),
+        (json!({"serverAddress": "tunnel.example"}), true),
+        (json!({"serverNodePort": 31701}), true),
+        (json!({"clientImage": "frpc"}), true),
+        (json!({"enabled": false}), true),
+    ] {
+        let mut observed = tunnelled(&json!({}));
+        observed.tunnel.node_address = Some("10.0.0.2".into());
+        set(&mut observed, &change);
+        settle(&mut observed);
+        assert_eq!(outdated(&observed), replaces, "{change}");
+    }
+}
+
+#[test]
+fn c46_a_former_port_stays_open_until_machines_and_clients_have_left_it() {
+    for (change, during, after) in [
+        (
+            json!({"serverNodePort": 31701}),
+            "NodePort 7000:31701 6443:31443 31700:31700",
+            "NodePort 7000:31701 6443:31443",
+        ),
+        (
+            json!({"serviceType": "ClusterIP"}),
+            "NodePort 31700:31700 31443:null",
+            "ClusterIP 31700:null 31443:null",
+        ),
+    ] {
+        let mut observed = tunnelled(&json!({}));
+        set(&mut observed, &change);
+        assert_eq!(exposed(&observed), during);
+        settle(&mut observed);
+        assert_condition(&observed, "Connected", "10.0.0.1:31700 stays open");
+        replace_machines(&mut observed);
+        settle(&mut observed);
+        assert_eq!(exposed(&observed), during);
+        assert_condition(&observed, "NotReached", "still use 10.0.0.1:31700");
+        observed.tunnel.clients_have_moved = true;
+        settle(&mut observed);
+        assert_eq!(exposed(&observed), after);
+    }
+}
+
+#[test]
+fn c46_the_kubeconfig_of_cluster_api_keeps_the_way_that_has_answered_first() {
+    let mut observed = tunnelled(&json!({}));
+    let wanted = |observed: &mut Observed, annotations| {
+        observed.tunnel.kubeconfig =
+            Some(entry(ObjectMeta { annotations, ..ObjectMeta::default() }, SecretFact::default()));
+        tunnel::for_cluster_api(observed, objects::wanted_keys(observed, observed.cluster.as_ref().unwrap()))
+    };
+    let direct = wanted(&mut observed, None);
+    let answer = std::mem::replace(&mut observed.workload, Reach::No(String::new()));
+    assert_eq!(wanted(&mut observed, Some(direct.annotations)).route, None);
+    let tunnelled = wanted(&mut observed, None);
+    assert_eq!(tunnelled.route.as_ref().unwrap().server, "https://10.96.0.9:6443");
+    observed.workload = answer;
+    assert_eq!(wanted(&mut observed, Some(tunnelled.annotations.clone())), tunnelled);
+    set(&mut observed, &json!({"enabled": false}));
+    assert_eq!(wanted(&mut observed, Some(tunnelled.annotations.clone())), tunnelled);
+    assert_condition(&observed, "StillNeeded", "delete Secret c-kubeconfig");
+    assert!(!outdated(&observed));
+    assert_eq!((wanted(&mut observed, None).route, outdated(&observed)), (None, true));
+}
+
+#[test]
+fn the_name_of_the_kubeconfig_of_another_cluster_is_given_up() {
+    let mut observed = tunnelled(&json!({"mode": "proxy"}));
+    let meta = json!({
+        "name": "c-proxy-kubeconfig", "annotations": {"k0smotron.io/issued-for": ""},
+        "ownerReferences": [{"apiVersion": "cluster.x-k8s.io/v1beta2", "kind": "Cluster", "name": "c", "uid": "c"}],
+    });
+    observed.tunnel.user_kubeconfigs.push(entry(from_value(meta).unwrap(), SecretFact::default()));
+    let deletes =
+        |observed: &Observed| tunnel::effects(observed).iter().any(|it| matches!(it, Effect::Delete { .. }));
+    assert!(!deletes(&observed));
+    observed.tunnel.taken_words.push("proxy");
+    let plain = objects::wanted_keys(&observed, observed.cluster.as_ref().unwrap());
+    assert_eq!(tunnel::for_users(&observed, plain).unwrap().kubeconfig_secrets(), ["c-proxied-kubeconfig"]);
+    assert!(deletes(&observed));
+}
+
+#[test]
+fn lost_credentials_and_objects_of_others_are_reported_and_nothing_is_written_or_replaced() {
+    let mut lost = tunnelled(&json!({}));
+    (lost.tunnel.secret, lost.tunnel.record) = (None, None);
+    assert_condition(&lost, "CredentialsLost", "c-frp-token");
+    let mut taken = tunnelled(&json!({}));
+    let meta = ObjectMeta { name: Some("cp-frps".into()), ..ObjectMeta::default() };
+    taken.tunnel.server = Some(entry(meta, true));
+    assert_condition(&taken, "NameTaken", "Deployment cp-frps");
+    for observed in [lost, taken] {
+        assert_eq!((tunnel::effects(&observed), outdated(&observed)), (Vec::new(), false));
+    }
+}
+
+#[test]
+fn a_tunnel_without_a_client_names_what_is_missing() {
+    let mut observed = with_controllers(0);
+    edit(
+        &mut observed,
+        json!({"k0sConfigSpec": {"tunneling": {"enabled": true, "serverAddress": "a.example"}}}),
+    );
+    settle(&mut observed);
+    assert_condition(&observed, "NeedsNode", "add --enable-worker");
+    let mut observed = tunnelled(&json!({"serverAddress": "a.example"}));
+    observed.tunnel.server = None;
+    assert_condition(&observed, "NotReached", "a.example:31700");
+}
+
+#[test]
+fn a_disabled_tunnel_is_removed_when_no_machine_has_a_client() {
+    let mut observed = tunnelled(&json!({}));
+    set(&mut observed, &json!({"enabled": false}));
+    assert_eq!(tunnel::effects(&observed), []);
+    replace_machines(&mut observed);
+    let effects = tunnel::effects(&observed);
+    let [Effect::Act(Action::Tunnel(tunnel::Action::Remove(_))), others @ ..] = &effects[..] else {
+        panic!("{effects:?}")
+    };
+    assert!(others.len() == 3 && others.iter().all(|it| matches!(it, Effect::Delete { .. })), "{effects:?}");
+}

@@ -1,0 +1,144 @@
+//! The manifest of the client, which k0s applies in the workload cluster.
+//!
+//! k0s applies the copy of the controller that leads, so during a rollout an old and a new manifest may take turns. All
+//! settings are therefore in the template of the pods. Pods with new settings count as started only when their node
+//! reaches the server, so that those with the former settings stay if the new address or port is blocked.
+
+use std::collections::BTreeMap;
+
+use k8s_openapi::ByteString;
+use serde_json::{Value, json};
+use workload::{KUBE_SYSTEM, TUNNEL_CLIENT, TUNNEL_CLIENT_LABEL, TUNNEL_CLIENT_SECRET};
+
+use super::record::Record;
+use super::{API_PORT, CLIENT_PAIR, FRP_VERSION, SERVER, SERVER_PAIR, TOKEN, unprivileged, until_open};
+use crate::annotations::TUNNEL;
+
+const DIRECTORY: &str = "/etc/frp";
+const FILE: &str = "frpc.json";
+/// The annotation of a pod with the content of that file.
+const SETTINGS: &str = "k0smotron.io/frpc-config";
+/// The keys of the credentials that clients get.
+const KEYS: [&str; 4] = [TOKEN, CLIENT_PAIR[0], CLIENT_PAIR[1], SERVER_PAIR[0]];
+
+/// Taints of controllers, and of nodes that wait for something that may be installed through the tunnel.
+const TOLERATED: [&str; 8] = [
+    "node-role.kubernetes.io/control-plane",
+    "node-role.kubernetes.io/master",
+    "node.kubernetes.io/not-ready",
+    "node.kubernetes.io/network-unavailable",
+    "node.cloudprovider.kubernetes.io/uninitialized",
+    "node.cluster.x-k8s.io/uninitialized",
+    "node.cilium.io/agent-not-ready",
+    "CriticalAddonsOnly",
+];
+
+/// `credentials` is the data of the Secret in the management cluster.
+pub fn manifest(record: &Record, credentials: &BTreeMap<String, ByteString>) -> anyhow::Result<String> {
+    let data: BTreeMap<_, _> = KEYS.iter().map(|key| (key, credentials.get(*key))).collect();
+    let secret = json!({
+        "apiVersion": "v1", "kind": "Secret", "metadata": metadata(TUNNEL_CLIENT_SECRET),
+        "data": data,
+    });
+    // Block scalars would break the long lines of base64.
+    let options = || serde_saphyr::ser_options! { prefer_block_scalars: false };
+    let documents =
+        [secret, deployment(record)].map(|it| serde_saphyr::to_string_with_options(&it, options()));
+    Ok(documents.into_iter().collect::<Result<Vec<_>, _>>()?.join("---\n"))
+}
+
+fn metadata(name: &str) -> Value {
+    json!({"name": name, "namespace": KUBE_SYSTEM, "labels": {TUNNEL_CLIENT_LABEL: "true"}})
+}
+
+/// Both modes are always offered, so that a change of the mode does not concern the hosts. Connections go to the
+/// endpoint of the Cluster, because the Service `kubernetes` works only when kube-proxy or its replacement runs.
+fn settings(record: &Record) -> Value {
+    let file = |key: &str| format!("{DIRECTORY}/{key}");
+    let host = record.endpoint.host.trim_matches(['[', ']']).to_ascii_lowercase();
+    let proxy = |name: &str, mut own: Value| {
+        let common = json!({
+            "name": name, "localIP": host, "localPort": record.endpoint.port, "loadBalancer": {"group": name},
+            "healthCheck": {"type": "tcp", "intervalSeconds": 5, "timeoutSeconds": 3, "maxFailed": 2},
+        });
+        k0s::merge(&mut own, common);
+        own
+    };
+    json!({
+        "serverAddr": record.server.address,
+        "serverPort": record.server.port,
+        // frp prefixes the names of proxies with this, and the members of a group need different ones.
+        "user": "{{ .Envs.POD_NAME }}",
+        // Otherwise a server that is late by a second would cost minutes between restarts.
+        "loginFailExit": false,
+        "auth": {"method": "token", "tokenSource": {"type": "file", "file": {"path": file(TOKEN)}}},
+        "transport": {
+            "dialServerTimeout": 3, "heartbeatInterval": 3, "heartbeatTimeout": 10, "tcpMuxKeepaliveInterval": 5,
+            "poolCount": 3,
+            "tls": {
+                "enable": true, "certFile": file(CLIENT_PAIR[0]), "keyFile": file(CLIENT_PAIR[1]),
+                "trustedCaFile": file(SERVER_PAIR[0]), "serverName": SERVER,
+            },
+        },
+        "log": {"disablePrintColor": true},
+        "proxies": [
+            proxy("kube-apiserver", json!({"type": "tcp", "remotePort": API_PORT})),
+            proxy("kube-apiserver-proxy", json!({"type": "tcpmux", "multiplexer": "httpconnect", "customDomains": [host]})),
+        ],
+    })
+}
+
+/// The two pods never share a node, because Kubernetes would not separate them when a second node comes. They use the
+/// network of the host, so they run before the pod network does.
+fn deployment(record: &Record) -> Value {
+    let labels = json!({"app": TUNNEL_CLIENT, TUNNEL: record.digest()});
+    let container = json!({
+        "name": TUNNEL_CLIENT,
+        "image": record.image.clone().unwrap_or_else(|| format!("docker.io/fatedier/frpc:{FRP_VERSION}")),
+        "imagePullPolicy": "IfNotPresent",
+        "command": ["frpc", "--config", format!("{DIRECTORY}/{FILE}")],
+        "env": [{"name": "POD_NAME", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}],
+        "startupProbe": until_open(&json!({"host": record.server.address, "port": record.server.port})),
+        "resources": {"requests": {"cpu": "10m", "memory": "32Mi"}, "limits": {"memory": "256Mi"}},
+        "securityContext": unprivileged(),
+        "volumeMounts": [{"name": "config", "mountPath": DIRECTORY, "readOnly": true}],
+    });
+    let file =
+        json!({"path": FILE, "fieldRef": {"fieldPath": format!("metadata.annotations['{SETTINGS}']")}});
+    let sources = json!([{"secret": {"name": TUNNEL_CLIENT_SECRET}}, {"downwardAPI": {"items": [file]}}]);
+    let unreachable = json!({
+        "key": "node.kubernetes.io/unreachable", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 10,
+    });
+    let tolerations =
+        TOLERATED.iter().map(|key| json!({"key": key, "operator": "Exists"})).chain([unreachable]);
+    // Whoever controls the node of a client has its credentials, and can receive the connections that are meant for the API.
+    let nodes = if record.on_controllers {
+        json!({"node.k0sproject.io/role": "control-plane"})
+    } else {
+        json!({"kubernetes.io/os": "linux"})
+    };
+    let apart = json!({"labelSelector": {"matchLabels": labels}, "topologyKey": "kubernetes.io/hostname"});
+    json!({
+        "apiVersion": "apps/v1", "kind": "Deployment", "metadata": metadata(TUNNEL_CLIENT),
+        "spec": {
+            "replicas": 2,
+            "minReadySeconds": 5,
+            "strategy": {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": 2, "maxUnavailable": 1}},
+            "selector": {"matchLabels": {"app": TUNNEL_CLIENT}},
+            "template": {
+                "metadata": {"labels": labels, "annotations": {SETTINGS: settings(record).to_string()}},
+                "spec": {
+                    "hostNetwork": true,
+                    "dnsPolicy": "Default",
+                    "automountServiceAccountToken": false,
+                    "priorityClassName": "system-cluster-critical",
+                    "nodeSelector": nodes,
+                    "tolerations": tolerations.collect::<Vec<_>>(),
+                    "affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [apart]}},
+                    "containers": [container],
+                    "volumes": [{"name": "config", "projected": {"sources": sources}}],
+                },
+            },
+        },
+    })
+}

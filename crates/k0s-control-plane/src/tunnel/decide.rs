@@ -1,0 +1,200 @@
+//! What the tunnel should be, and what keeps it from that.
+
+use api::controller_config::Tunneling;
+use api::hosted::ServiceType;
+use api::reasons::k0s_control_plane::tunnel_ready as reasons;
+use api::records::{TUNNEL_MANIFEST, tunnel_secret};
+use cluster_api::Reason;
+use cluster_api::names::kubeconfig_secret;
+use kube::api::ObjectMeta;
+
+use super::record::{Record, Server};
+use super::{CLIENT_PAIR, FIELD, SERVER, SERVER_PAIR, TOKEN, kubeconfigs, name, service};
+use crate::annotations::TUNNEL;
+use crate::observe::Observed;
+
+/// What is done about the tunnel.
+pub enum Step<'a> {
+    /// Leave everything as it is.
+    Keep,
+    /// Delete what exists of it.
+    Remove,
+    /// Change nothing until the user has acted.
+    Refuse(Reason, String),
+    /// Declare the Services, and wait until the public one has its address and port.
+    Expose(&'a Tunneling, String),
+    /// Declare everything, with this record.
+    Serve(&'a Tunneling, Record),
+}
+
+/// The rules, in order:
+///
+/// 1. The spec is invalid, the Cluster has no endpoint, or either is being deleted: keep everything.
+/// 2. The tunnel is disabled: refuse that while the managers use it. Remove it when no Machine has a client any more.
+/// 3. One of its names belongs to an object of somebody else: refuse.
+/// 4. Controllers have credentials that the Secret has lost: refuse, because new ones would lock their clients out.
+/// 5. Address or port are not known: declare the Services, and wait.
+/// 6. Declare everything. A former address or port is remembered until no client uses it.
+pub fn decide(observed: &Observed) -> Step<'_> {
+    let cluster = observed.cluster.as_ref().filter(|it| it.metadata.deletion_timestamp.is_none());
+    let endpoint = cluster.and_then(|it| it.endpoint());
+    let Some(endpoint) = endpoint.filter(|_| observed.errors.is_empty() && !observed.is_deleting()) else {
+        return Step::Keep;
+    };
+    let Some(tunnel) = observed.object.spec.k0s_config_spec.tunnel() else {
+        return disabled(observed);
+    };
+    if let Some(taken) = taken_name(observed) {
+        let message = format!("{taken} does not belong to this control plane; delete or rename it");
+        return Step::Refuse(reasons::NAME_TAKEN, message);
+    }
+    if !has_credentials(observed) && !may_generate_credentials(observed) {
+        let message = format!(
+            "Secret {} lacks the token or the certificates that the controllers have; restore it. A tunnel of the Go \
+             implementation cannot be taken over yet",
+            tunnel_secret(observed.cluster_name())
+        );
+        return Step::Refuse(reasons::CREDENTIALS_LOST, message);
+    }
+    let server = match server(observed, tunnel) {
+        Ok(server) => server,
+        Err(missing) => return Step::Expose(tunnel, missing),
+    };
+    let before = observed.tunnel.record.iter().filter(|_| has_clients(observed));
+    let former = before.flat_map(|record| {
+        let earlier = record.former.iter().filter(|_| !observed.tunnel.clients_have_moved);
+        earlier.chain([&record.server]).filter(|it| it.socket() != server.socket()).cloned()
+    });
+    let record = Record {
+        former: former.collect(),
+        server,
+        on_controllers: k0s::is_workerish(&observed.object.spec.k0s_config_spec.args),
+        detected: tunnel.address().is_none(),
+        endpoint: endpoint.clone(),
+        image: tunnel.own_client_image().map(str::to_owned),
+    };
+    Step::Serve(tunnel, record)
+}
+
+/// Rule 2.
+fn disabled(observed: &Observed) -> Step<'_> {
+    if kubeconfigs::is_only_way(observed) {
+        let message = format!(
+            "{FIELD}.enabled: the cluster is managed through the tunnel, which therefore stays open; enable it again, or \
+             make the endpoint reachable and delete Secret {}",
+            kubeconfig_secret(observed.cluster_name())
+        );
+        return Step::Refuse(reasons::STILL_NEEDED, message);
+    }
+    if has_clients(observed) { Step::Keep } else { Step::Remove }
+}
+
+/// Why a new Machine would not get the client that the spec asks for.
+pub fn obstacle(observed: &Observed) -> Option<String> {
+    match decide(observed) {
+        Step::Keep | Step::Remove => None,
+        Step::Refuse(_, why) | Step::Expose(_, why) => Some(why),
+        Step::Serve(_, wanted) => (!has_manifest(observed, &wanted))
+            .then(|| format!("waiting for Secret {}", tunnel_secret(observed.cluster_name()))),
+    }
+}
+
+/// The record of an enabled tunnel.
+pub fn in_use(observed: &Observed) -> Option<&Record> {
+    observed.object.spec.k0s_config_spec.tunnel().and(observed.tunnel.record.as_ref())
+}
+
+/// The annotation [`TUNNEL`] of a Machine that is created now.
+pub fn of_new_machines(observed: &Observed) -> Option<String> {
+    in_use(observed).map(Record::digest)
+}
+
+/// The record, if only the clients themselves may still use a former address or port.
+pub(super) fn awaits_clients(observed: &Observed) -> Option<&Record> {
+    in_use(observed).filter(|record| {
+        let digest = record.digest();
+        let mut staying = observed.machines.iter().filter(|it| !it.is_released());
+        !record.former.is_empty() && staying.all(|it| it.annotation(TUNNEL) == Some(&digest))
+    })
+}
+
+pub(super) fn has_manifest(observed: &Observed, wanted: &Record) -> bool {
+    observed.tunnel.record.as_ref().is_some_and(|it| it.digest() == wanted.digest())
+        && has_credentials(observed)
+        && has_key(observed, TUNNEL_MANIFEST)
+}
+
+fn has_credentials(observed: &Observed) -> bool {
+    [TOKEN].iter().chain(&SERVER_PAIR).chain(&CLIENT_PAIR).all(|key| has_key(observed, key))
+}
+
+fn has_key(observed: &Observed, key: &str) -> bool {
+    observed.tunnel.secret.as_ref().is_some_and(|secret| secret.fact.digests.contains_key(key))
+}
+
+/// Machines of the Go implementation have no annotation, but then there is a server.
+pub(super) fn may_generate_credentials(observed: &Observed) -> bool {
+    let has_machines = !observed.machines.is_empty() || !observed.others.is_empty();
+    !(has_clients(observed) || (has_machines && observed.tunnel.server.is_some()))
+}
+
+pub(super) fn has_clients(observed: &Observed) -> bool {
+    let all = observed.machines.iter().map(|it| &it.object).chain(&observed.others);
+    all.filter_map(|machine| machine.metadata.annotations.as_ref()).any(|it| it.contains_key(TUNNEL))
+}
+
+pub(super) fn is_ours(observed: &Observed, meta: &ObjectMeta) -> bool {
+    meta.owner_references
+        .iter()
+        .flatten()
+        .any(|owner| Some(&owner.uid) == observed.object.metadata.uid.as_ref())
+}
+
+/// Users may provide the token in a Secret without an owner, and a restore may drop the owners of our own objects.
+fn taken_name(observed: &Observed) -> Option<String> {
+    let facts = &observed.tunnel;
+    let owned = |meta: &&ObjectMeta| meta.owner_references.iter().flatten().next().is_some();
+    let all = [
+        ("Secret", facts.secret.as_ref().map(|it| &it.meta).filter(owned)),
+        ("Secret", facts.config.as_ref().map(|it| &it.meta)),
+        ("Deployment", facts.server.as_ref().map(|it| &it.meta)),
+        ("Service", facts.public.as_ref().map(|it| &it.meta)),
+        ("Service", facts.internal.as_ref().map(|it| &it.meta)),
+    ];
+    let labels = super::labels(observed);
+    all.into_iter().find_map(|(kind, meta)| {
+        let meta = meta?;
+        let has_our_labels =
+            labels.iter().all(|(key, value)| meta.labels.iter().any(|it| it.get(key) == Some(value)));
+        let is_free = is_ours(observed, meta) || (!owned(&meta) && has_our_labels);
+        (!is_free).then(|| format!("{kind} {}", meta.name.as_deref().unwrap_or_default()))
+    })
+}
+
+/// An address that was detected stays, because another one would replace the Machines.
+pub(super) fn detected_before(record: Option<&Record>, type_: ServiceType) -> Option<&String> {
+    record.filter(|it| it.detected && it.server.service_type == type_).map(|it| &it.server.address)
+}
+
+/// Where clients should connect, or what is missing for that.
+fn server(observed: &Observed, tunnel: &Tunneling) -> Result<Server, String> {
+    let (facts, name) = (&observed.tunnel, name(observed, SERVER));
+    let exposed = facts.public.as_ref().zip(service::open_ports(observed, tunnel));
+    let (service, (port, _)) = exposed.ok_or_else(|| format!("waiting for the ports of Service {name}"))?;
+    let (service, service_type) = (&service.fact, tunnel.effective_service_type());
+    let before = detected_before(facts.record.as_ref(), service_type);
+    let (detected, missing) = match service_type {
+        ServiceType::NodePort => (
+            before.or(facts.node_address.as_ref()),
+            "no Ready node of the management cluster has an address".into(),
+        ),
+        ServiceType::LoadBalancer => {
+            let listed = before.filter(|it| service.balancers.is_empty() || service.balancers.contains(it));
+            (listed.or(service.balancers.first()), format!("Service {name} has no load balancer address"))
+        }
+        ServiceType::ClusterIp => (service.cluster_ip.as_ref(), format!("Service {name} has no cluster IP")),
+    };
+    let address = tunnel.address().or(detected.map(String::as_str));
+    let address = address.ok_or_else(|| format!("{missing} yet; wait, or set {FIELD}.serverAddress"))?;
+    Ok(Server { address: address.to_owned(), port, service_type })
+}

@@ -1,0 +1,175 @@
+//! The objects of a tunnel, and the reads that find them. A control plane without a tunnel reads only caches.
+
+use std::sync::Arc;
+
+use anyhow::Context as _;
+use api::hosted::ServiceType;
+use api::records::tunnel_secret;
+use cluster_api::Cluster;
+use cluster_api::names::kubeconfig_secret;
+use k8s_openapi::api::apps::v1::Deployment;
+use k8s_openapi::api::core::v1::{Node, Service, ServicePort};
+use kube::Api;
+use kube::api::{ApiResource, DynamicObject, ListParams};
+use reconcile::{Cache, Context, Entry, Key, Triggers};
+use workload::{Reach, SecretFact, keys};
+
+use super::record::Record;
+use super::{COMPONENT, CONFIG, INTERNAL, SERVER, decide, kubeconfigs, name};
+use crate::ControlPlanes;
+use crate::annotations::TUNNEL;
+use crate::observe::Observed;
+
+type Found<F> = Option<Arc<Entry<F>>>;
+
+/// What exists of a tunnel.
+#[derive(Clone, Default)]
+pub struct Facts {
+    /// The Secret with the credentials and the manifest.
+    pub secret: Found<SecretFact>,
+    pub record: Option<Record>,
+    pub config: Found<SecretFact>,
+    /// The Deployment, and whether its pod is Ready, which means that a client is connected.
+    pub server: Found<bool>,
+    pub public: Found<ServiceFact>,
+    pub internal: Found<ServiceFact>,
+    /// The kubeconfig that Cluster API uses.
+    pub kubeconfig: Found<SecretFact>,
+    /// The kubeconfigs for users, of both modes.
+    pub user_kubeconfigs: Vec<Arc<Entry<SecretFact>>>,
+    /// The words in their names with which these would be the kubeconfigs of other Clusters.
+    pub taken_words: Vec<&'static str>,
+    /// The state of those of the present mode.
+    pub keys: keys::Verdict,
+    /// The address of a node of the management cluster. It is read only when one has to be chosen.
+    pub node_address: Option<String>,
+    /// All clients use the present address and port. It is read only when the Machines have been replaced for that.
+    pub clients_have_moved: bool,
+}
+
+/// What matters of a Service.
+#[derive(Clone, Default)]
+pub struct ServiceFact {
+    pub ports: Vec<ServicePort>,
+    pub cluster_ip: Option<String>,
+    pub balancers: Vec<String>,
+}
+
+pub struct Watches {
+    clusters: Cache<Cluster>,
+    secrets: Cache<SecretFact>,
+    services: Cache<ServiceFact>,
+    servers: Cache<bool>,
+}
+
+impl Watches {
+    /// Adds to `triggers` that a control plane is reconciled when an object of its tunnel changes.
+    pub fn new(context: &Context, triggers: Triggers) -> (Self, Triggers) {
+        let labels = format!("{}={}", COMPONENT.0, COMPONENT.1);
+        let this = Self {
+            clusters: context.typed(""),
+            secrets: workload::secrets(context),
+            services: context.cache(ApiResource::erase::<Service>(&()), &labels, service),
+            servers: context.cache(ApiResource::erase::<Deployment>(&()), &labels, is_ready),
+        };
+        let triggers = triggers.owned(&this.secrets).owned(&this.services).owned(&this.servers);
+        (this, triggers)
+    }
+
+    /// The objects in the management cluster.
+    pub async fn objects(&self, client: &kube::Client, observed: &Observed) -> anyhow::Result<Facts> {
+        let (cluster, tunnel) = (observed.cluster_name(), observed.object.spec.k0s_config_spec.tunnel());
+        let key = |name: String| Key::new(observed.namespace(), name);
+        let secret = find(&self.secrets, key(tunnel_secret(cluster)), tunnel.is_some()).await?;
+        let record = secret.as_ref().and_then(|it| serde_json::from_str(it.annotation(TUNNEL)?).ok());
+        let (words, with) =
+            (kubeconfigs::WORDS.map(|(_, word)| word), |word: &str| format!("{cluster}-{word}"));
+        let mut facts = Facts {
+            secret,
+            record,
+            config: find(&self.secrets, key(name(observed, CONFIG)), tunnel.is_some()).await?,
+            server: find(&self.servers, key(name(observed, SERVER)), tunnel.is_some()).await?,
+            public: find(&self.services, key(name(observed, SERVER)), tunnel.is_some()).await?,
+            internal: find(&self.services, key(name(observed, INTERNAL)), tunnel.is_some()).await?,
+            kubeconfig: self.secrets.get(&key(kubeconfig_secret(cluster))),
+            user_kubeconfigs: words
+                .iter()
+                .filter_map(|word| self.secrets.get(&key(kubeconfig_secret(&with(word)))))
+                .collect(),
+            taken_words: words
+                .into_iter()
+                .filter(|word| self.clusters.get(&key(with(word))).is_some())
+                .collect(),
+            ..Facts::default()
+        };
+        let is_on_nodes = tunnel
+            .is_some_and(|it| it.effective_service_type() == ServiceType::NodePort && it.address().is_none());
+        if is_on_nodes
+            && facts.public.is_some()
+            && decide::detected_before(facts.record.as_ref(), ServiceType::NodePort).is_none()
+        {
+            facts.node_address = node_address(client).await?;
+        }
+        Ok(facts)
+    }
+
+    /// Asks the workload cluster, if nothing else keeps a former port open.
+    pub async fn clients_have_moved(controller: &ControlPlanes, observed: &Observed) -> anyhow::Result<bool> {
+        let Some(record) = decide::awaits_clients(observed).filter(|_| observed.controllers().is_some())
+        else {
+            return Ok(false);
+        };
+        let cluster = Key::new(observed.namespace(), observed.cluster_name());
+        let Reach::Yes(workload) = controller.workloads.of(&cluster, false).await? else { return Ok(false) };
+        Ok(workload.tunnel_clients_have(TUNNEL, &record.digest()).await == Reach::Yes(true))
+    }
+}
+
+/// An object that is `needed` counts as missing only if the API server says so. It may belong to somebody else, and lack
+/// the label by which it would be watched.
+async fn find<F: Clone + Send + Sync + 'static>(
+    cache: &Cache<F>,
+    key: Key,
+    needed: bool,
+) -> anyhow::Result<Found<F>> {
+    match cache.get(&key) {
+        None if needed => cache.get_live(&key).await,
+        found => Ok(found),
+    }
+}
+
+/// That of the oldest Ready node, preferring nodes with an external address.
+async fn node_address(client: &kube::Client) -> anyhow::Result<Option<String>> {
+    let nodes = Api::<Node>::all(client.clone()).list(&ListParams::default()).await;
+    let addresses = nodes.context("cannot list the nodes")?.into_iter().filter_map(|node| {
+        let status = node.status?;
+        status.conditions?.iter().find(|it| it.type_ == "Ready" && it.status == "True")?;
+        let ranked = status.addresses?.into_iter().filter_map(|it| {
+            let rank = ["ExternalDNS", "ExternalIP", "InternalIP"].iter().position(|of| *of == it.type_)?;
+            Some((rank, it.address))
+        });
+        let (rank, address) = ranked.filter(|(_, it)| !it.is_empty()).min_by_key(|(rank, _)| *rank)?;
+        Some((rank, node.metadata.creation_timestamp, address))
+    });
+    Ok(addresses.min().map(|(.., address)| address))
+}
+
+fn service(object: DynamicObject) -> anyhow::Result<ServiceFact> {
+    let Service { spec, status, .. } = object.try_parse()?;
+    let spec = spec.unwrap_or_default();
+    let ingress = status.and_then(|status| status.load_balancer?.ingress).unwrap_or_default();
+    Ok(ServiceFact {
+        ports: spec.ports.unwrap_or_default(),
+        cluster_ip: spec.cluster_ip,
+        balancers: ingress.into_iter().filter_map(|one| one.ip.or(one.hostname)).collect(),
+    })
+}
+
+#[allow(
+    clippy::unnecessary_wraps,
+    clippy::needless_pass_by_value,
+    reason = "the signature that a cache needs"
+)]
+fn is_ready(deployment: DynamicObject) -> anyhow::Result<bool> {
+    Ok(deployment.data["status"]["readyReplicas"].as_i64() > Some(0))
+}

@@ -1,0 +1,88 @@
+//! What follows from the step of the tunnel. No step of the Machines depends on the success of these effects.
+
+use std::time::Duration;
+
+use k8s_openapi::api::apps::v1::Deployment;
+use k8s_openapi::api::core::v1::{Secret, Service};
+use kube::Resource;
+use reconcile::{Effect, Entry, ObjectId};
+use workload::keys;
+
+use super::decide::{Step, awaits_clients, decide, has_manifest, is_ours};
+use super::{Action, kubeconfigs, server, service, status};
+use crate::act;
+use crate::observe::Observed;
+
+/// Nodes, objects of others and the client in the workload cluster are not watched.
+const LOOK_AGAIN: Duration = Duration::from_secs(15);
+
+pub fn effects(observed: &Observed) -> Vec<Effect<act::Action>> {
+    let (facts, act) = (&observed.tunnel, |action| Effect::Act(act::Action::Tunnel(action)));
+    let services =
+        |tunnel| [service::public(observed, tunnel), service::internal(observed)].map(Effect::apply);
+    let mut effects = Vec::new();
+    match decide(observed) {
+        Step::Keep | Step::Refuse(..) => return effects,
+        Step::Remove => {
+            let secret = facts.secret.as_ref().filter(|it| is_ours(observed, &it.meta));
+            let can_ask = observed.controllers().is_some() || !observed.is_initialized();
+            effects.extend(secret.filter(|_| can_ask).map(|it| act(Action::Remove(it.uid().to_owned()))));
+            effects.extend(delete_own::<Deployment, _>(observed, facts.server.as_deref()));
+            effects.extend(delete_own::<Secret, _>(observed, facts.config.as_deref()));
+            effects.extend(delete_own::<Service, _>(observed, facts.public.as_deref()));
+            effects.extend(delete_own::<Service, _>(observed, facts.internal.as_deref()));
+        }
+        Step::Expose(tunnel, _) => effects.extend(services(tunnel)),
+        Step::Serve(tunnel, record) => {
+            effects.extend(services(tunnel));
+            if has_manifest(observed, &record) {
+                effects.extend(
+                    [server::config(observed), server::deployment(observed, tunnel)].map(Effect::apply),
+                );
+            }
+            let is_owned = facts.secret.as_ref().is_some_and(|it| is_ours(observed, &it.meta));
+            if !(is_owned && has_manifest(observed, &record) && facts.record.as_ref() == Some(&record)) {
+                effects.push(act(Action::WriteSecret(record)));
+            } else if let Some(action @ keys::Action::WriteKubeconfig(_)) = &facts.keys.action {
+                effects.push(act(Action::WriteKubeconfigs(action.clone())));
+            }
+        }
+    }
+    effects.extend(other_kubeconfigs(observed));
+    effects
+}
+
+/// The deletions of those of another mode. A Cluster whose name ends in `-proxy` owns a Secret of such a name.
+fn other_kubeconfigs(observed: &Observed) -> impl Iterator<Item = Effect<act::Action>> {
+    let wanted = kubeconfigs::wanted_names(observed);
+    let cluster = observed.cluster.as_ref().and_then(|it| it.metadata.uid.as_deref());
+    observed.tunnel.user_kubeconfigs.iter().filter_map(move |it| {
+        let is_ours = cluster_api::cluster_owner(&it.meta).is_some_and(|owner| Some(owner.uid) == cluster)
+            && it.annotation(keys::ISSUED_FOR).is_some();
+        (is_ours && !wanted.iter().any(|name| name == it.name())).then(|| delete::<Secret, _>(observed, it))
+    })
+}
+
+fn delete_own<K: Resource<DynamicType = ()>, F>(
+    observed: &Observed,
+    found: Option<&Entry<F>>,
+) -> Option<Effect<act::Action>> {
+    found.filter(|it| is_ours(observed, &it.meta) && !it.deleting()).map(|it| delete::<K, F>(observed, it))
+}
+
+fn delete<K: Resource<DynamicType = ()>, F>(observed: &Observed, found: &Entry<F>) -> Effect<act::Action> {
+    Effect::Delete {
+        what: ObjectId::of::<K>(observed.namespace(), found.name()),
+        uid: found.uid().to_owned(),
+    }
+}
+
+/// When time alone changes something.
+pub fn next(observed: &Observed) -> Option<Duration> {
+    let waits =
+        matches!(decide(observed), Step::Refuse(..) | Step::Expose(..)) || awaits_clients(observed).is_some();
+    let times = [status::overdue_at(observed), observed.tunnel.keys.timer].into_iter().flatten();
+    let until_then =
+        times.filter(|at| *at > observed.now).map(|at| at.duration_since(observed.now).unsigned_abs());
+    until_then.chain(waits.then_some(LOOK_AGAIN)).min()
+}

@@ -1,0 +1,132 @@
+//! The condition TunnelReady.
+
+use api::hosted::ServiceType;
+use api::reasons::k0s_control_plane::tunnel_ready as reasons;
+use cluster_api::conditions::find;
+use jiff::{SignedDuration, Timestamp};
+use reconcile::{Condition, Effect};
+
+use super::decide::{Step, awaits_clients, decide, has_clients};
+use super::record::Record;
+use super::{FIELD, SERVER, kubeconfigs, name};
+use crate::annotations::TUNNEL;
+use crate::observe::{Observed, OwnMachine};
+
+/// The time in which a host boots, k0s starts and the image of the client is pulled.
+const USUAL_START: SignedDuration = SignedDuration::from_mins(5);
+
+/// `None` without a tunnel.
+pub fn condition(observed: &Observed) -> Option<Condition> {
+    let is_enabled = observed.object.spec.k0s_config_spec.tunnel().is_some();
+    let (reason, message) = match decide(observed) {
+        Step::Keep if !is_enabled && has_clients(observed) => (
+            reasons::PENDING,
+            "the tunnel stays open until the Machines that have a client are replaced".into(),
+        ),
+        Step::Keep | Step::Remove if !is_enabled => return None,
+        Step::Keep | Step::Remove => {
+            (reasons::PENDING, "waiting for a valid spec and the endpoint of the Cluster".into())
+        }
+        Step::Refuse(reason, why) => (reason, why),
+        Step::Expose(_, missing) => (reasons::PENDING, missing),
+        Step::Serve(_, record) if observed.tunnel.server.as_ref().is_some_and(|server| server.fact) => {
+            connected(observed, &record)
+        }
+        Step::Serve(_, record) => not_connected(observed, &record),
+    };
+    Some(Condition::new(reasons::TYPE, reason == reasons::CONNECTED, reason, message))
+}
+
+/// Whether the condition is worth a warning.
+pub fn needs_user(condition: &Condition) -> bool {
+    ![reasons::CONNECTED, reasons::PENDING].iter().any(|reason| reason.name == condition.reason)
+}
+
+fn connected(observed: &Observed, record: &Record) -> (cluster_api::Reason, String) {
+    let socket = record.server.socket();
+    let former: Vec<_> = record.former.iter().map(super::record::Server::socket).collect();
+    let former = former.join(", ");
+    if awaits_clients(observed).is_some() && !former.is_empty() && is_overdue(observed) {
+        let message = format!(
+            "the clients still use {former}; let the hosts connect to {socket}, or correct serverAddress or \
+             serverNodePort in {FIELD}"
+        );
+        return (reasons::NOT_REACHED, message);
+    }
+    let is_of_node = record.detected && record.server.service_type == ServiceType::NodePort;
+    let notes = [
+        Some(format!("clients connect to {socket}")),
+        (!former.is_empty()).then(|| format!("{former} stays open until none uses it")),
+        is_of_node.then(|| {
+            format!(
+                "the tunnel ends with the node that has this address, so set {FIELD}.serverAddress to a DNS name or a \
+                 load balancer"
+            )
+        }),
+        (observed.workload.why_not().is_some() && !kubeconfigs::is_only_way(observed) && observed.is_initialized())
+            .then(|| format!("to let Cluster API use the tunnel, delete Secret {}-kubeconfig", observed.cluster_name())),
+    ];
+    (reasons::CONNECTED, notes.into_iter().flatten().collect::<Vec<_>>().join("; "))
+}
+
+fn not_connected(observed: &Observed, record: &Record) -> (cluster_api::Reason, String) {
+    // A worker needs a token, which cannot be created without a way to the API.
+    let has_worker = observed.workers > 0 && observed.is_initialized();
+    let has_kubelets = k0s::is_workerish(&observed.object.spec.k0s_config_spec.args)
+        || observed.machines.iter().any(OwnMachine::has_kubelet);
+    if !has_kubelets && !has_worker {
+        let message = "the client of the tunnel is a pod, and there is no node that could run it; add --enable-worker \
+                       to spec.k0sConfigSpec.args";
+        return (reasons::NEEDS_NODE, message.to_owned());
+    }
+    let first = if observed.is_initialized() { "" } else { ", and then delete the Machine" };
+    let message = format!(
+        "no client is connected to {}; if this lasts, check the pod of Deployment {} here and the pods of Deployment \
+         kube-system/frpc in the workload cluster. If the hosts cannot reach that address, correct \
+         {FIELD}.serverAddress{first}",
+        record.server.socket(),
+        name(observed, SERVER)
+    );
+    (if is_overdue(observed) { reasons::NOT_REACHED } else { reasons::PENDING }, message)
+}
+
+/// When the newest controller has had the time to start its client.
+pub(super) fn overdue_at(observed: &Observed) -> Option<Timestamp> {
+    let newest = observed.machines.iter().filter(|it| it.has(TUNNEL)).map(OwnMachine::created).max()?;
+    newest.checked_add(USUAL_START).ok()
+}
+
+fn is_overdue(observed: &Observed) -> bool {
+    overdue_at(observed).is_some_and(|at| at <= observed.now)
+}
+
+/// Explains why the API server refuses the public Service.
+pub async fn refused<A>(
+    client: &kube::Client,
+    observed: &Observed,
+    effect: &Effect<A>,
+    error: &kube::Error,
+) -> Option<Condition> {
+    let (Effect::Apply(object), kube::Error::Api(status)) = (effect, error) else { return None };
+    if object.types.as_ref()?.kind != "Service" || status.code != 422 {
+        return None;
+    }
+    let tunnel = observed.object.spec.k0s_config_spec.tunnel()?;
+    let Some(port) = workload::taken_node_port(&status.message) else {
+        let message = format!(
+            "{FIELD}: {}; correct serverNodePort and tunnelingNodePort, or set them to 0",
+            status.message
+        );
+        return Some(Condition::new(reasons::TYPE, false, reasons::PORT_REFUSED, message));
+    };
+    let field = if tunnel.api_port() == Some(port) { "tunnelingNodePort" } else { "serverNodePort" };
+    let known = observed.object.status.as_ref().and_then(|it| find(&it.conditions, reasons::TYPE));
+    let beginning = format!("{FIELD}.{field}: {port} is held by");
+    // The write is repeated every few seconds, and finding the holder takes a list of all Services.
+    if let Some(known) = known.filter(|it| it.message.starts_with(&beginning)) {
+        return Some(Condition::new(reasons::TYPE, false, reasons::PORT_CONFLICT, &known.message));
+    }
+    let holder = workload::node_port_holder(client, observed.namespace(), port).await;
+    let message = format!("{beginning} {holder}; choose another port, or 0 to let Kubernetes choose one");
+    Some(Condition::new(reasons::TYPE, false, reasons::PORT_CONFLICT, message))
+}

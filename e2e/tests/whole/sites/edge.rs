@@ -1,0 +1,152 @@
+//! A control plane on machines behind a NAT, which the management cluster reaches only through its tunnel.
+
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, ensure};
+use k8s_openapi::api::core::v1::Secret;
+use kube::Api;
+use serde_json::{Value, json};
+
+use super::{OnSite, name};
+use crate::support::{CONTROL_PLANE, SECRET, SERVICE, TestRun, answer, condition, kubectl};
+
+pub const TUNNEL_READY: &str = "TunnelReady";
+
+impl<'a> OnSite<'a> {
+    /// Ends with a controller that has read cloud-config and a worker that has read Ignition.
+    pub async fn behind_a_nat(run: &'a TestRun) -> Result<Self> {
+        run.bed.cluster.import(&e2e::images::tunnel_server()?)?;
+        let this = Self::start(run, "edge").await?;
+        this.apply_tunnelled(1)?;
+        this.serve(async {
+            let worker = this.add_ignition_worker("fcos", "1.4.0").await?;
+            this.the_tunnel_answers_soon_after_the_api().await?;
+            run.until_event(CONTROL_PLANE, this.name(), "TunnelChosen", &["edge-kubeconfig"]).await?;
+            this.until_healthy(2).await?;
+            this.log("each Machine has its Node, and clusterctl describe shows all Ready or Available");
+            this.has_run_ignition(&worker).await?;
+            this.kubectl_works_in_both_modes().await?;
+            this.the_server_refuses_intruders().await?;
+            this.survives_a_reboot(&worker, &this.user_kubeconfig("tunnel").await?).await?;
+            this.a_killed_server_comes_back().await
+        })
+        .await?;
+        Ok(this)
+    }
+
+    /// Applies the shipped template with a tunnel, and with our provider for tests.
+    pub(super) fn apply_tunnelled(&self, controllers: usize) -> Result<()> {
+        self.site.put_behind_nat()?;
+        let unused = ["SSH_PRIVATE_KEY", "POOLED_REMOTE_MACHINE_ADDRESS", "CONTROL_PLANE_ENDPOINT_HOST"];
+        let mut variables = Vec::from(unused.map(|name| (name, "unused".to_owned())));
+        variables.push(("CONTROL_PLANE_MACHINE_COUNT", controllers.to_string()));
+        let (bed, demo) = (&self.run.bed, &self.site.demo);
+        let mut objects = demo.generate(bed, "cluster-template.yaml", Path::new("/dev/null"), &variables)?;
+        objects.retain(|one| name(one) == self.name());
+        for one in &mut objects {
+            *one = serde_json::from_str(&one.to_string().replace("\"Remote", "\"Dev"))?;
+            match one["kind"].as_str() {
+                Some("DevCluster") => one["spec"] = json!({}),
+                Some("K0sControlPlane") => {
+                    one["spec"]["k0sConfigSpec"]["tunneling"] = json!({"enabled": true})
+                }
+                _ => {}
+            }
+        }
+        demo.apply_objects(bed, &objects)
+    }
+
+    pub(super) async fn edit_tunnel(&self, tunneling: Value) -> Result<()> {
+        self.run
+            .patch(CONTROL_PLANE, self.name(), json!({"spec": {"k0sConfigSpec": {"tunneling": tunneling}}}))
+            .await
+    }
+
+    pub(super) async fn secret(&self, name: &str, key: &str) -> Result<String> {
+        let secret =
+            Api::<Secret>::namespaced(self.run.client.clone(), &self.run.namespace).get(name).await?;
+        let value =
+            secret.data.unwrap_or_default().remove(key).with_context(|| format!("{name} has no {key}"))?;
+        Ok(String::from_utf8(value.0)?)
+    }
+
+    /// Writes the Secret `<cluster>-<word>-kubeconfig` to a file.
+    pub(super) async fn user_kubeconfig(&self, word: &str) -> Result<PathBuf> {
+        let name = format!("{}-{word}-kubeconfig", self.name());
+        let text = answer(&name, || self.secret(&name, "value")).await?;
+        let file = self.run.folder(&self.run.namespace)?.join(name);
+        testbed::certificates::write_private(&file, &text)?;
+        Ok(file)
+    }
+
+    async fn kubectl_works_in_both_modes(&self) -> Result<()> {
+        let uids = async || {
+            anyhow::Ok(
+                self.machines().await?.iter().map(|it| it["metadata"]["uid"].clone()).collect::<Vec<_>>(),
+            )
+        };
+        let before = uids().await?;
+        for (mode, released, other) in [("proxy", "proxied", "tunnel"), ("tunnel", "tunneled", "proxy")] {
+            self.edit_tunnel(json!({ "mode": mode })).await?;
+            let (file, same) = (self.user_kubeconfig(mode).await?, self.user_kubeconfig(released).await?);
+            let text = std::fs::read_to_string(&file)?;
+            ensure!(text == std::fs::read_to_string(same)?, "the two Secrets of mode {mode} differ");
+            ensure!(
+                text.contains(":31443") && text.contains("proxy-url") == (mode == "proxy"),
+                "wrong server"
+            );
+            let get = ["get", "nodes", "-o", "name", "--request-timeout=5s"];
+            let nodes = answer(&format!("kubectl works in mode {mode}"), || kubectl(&file, &get)).await?;
+            ensure!(nodes.lines().count() == before.len(), "kubectl lists {nodes}");
+            self.run.until_deleted(SECRET, &format!("{}-{other}-kubeconfig", self.name())).await?;
+        }
+        let control_plane = self.run.until_true(CONTROL_PLANE, self.name(), "MachinesUpToDate").await?;
+        let rollout = condition(&control_plane, "RollingOut");
+        ensure!(
+            uids().await? == before && rollout.is_some_and(|it| it.0 == "False"),
+            "Machines are replaced"
+        );
+        self.log("kubectl works in both modes, and their change has replaced no Machine");
+        Ok(())
+    }
+
+    /// Starts a second cluster with the default ports, which this one has.
+    pub(super) async fn a_neighbour_names_the_conflict(&self) -> Result<Self> {
+        let second = Self::start(self.run, "second").await?;
+        second.apply_tunnelled(1)?;
+        let conflict = async {
+            let parts = ["serverNodePort: 31700 is held by Service edge-frps", "or 0"];
+            let message = self
+                .run
+                .until_condition(CONTROL_PLANE, second.name(), TUNNEL_READY, "PortConflict", &parts)
+                .await?;
+            ensure!(second.machines().await?.is_empty(), "a Machine was created without a tunnel");
+            second.log(&format!("the conflict is named: {message}"));
+            Ok(())
+        };
+        second.serve(conflict).await?;
+        Ok(second)
+    }
+
+    /// The second cluster gets no hosts, so this takes only seconds.
+    pub async fn a_neighbour_gets_other_ports_and_gives_them_back(&self) -> Result<()> {
+        let (run, second) = (self.run, self.a_neighbour_names_the_conflict().await?);
+        let missing = json!({"machineTemplate": {"spec": {"infrastructureRef": {"name": "missing"}}}});
+        run.patch(CONTROL_PLANE, second.name(), json!({ "spec": missing })).await?;
+        second
+            .edit_tunnel(json!({"serverNodePort": 0, "tunnelingNodePort": 0, "serviceType": "NodePort"}))
+            .await?;
+        run.until_condition(CONTROL_PLANE, second.name(), TUNNEL_READY, "Pending", &["no client"]).await?;
+        second.user_kubeconfig("tunnel").await?;
+        second.edit_tunnel(json!({"serviceType": "LoadBalancer"})).await?;
+        let balanced = ["connected to 10.212.0.", ":7000"];
+        run.until_condition(CONTROL_PLANE, second.name(), TUNNEL_READY, "Pending", &balanced).await?;
+        second.edit_tunnel(json!({"enabled": false})).await?;
+        for (kind, name) in [(SERVICE, "frps"), (SECRET, "frp-token"), (SECRET, "tunnel-kubeconfig")] {
+            run.until_deleted(kind, &format!("{}-{name}", second.name())).await?;
+        }
+        second
+            .log("it got other ports, then a load balancer, and without the tunnel its objects are deleted");
+        second.delete().await
+    }
+}
