@@ -82,6 +82,9 @@ spec:
         description: Where the state of the cluster is stored, as in `spec.storage` of a K0smotronControlPlane.
         type: object
         default: {type: etcd}
+        x-kubernetes-validations:
+        - rule: "self.type != 'kine' || (has(self.kine) && has(self.kine.dataSourceSecretName))"
+          message: kine without a database would lose the cluster with its pod; set kine.dataSourceSecretName, or use etcd
         properties:
           type:
             type: string

@@ -46,12 +46,21 @@ pub fn ignition(setup: &NodeSetup, options: IgnitionOptions<'_>) -> Result<Secre
     let NodeSetup { files, commands, custom: _, install: _ } = setup;
     let dialect = Dialect::find(options.variant, options.version);
     let dialect = dialect.map_err(|problem| RenderError::Ignition(vec![problem]))?;
-    // Ignition refuses two entries with the same path. The later one wins, as with cloud-init.
+    // Ignition refuses two entries with the same path. As with cloud-init, the later one wins unless it appends.
     let mut entries = BTreeMap::new();
     for (index, file) in files.iter().enumerate() {
         let path = butane::clean_path(&file.path);
         let path = path.ok_or_else(|| RenderError::Path { index, path: file.path.clone() })?;
-        entries.insert(path.clone(), entry(&path, file));
+        let mut entry = entry(&path, file);
+        if let Some(mut earlier) = entries.remove(&path).filter(|_| file.append) {
+            let parts = [&earlier, &entry]
+                .map(|it: &Value| it["append"].as_array().cloned().unwrap_or_default())
+                .concat();
+            k0s::merge(&mut earlier, entry);
+            earlier["append"] = parts.into();
+            entry = earlier;
+        }
+        entries.insert(path, entry);
     }
     let ours = json!({
         "ignition": {"version": dialect.ignition_version()},

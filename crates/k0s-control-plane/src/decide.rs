@@ -28,7 +28,8 @@ pub enum Step<'a> {
 /// 3. It has no finalizer: add it.
 /// 4. A Machine has another owner: change nothing. One has no owner or no hook: adopt it.
 /// 5. A new cluster has no CAs: generate them.
-/// 6. Do what the rules for members say, but neither create a Machine that could not work, nor delete one for it.
+/// 6. Do what the rules for members say, but neither create a Machine that could not work, nor delete one for it, nor
+///    delete the one through whose tunnel client the cluster is managed.
 pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     let has_finalizer = |name| observed.object.finalizers().iter().any(|one| one == name);
     if observed.is_paused() {
@@ -72,6 +73,8 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
         }
         _ => None,
     };
+    let obstacle =
+        obstacle.or_else(|| Some((reconciled::WAITING_FOR_TUNNEL, tunnel::holds_back(observed, &step)?)));
     obstacle.map_or(Step::Members(step), |(reason, message)| Step::Wait(reason, message))
 }
 

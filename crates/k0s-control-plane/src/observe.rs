@@ -161,11 +161,13 @@ pub async fn observe(
     } else {
         observed.init_lock = creation::lock(&controller.client, &key.namespace, &key.name).await?;
     }
-    observed.tunnel.clients_have_moved = tunnel::Watches::clients_have_moved(controller, &observed).await?;
+    observed.tunnel.clients_have_moved = tunnel::clients_have_moved(controller, &observed).await?;
     read_keys(controller, reconcile, &mut observed, &cluster).await?;
     let facts = observed.facts();
     observed.lost_quorum = outage::lost_quorum(controller, &observed, &facts, &key).await?;
-    if membership::decide(&facts).needs_new_machine() {
+    let step = membership::decide(&facts);
+    observed.tunnel.client_nodes = tunnel::client_nodes(controller, &observed, &step).await?;
+    if step.needs_new_machine() {
         observed.missing = creation::missing_reference(controller, &observed).await?;
     }
     Ok(observed)

@@ -84,7 +84,7 @@ pub fn next(observed: &Observed, facts: &Facts) -> Next {
     let polls = [
         observed.missing.as_ref().map(|_| LOOK_FOR_REFERENCES),
         is_out.then_some(LOOK_AT_OUTAGE),
-        tunnel::next(observed),
+        tunnel::next(observed, facts),
     ];
     let times =
         of_messages.chain([observed.keys.timer, observed.push.failed.as_ref().map(|it| it.again)]).flatten();

@@ -1,7 +1,7 @@
 //! The client of a tunnel, as it runs in a workload cluster.
 
 use k8s_openapi::api::apps::v1::Deployment;
-use k8s_openapi::api::core::v1::Secret;
+use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::Api;
 use kube::api::{DeleteParams, ListParams};
 
@@ -32,6 +32,19 @@ impl WorkloadCluster {
                 && status.updated_replicas == status.replicas
                 && status.available_replicas > Some(0)
         })
+    }
+
+    /// The nodes with a Ready pod of the client that has a label of this name.
+    pub async fn tunnel_client_nodes(&self, label: &str) -> Reach<Vec<String>> {
+        let found = self.ask("list the pods of the tunnel client", |client| async move {
+            let selection = ListParams::default().labels(&format!("app={TUNNEL_CLIENT},{label}")).limit(100);
+            Api::<Pod>::namespaced(client, KUBE_SYSTEM).list(&selection).await
+        });
+        let node = |pod: Pod| {
+            pod.status?.conditions?.iter().find(|it| it.type_ == "Ready" && it.status == "True")?;
+            pod.spec?.node_name.filter(|_| pod.metadata.deletion_timestamp.is_none())
+        };
+        found.await.map(|pods| pods.into_iter().filter_map(node).collect())
     }
 
     /// Deletes the client. k0s does not, if the controller that leads has never had the manifest.

@@ -57,6 +57,7 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
     let (first, next) = e2e::machines::versions_for_repairs()?;
     let (operation, defaults) =
         (&run.within("operation", first)?, &run.within("defaults", run.bed.k0s.clone())?);
+    let behind_nat = &run.within("edge", run.bed.k0s.clone())?;
     let (hosted_is_up, may_begin) = oneshot::channel();
     let in_default = Box::pin(async {
         let on_machines = Box::pin(async {
@@ -70,27 +71,28 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
             Ok(hosted)
         });
         let (on_machines, hosted) = try_join!(on_machines, hosted)?;
-        let busy = [operation.namespace.as_str(), &defaults.namespace];
+        let busy = [operation.namespace.as_str(), &defaults.namespace, &behind_nat.namespace];
         on_machines.explain_failure(settled_clusters_cost_no_request(run, &busy)).await?;
         anyhow::Ok((on_machines, hosted))
     });
     let others = Box::pin(async {
         let pool = Operation::hosts(operation).await?;
-        // Even idle clusters use so much CPU that the others would be slowed down if these two began earlier.
+        // Even idle clusters use so much CPU that the others would be slowed down if these began earlier.
         may_begin.await?;
         try_join!(
             Box::pin(machines::defaults_that_are_written_out_replace_nothing(defaults)),
-            Box::pin(Operation::comes_up(operation, pool, next))
+            Box::pin(Operation::comes_up(operation, pool, next)),
+            Box::pin(OnSite::beside_a_neighbour(behind_nat))
         )
     });
-    let ((on_machines, hosted), (smallest, operated)) = try_join!(in_default, others)?;
+    let ((on_machines, hosted), (smallest, operated, edge)) = try_join!(in_default, others)?;
     let new_managers = Box::pin(an_upgrade_of_the_managers_writes_nothing(run));
     on_machines.explain_failure(smallest.keeps_its_objects_during(new_managers)).await?;
     if testbed::is_long_run() {
         versions::clusterctl_upgrades_the_providers_and_changes_no_cluster(run).await?;
     }
     let ends = Box::pin(async {
-        try_join!(on_machines.shrinks(), hosted.delete(run))?;
+        try_join!(on_machines.shrinks(), hosted.delete(run), edge.delete())?;
         try_join!(on_machines.delete(), hosted_etcd(run))
     });
     let other_ends = Box::pin(async {
@@ -98,8 +100,12 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
             try_join!(FaultyManager::start(defaults, |_| ()), FaultyManager::start(operation, |_| ()))?;
         try_join!(smallest.ends(), operated.goes_on_while_a_client_writes_and_a_user_watches())
     });
-    with_other_namespaces_left_alone(run, &[], Box::pin(async { try_join!(ends, other_ends, faults(run)) }))
-        .await?;
+    with_other_namespaces_left_alone(
+        run,
+        &[&behind_nat.namespace],
+        Box::pin(async { try_join!(ends, other_ends, faults(run)) }),
+    )
+    .await?;
     if testbed::is_long_run() {
         for name in machines::LONG.into_iter().chain(sites::LONG) {
             long_scenarios(run, &[name]).await?;
@@ -149,8 +155,8 @@ async fn operation(shared: &TestRun) -> Result<()> {
 
 async fn edge(shared: &TestRun) -> Result<()> {
     let run = shared.within("edge", shared.bed.k0s.clone())?;
-    let edge = OnSite::behind_a_nat(&run).await?;
-    edge.a_neighbour_gets_other_ports_and_gives_them_back().await?;
+    let edge = OnSite::beside_a_neighbour(&run).await?;
+    settled_clusters_cost_no_request(&run, &[]).await?;
     edge.delete().await
 }
 

@@ -48,8 +48,8 @@ reasons! {
             remedy: "Restore the Secret that the message names.",
         }
         WAITING_FOR_TUNNEL "WaitingForTunnel" {
-            meaning: "The manifest of the tunnel client, which each controller gets, does not exist yet.",
-            next: "The controller creates no Machine until then.",
+            meaning: "The manifest of the tunnel client does not exist yet, or no client runs on a node that stays.",
+            next: "The controller creates or deletes no Machine until then.",
             remedy: "See the condition TunnelReady.",
         }
         REFERENCE_MISSING "ReferenceMissing" {
@@ -359,7 +359,7 @@ reasons! {
             remedy: "Choose another port, or 0.",
         }
         PORT_REFUSED "PortRefused" {
-            meaning: "The API server refuses the Service, usually for a port outside the range of node ports.",
+            meaning: "A port is outside the range of node ports, or is needed for the clients.",
             next: "The controller tries again every few seconds.",
             remedy: "Choose another port, or 0.",
         }

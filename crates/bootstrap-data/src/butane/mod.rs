@@ -56,6 +56,9 @@ const MOST_PROBLEMS: usize = 20;
 
 /// The Ignition config that a Butane document means. A text that is an Ignition config already is only checked.
 pub fn translate(text: &str) -> Result<Value, Vec<Problem>> {
+    if text.len() > read::LARGEST {
+        return Err(vec![Problem::new("", "", read::TOO_LARGE)]);
+    }
     if let Ok(config) = serde_json::from_str::<Value>(text)
         && config.get("ignition").is_some()
         && config.get("variant").is_none()

@@ -14,7 +14,8 @@ use super::keys::{self, Key, Shape};
 use super::{Dialect, MOST_PROBLEMS, Problem, data_url, join, none_of};
 
 /// A Secret holds no more. Aliases could make a small document a thousand times as large.
-const LARGEST: usize = 1 << 20;
+pub(super) const LARGEST: usize = 1 << 20;
+pub(super) const TOO_LARGE: &str = "is larger than 1 MiB; let the host download large files with source";
 
 fn options() -> serde_saphyr::Options {
     // The lines around an error may contain secrets, and `.inf` may be a string.
@@ -108,11 +109,7 @@ impl Node<'_> {
         self.reading.size += text.len() + 1;
         if self.reading.size > LARGEST {
             self.reading.ended = true;
-            self.reading.report(
-                "",
-                "",
-                "is larger than 1 MiB; let the host download large files with source",
-            );
+            self.reading.report("", "", TOO_LARGE);
             return Err(E::custom("too large"));
         }
         let value = match self.shape {

@@ -207,6 +207,8 @@ struct Check<'a> {
     problems: Vec<Problem>,
 }
 
+const LONGEST_PATH: usize = 4095;
+
 impl Check<'_> {
     fn each(&mut self, patterns: &[&str], mut rule: impl FnMut(&mut Entry<'_>)) {
         for (path, value) in patterns.iter().flat_map(|pattern| select(self.config, pattern)) {
@@ -235,6 +237,14 @@ impl Check<'_> {
         let links: BTreeSet<_> = links.into_iter().map(|(_, path)| text(path)).collect();
         self.each(&NODES, |node| {
             let path = node.text("path");
+            // Each beginning of a path is compared, which would take minutes for a very long one.
+            if path.len() > LONGEST_PATH {
+                return node.must(
+                    false,
+                    "path",
+                    "is longer than the 4095 bytes that Linux allows; shorten it",
+                );
+            }
             let is_valid = !path.match_indices('/').any(|(end, _)| end > 0 && links.contains(&path[..end]));
             node.must(is_valid, "path", "leads through a link of this config; use the target of the link");
         });

@@ -30,6 +30,7 @@ fn ignition_reports_nothing_on_our_data_in_any_version() {
         File::new("/etc/k0s.token", Permissions::PRIVATE, "{{ é }} 100%\n".to_owned()),
         File::new("/etc/empty", Permissions::PUBLIC, String::new()),
         File::new("/etc//./hosts", Permissions::PUBLIC, "of the user".to_owned()),
+        File::new("/etc/motd", Permissions::PUBLIC, "first".to_owned()),
         File {
             append: true,
             owner: Some("core:0".to_owned()),
@@ -55,7 +56,7 @@ fn ignition_reports_nothing_on_our_data_in_any_version() {
             (&json!(true), &json!("of the user"))
         );
         let motd = file(&answer.meaning, "/etc/motd");
-        assert_eq!(motd["append"][0]["content"], "more");
+        assert_eq!([&motd["contents"]["content"], &motd["append"][0]["content"]], ["first", "more"]);
         assert_eq!((&motd["user"], &motd["group"]), (&json!({"name": "core"}), &json!({"id": 0})));
     }
 }

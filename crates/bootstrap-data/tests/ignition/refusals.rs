@@ -126,3 +126,13 @@ fn aliases_cannot_make_a_document_larger_than_a_secret() {
     let text = document(&format!("fcos 1.5.0 kernel_arguments: {{should_exist: {keys}}}"));
     assert!(translate_butane(&text).unwrap_err()[0].remedy.starts_with("is larger than 1 MiB"));
 }
+
+#[test]
+fn a_path_that_would_take_minutes_to_check_is_refused() {
+    for (slashes, remedy) in [(900_000, "shorten it"), (1_400_000, "larger than 1 MiB")] {
+        let link = json!({"path": "/".repeat(slashes), "target": "/a"});
+        let config = json!({"ignition": {"version": "3.3.0"}, "storage": {"links": [link]}});
+        let problems = translate_butane(&config.to_string()).unwrap_err();
+        assert!(problems.iter().any(|problem| problem.remedy.contains(remedy)), "{slashes}");
+    }
+}

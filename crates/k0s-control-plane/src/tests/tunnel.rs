@@ -26,13 +26,16 @@ fn service(object: &DynamicObject) -> Arc<Entry<ServiceFact>> {
 }
 
 fn settle(observed: &mut Observed) {
-    for _ in 0..4 {
+    for _ in 0..5 {
         for effect in tunnel::effects(observed) {
             let meta = observed.tunnel.public.as_ref().map(|it| it.meta.clone()).unwrap_or_default();
             let facts = &mut observed.tunnel;
             match effect {
                 Effect::Apply(it) if it.data["spec"]["replicas"] == 1 => {
                     facts.server.get_or_insert(entry(it.metadata, false));
+                }
+                Effect::Apply(it) if it.name_any() == "cp-frps-config" => {
+                    facts.config = Some(entry(it.metadata, SecretFact::default()))
                 }
                 Effect::Apply(it) if it.name_any() == "cp-frps" => facts.public = Some(service(&it)),
                 Effect::Apply(it) if it.name_any() == "cp-frps-internal" => {
@@ -206,7 +209,7 @@ fn the_name_of_the_kubeconfig_of_another_cluster_is_given_up() {
 }
 
 #[test]
-fn lost_credentials_and_objects_of_others_are_reported_and_nothing_is_written_or_replaced() {
+fn what_would_lock_clients_out_or_harm_others_is_reported_and_nothing_is_written_or_replaced() {
     let mut lost = tunnelled(&json!({}));
     (lost.tunnel.secret, lost.tunnel.record) = (None, None);
     assert_condition(&lost, "CredentialsLost", "c-frp-token");
@@ -214,7 +217,16 @@ fn lost_credentials_and_objects_of_others_are_reported_and_nothing_is_written_or
     let meta = ObjectMeta { name: Some("cp-frps".into()), ..ObjectMeta::default() };
     taken.tunnel.server = Some(entry(meta, true));
     assert_condition(&taken, "NameTaken", "Deployment cp-frps");
-    for observed in [lost, taken] {
+    let mut changed = tunnelled(&json!({}));
+    Arc::make_mut(changed.tunnel.secret.as_mut().unwrap())
+        .fact
+        .digests
+        .insert("value".into(), "other".into());
+    assert_condition(&changed, "CredentialsLost", "restore it");
+    let mut swapped = tunnelled(&json!({}));
+    set(&mut swapped, &json!({"serverNodePort": 31443, "tunnelingNodePort": 31700}));
+    assert_condition(&swapped, "PortRefused", "clients still connect to 31700");
+    for observed in [lost, taken, changed, swapped] {
         assert_eq!((tunnel::effects(&observed), outdated(&observed)), (Vec::new(), false));
     }
 }
@@ -243,5 +255,41 @@ fn a_disabled_tunnel_is_removed_when_no_machine_has_a_client() {
     let [Effect::Act(Action::Tunnel(tunnel::Action::Remove(_))), others @ ..] = &effects[..] else {
         panic!("{effects:?}")
     };
-    assert!(others.len() == 3 && others.iter().all(|it| matches!(it, Effect::Delete { .. })), "{effects:?}");
+    assert!(others.len() == 4 && others.iter().all(|it| matches!(it, Effect::Delete { .. })), "{effects:?}");
+}
+
+#[test]
+fn c46_no_machine_is_deleted_before_a_client_runs_on_one_that_stays() {
+    let mut observed = tunnelled(&json!({}));
+    let annotations = Some([("k0smotron.io/reached-through".into(), "tunnel".into())].into());
+    observed.tunnel.kubeconfig =
+        Some(entry(ObjectMeta { annotations, ..ObjectMeta::default() }, SecretFact::default()));
+    for at in 0..3 {
+        let ready = json!({"type": "NodeReady", "status": "True", "reason": "R", "message": "", "lastTransitionTime": CREATED});
+        machine(&mut observed, at).status =
+            from_value(json!({"nodeRef": {"name": format!("m{at}")}, "conditions": [ready]})).unwrap();
+    }
+    machine(&mut observed, 0)
+        .annotations_mut()
+        .insert("cluster.x-k8s.io/delete-machine".into(), String::new());
+    edit(&mut observed, json!({"replicas": 2}));
+    observed.tunnel.client_nodes = vec!["m0".into(), "gone".into()];
+    let held = plan(&observed);
+    assert!(held.effects.is_empty() && held.message.contains("m0 stays until a client"), "{held:?}");
+    observed.tunnel.client_nodes.push("m1".into());
+    assert!(matches!(plan(&observed).effects[..], [Effect::Delete { .. }]));
+}
+
+#[test]
+fn a_server_of_another_release_stays_until_the_user_changes_it() {
+    let mut observed = tunnelled(&json!({}));
+    let applies = |observed: &Observed| {
+        tunnel::effects(observed).iter().filter(|it| matches!(it, Effect::Apply(_))).count()
+    };
+    assert_eq!(applies(&observed), 4);
+    let meta = &mut Arc::make_mut(observed.tunnel.server.as_mut().unwrap()).meta;
+    meta.annotations.as_mut().unwrap().insert("k0smotron.io/template-output".into(), "other".into());
+    assert_eq!(applies(&observed), 2);
+    set(&mut observed, &json!({"serverImage": "frps"}));
+    assert_eq!(applies(&observed), 4);
 }

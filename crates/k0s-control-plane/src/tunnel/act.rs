@@ -49,10 +49,9 @@ pub async fn act(
             secret.data["data"] =
                 json!(data(found.unwrap_or_default(), record, may_generate, reconcile.now)?);
             secret.annotations_mut().insert(TUNNEL.to_owned(), json!(record).to_string());
-            if record.detected || !record.server.has_dns_name() {
-                let why =
-                    format!("clients of the tunnel connect to {}; use a DNS name", record.server.address);
-                secret.annotations_mut().insert(ANNOTATION_BLOCK_MOVE.to_owned(), why);
+            if record.detected || !record.server.has_dns_name() || !record.former.is_empty() {
+                let why = "clients of the tunnel may not follow a move; set serverAddress to a DNS name, and wait for the rollout";
+                secret.annotations_mut().insert(ANNOTATION_BLOCK_MOVE.to_owned(), why.to_owned());
             }
             reconcile.apply(&secret).await
         }
@@ -107,7 +106,7 @@ mod tests {
 
     fn record(port: u16) -> Record {
         let server = json!({"address": "10.0.0.1", "port": port, "serviceType": "NodePort"});
-        let record = json!({"server": server, "detected": true, "onControllers": true, "endpoint": {"host": "lb", "port": 6443}, "former": []});
+        let record = json!({"server": server, "detected": true, "credentials": "", "onControllers": true, "endpoint": {"host": "lb", "port": 6443}, "former": []});
         serde_json::from_value(record).unwrap()
     }
 

@@ -21,8 +21,10 @@ const SETTINGS: &str = "k0smotron.io/frpc-config";
 /// The keys of the credentials that clients get.
 const KEYS: [&str; 4] = [TOKEN, CLIENT_PAIR[0], CLIENT_PAIR[1], SERVER_PAIR[0]];
 
-/// Taints of controllers, and of nodes that wait for something that may be installed through the tunnel.
-const TOLERATED: [&str; 8] = [
+/// Taints of controllers, and of nodes that wait for something that may have to come through the tunnel, such as a pod
+/// network or the end of a cordon.
+const TOLERATED: [&str; 9] = [
+    "node.kubernetes.io/unschedulable",
     "node-role.kubernetes.io/control-plane",
     "node-role.kubernetes.io/master",
     "node.kubernetes.io/not-ready",
@@ -91,7 +93,8 @@ fn settings(record: &Record) -> Value {
 /// The two pods never share a node, because Kubernetes would not separate them when a second node comes. They use the
 /// network of the host, so they run before the pod network does.
 fn deployment(record: &Record) -> Value {
-    let labels = json!({"app": TUNNEL_CLIENT, TUNNEL: record.digest()});
+    // Cluster API drains a node through the tunnel, and an evicted client could return to the same node.
+    let labels = json!({"app": TUNNEL_CLIENT, TUNNEL: record.digest(), "cluster.x-k8s.io/drain": "skip"});
     let container = json!({
         "name": TUNNEL_CLIENT,
         "image": record.image.clone().unwrap_or_else(|| format!("docker.io/fatedier/frpc:{FRP_VERSION}")),

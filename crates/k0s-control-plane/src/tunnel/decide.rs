@@ -7,11 +7,14 @@ use api::records::{TUNNEL_MANIFEST, tunnel_secret};
 use cluster_api::Reason;
 use cluster_api::names::kubeconfig_secret;
 use kube::api::ObjectMeta;
+use serde_json::json;
 
 use super::record::{Record, Server};
 use super::{CLIENT_PAIR, FIELD, SERVER, SERVER_PAIR, TOKEN, kubeconfigs, name, service};
 use crate::annotations::TUNNEL;
-use crate::observe::Observed;
+use crate::observe::{Observed, OwnMachine};
+
+const CREDENTIALS: [&str; 5] = [TOKEN, SERVER_PAIR[0], SERVER_PAIR[1], CLIENT_PAIR[0], CLIENT_PAIR[1]];
 
 /// What is done about the tunnel.
 pub enum Step<'a> {
@@ -32,9 +35,10 @@ pub enum Step<'a> {
 /// 1. The spec is invalid, the Cluster has no endpoint, or either is being deleted: keep everything.
 /// 2. The tunnel is disabled: refuse that while the managers use it. Remove it when no Machine has a client any more.
 /// 3. One of its names belongs to an object of somebody else: refuse.
-/// 4. Controllers have credentials that the Secret has lost: refuse, because new ones would lock their clients out.
-/// 5. Address or port are not known: declare the Services, and wait.
-/// 6. Declare everything. A former address or port is remembered until no client uses it.
+/// 4. Controllers have credentials that the Secret has lost or changed: refuse, because others would lock their clients out.
+/// 5. The port for users is one to which clients still connect: refuse.
+/// 6. Address or port are not known: declare the Services, and wait.
+/// 7. Declare everything. A former address or port is remembered until no client uses it.
 pub fn decide(observed: &Observed) -> Step<'_> {
     let cluster = observed.cluster.as_ref().filter(|it| it.metadata.deletion_timestamp.is_none());
     let endpoint = cluster.and_then(|it| it.endpoint());
@@ -48,13 +52,23 @@ pub fn decide(observed: &Observed) -> Step<'_> {
         let message = format!("{taken} does not belong to this control plane; delete or rename it");
         return Step::Refuse(reasons::NAME_TAKEN, message);
     }
-    if !has_credentials(observed) && !may_generate_credentials(observed) {
+    let credentials = credentials(observed);
+    let have_changed = observed.tunnel.record.as_ref().is_some_and(|it| it.credentials != credentials);
+    if (have_changed || !has_credentials(observed)) && !may_generate_credentials(observed) {
         let message = format!(
             "Secret {} lacks the token or the certificates that the controllers have; restore it. A tunnel of the Go \
              implementation cannot be taken over yet",
             tunnel_secret(observed.cluster_name())
         );
         return Step::Refuse(reasons::CREDENTIALS_LOST, message);
+    }
+    if let Some(port) = tunnel
+        .api_port()
+        .filter(|port| has_clients(observed) && service::told(observed).any(|it| it.port == *port))
+    {
+        let message =
+            format!("{FIELD}.tunnelingNodePort: clients still connect to {port}; choose another port");
+        return Step::Refuse(reasons::PORT_REFUSED, message);
     }
     let server = match server(observed, tunnel) {
         Ok(server) => server,
@@ -68,6 +82,7 @@ pub fn decide(observed: &Observed) -> Step<'_> {
     let record = Record {
         former: former.collect(),
         server,
+        credentials,
         on_controllers: k0s::is_workerish(&observed.object.spec.k0s_config_spec.args),
         detected: tunnel.address().is_none(),
         endpoint: endpoint.clone(),
@@ -99,6 +114,33 @@ pub fn obstacle(observed: &Observed) -> Option<String> {
     }
 }
 
+/// The Machine that this step deletes, if the managers need the tunnel.
+pub(super) fn deleted_behind_tunnel<'a>(
+    observed: &'a Observed,
+    step: &membership::Step,
+) -> Option<&'a OwnMachine> {
+    let (membership::Step::Delete(name) | membership::Step::Replace(name)) = step else { return None };
+    observed.machine(name).filter(|_| kubeconfigs::is_only_way(observed))
+}
+
+/// Why the Machine that this step would delete has to stay.
+pub fn holds_back(observed: &Observed, step: &membership::Step) -> Option<String> {
+    let leaving = deleted_behind_tunnel(observed, step)?;
+    let stays = |node: &String| match observed.machines.iter().find(|it| it.object.node_name() == Some(node))
+    {
+        Some(machine) => machine.name() != leaving.name() && !machine.object.is_deleting(),
+        // It is a worker, or the Node of a controller that is gone.
+        None => in_use(observed).is_some_and(|record| !record.on_controllers),
+    };
+    (!observed.tunnel.client_nodes.iter().any(stays)).then(|| {
+        format!(
+            "Machine {} stays until a client of the tunnel runs on another node; see the pods of Deployment \
+             kube-system/frpc in the workload cluster",
+            leaving.name()
+        )
+    })
+}
+
 /// The record of an enabled tunnel.
 pub fn in_use(observed: &Observed) -> Option<&Record> {
     observed.object.spec.k0s_config_spec.tunnel().and(observed.tunnel.record.as_ref())
@@ -124,8 +166,14 @@ pub(super) fn has_manifest(observed: &Observed, wanted: &Record) -> bool {
         && has_key(observed, TUNNEL_MANIFEST)
 }
 
+fn credentials(observed: &Observed) -> String {
+    k0s::digest(&json!(
+        observed.tunnel.secret.as_ref().map(|it| CREDENTIALS.map(|key| it.fact.digests.get(key)))
+    ))
+}
+
 fn has_credentials(observed: &Observed) -> bool {
-    [TOKEN].iter().chain(&SERVER_PAIR).chain(&CLIENT_PAIR).all(|key| has_key(observed, key))
+    CREDENTIALS.iter().all(|key| has_key(observed, key))
 }
 
 fn has_key(observed: &Observed, key: &str) -> bool {
@@ -171,7 +219,8 @@ fn taken_name(observed: &Observed) -> Option<String> {
     })
 }
 
-/// An address that was detected stays, because another one would replace the Machines.
+/// An address that was detected stays, because another one would replace the Machines. Some load balancers list nodes, and
+/// drop each of them while it reboots.
 pub(super) fn detected_before(record: Option<&Record>, type_: ServiceType) -> Option<&String> {
     record.filter(|it| it.detected && it.server.service_type == type_).map(|it| &it.server.address)
 }
@@ -189,8 +238,7 @@ fn server(observed: &Observed, tunnel: &Tunneling) -> Result<Server, String> {
             "no Ready node of the management cluster has an address".into(),
         ),
         ServiceType::LoadBalancer => {
-            let listed = before.filter(|it| service.balancers.is_empty() || service.balancers.contains(it));
-            (listed.or(service.balancers.first()), format!("Service {name} has no load balancer address"))
+            (before.or(service.balancers.first()), format!("Service {name} has no load balancer address"))
         }
         ServiceType::ClusterIp => (service.cluster_ip.as_ref(), format!("Service {name} has no cluster IP")),
     };

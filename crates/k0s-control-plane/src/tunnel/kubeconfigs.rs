@@ -57,10 +57,8 @@ pub fn for_cluster_api(observed: &Observed, mut wanted: Wanted) -> Wanted {
     let Some(way) = way(observed) else { return wanted };
     wanted.annotations.insert(REACHED_THROUGH.to_owned(), way.to_owned());
     if way == TUNNEL {
-        let internal = observed.tunnel.internal.as_ref().filter(|it| is_ours(observed, &it.meta));
-        match internal.and_then(|it| it.fact.cluster_ip.clone()) {
-            Some(host) => {
-                let server = format!("https://{}", ApiEndpoint { host, port: API_PORT.into() });
+        match internal_server(observed) {
+            Some(server) => {
                 let secrets = vec![kubeconfig_secret(&wanted.cluster)];
                 wanted.route = Some(Route { secrets, server, proxy_url: None });
             }
@@ -69,6 +67,15 @@ pub fn for_cluster_api(observed: &Observed, mut wanted: Wanted) -> Wanted {
         }
     }
     wanted
+}
+
+/// The address works without the DNS of the management cluster.
+pub(super) fn internal_server(observed: &Observed) -> Option<String> {
+    let internal = observed.tunnel.internal.as_ref().filter(|it| is_ours(observed, &it.meta))?;
+    Some(format!(
+        "https://{}",
+        ApiEndpoint { host: internal.fact.cluster_ip.clone()?, port: API_PORT.into() }
+    ))
 }
 
 /// The Secret begins with the endpoint, and keeps it if that answers. If a client connects first, it leads through the

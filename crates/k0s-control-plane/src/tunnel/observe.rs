@@ -12,7 +12,7 @@ use k8s_openapi::api::core::v1::{Node, Service, ServicePort};
 use kube::Api;
 use kube::api::{ApiResource, DynamicObject, ListParams};
 use reconcile::{Cache, Context, Entry, Key, Triggers};
-use workload::{Reach, SecretFact, keys};
+use workload::{Reach, SecretFact, WorkloadCluster, keys};
 
 use super::record::Record;
 use super::{COMPONENT, CONFIG, INTERNAL, SERVER, decide, kubeconfigs, name};
@@ -45,6 +45,8 @@ pub struct Facts {
     pub node_address: Option<String>,
     /// All clients use the present address and port. It is read only when the Machines have been replaced for that.
     pub clients_have_moved: bool,
+    /// The nodes on which a client is Ready. They are read only before a Machine is deleted.
+    pub client_nodes: Vec<String>,
 }
 
 /// What matters of a Service.
@@ -112,17 +114,39 @@ impl Watches {
         }
         Ok(facts)
     }
+}
 
-    /// Asks the workload cluster, if nothing else keeps a former port open.
-    pub async fn clients_have_moved(controller: &ControlPlanes, observed: &Observed) -> anyhow::Result<bool> {
-        let Some(record) = decide::awaits_clients(observed).filter(|_| observed.controllers().is_some())
-        else {
-            return Ok(false);
-        };
-        let cluster = Key::new(observed.namespace(), observed.cluster_name());
-        let Reach::Yes(workload) = controller.workloads.of(&cluster, false).await? else { return Ok(false) };
-        Ok(workload.tunnel_clients_have(TUNNEL, &record.digest()).await == Reach::Yes(true))
+/// Asks the workload cluster, if nothing else keeps a former port open.
+pub async fn clients_have_moved(controller: &ControlPlanes, observed: &Observed) -> anyhow::Result<bool> {
+    let Some(record) = decide::awaits_clients(observed) else { return Ok(false) };
+    let Some(workload) = answering(controller, observed).await? else { return Ok(false) };
+    Ok(workload.tunnel_clients_have(TUNNEL, &record.digest()).await == Reach::Yes(true))
+}
+
+/// Asks the workload cluster, if this step could remove the last client.
+pub async fn client_nodes(
+    controller: &ControlPlanes,
+    observed: &Observed,
+    step: &membership::Step,
+) -> anyhow::Result<Vec<String>> {
+    if decide::deleted_behind_tunnel(observed, step).is_some()
+        && let Some(workload) = answering(controller, observed).await?
+        && let Reach::Yes(nodes) = workload.tunnel_client_nodes(TUNNEL).await
+    {
+        return Ok(nodes);
     }
+    Ok(Vec::new())
+}
+
+async fn answering(
+    controller: &ControlPlanes,
+    observed: &Observed,
+) -> anyhow::Result<Option<WorkloadCluster>> {
+    if observed.controllers().is_none() {
+        return Ok(None);
+    }
+    let cluster = Key::new(observed.namespace(), observed.cluster_name());
+    Ok(controller.workloads.of(&cluster, false).await?.yes().cloned())
 }
 
 /// An object that is `needed` counts as missing only if the API server says so. It may belong to somebody else, and lack

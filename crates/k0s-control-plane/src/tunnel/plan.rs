@@ -8,13 +8,15 @@ use kube::Resource;
 use reconcile::{Effect, Entry, ObjectId};
 use workload::keys;
 
-use super::decide::{Step, awaits_clients, decide, has_manifest, is_ours};
+use super::decide::{Step, awaits_clients, decide, has_manifest, holds_back, is_ours};
 use super::{Action, kubeconfigs, server, service, status};
 use crate::act;
 use crate::observe::Observed;
 
 /// Nodes, objects of others and the client in the workload cluster are not watched.
 const LOOK_AGAIN: Duration = Duration::from_secs(15);
+/// A rollout waits for this.
+const LOOK_FOR_CLIENT: Duration = Duration::from_secs(5);
 
 pub fn effects(observed: &Observed) -> Vec<Effect<act::Action>> {
     let (facts, act) = (&observed.tunnel, |action| Effect::Act(act::Action::Tunnel(action)));
@@ -36,9 +38,7 @@ pub fn effects(observed: &Observed) -> Vec<Effect<act::Action>> {
         Step::Serve(tunnel, record) => {
             effects.extend(services(tunnel));
             if has_manifest(observed, &record) {
-                effects.extend(
-                    [server::config(observed), server::deployment(observed, tunnel)].map(Effect::apply),
-                );
+                effects.extend(server::objects(observed, tunnel, &record).into_iter().map(Effect::apply));
             }
             let is_owned = facts.secret.as_ref().is_some_and(|it| is_ours(observed, &it.meta));
             if !(is_owned && has_manifest(observed, &record) && facts.record.as_ref() == Some(&record)) {
@@ -78,7 +78,10 @@ fn delete<K: Resource<DynamicType = ()>, F>(observed: &Observed, found: &Entry<F
 }
 
 /// When time alone changes something.
-pub fn next(observed: &Observed) -> Option<Duration> {
+pub fn next(observed: &Observed, facts: &membership::Facts) -> Option<Duration> {
+    if kubeconfigs::is_only_way(observed) && holds_back(observed, &membership::decide(facts)).is_some() {
+        return Some(LOOK_FOR_CLIENT);
+    }
     let waits =
         matches!(decide(observed), Step::Refuse(..) | Step::Expose(..)) || awaits_clients(observed).is_some();
     let times = [status::overdue_at(observed), observed.tunnel.keys.timer].into_iter().flatten();

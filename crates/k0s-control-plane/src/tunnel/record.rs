@@ -21,6 +21,8 @@ pub struct Record {
     pub image: Option<String>,
     /// Controllers have kubelets, so clients run only there.
     pub on_controllers: bool,
+    /// A digest of the token and the certificates.
+    pub credentials: String,
     /// Where some clients may still connect.
     pub former: Vec<Server>,
 }
@@ -36,13 +38,9 @@ pub struct Server {
 impl Record {
     /// Identifies the manifest. It does not cover our defaults, so that a new release replaces no Machine.
     pub fn digest(&self) -> String {
-        let settings = json!([
-            self.server.address,
-            self.server.port,
-            self.endpoint.to_string(),
-            self.image,
-            self.on_controllers
-        ]);
+        let Self { server, endpoint, image, on_controllers, credentials, .. } = self;
+        let settings =
+            json!([server.address, server.port, endpoint.to_string(), image, on_controllers, credentials]);
         workload::digest(settings.to_string().as_bytes())[..16].to_owned()
     }
 }

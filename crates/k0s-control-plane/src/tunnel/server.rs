@@ -8,6 +8,8 @@ use k8s_openapi::api::core::v1::Secret;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
+use super::decide::is_ours;
+use super::record::Record;
 use super::{
     API_PORT, CLIENT_PAIR, CLIENT_PORT, CONFIG, FRP_VERSION, PROXY_PORT, SERVER, SERVER_PAIR, TOKEN, labels,
     name, object, selector, unprivileged, until_open,
@@ -41,15 +43,36 @@ fn settings() -> Value {
     })
 }
 
-pub fn config(observed: &Observed) -> DynamicObject {
+/// Annotations of the Deployment: digests of what users have decided, and of what a release has made of that.
+const INPUTS: &str = "k0smotron.io/template-inputs";
+const OUTPUT: &str = "k0smotron.io/template-output";
+
+/// None if another release has made them from the same inputs. An upgrade of the manager would otherwise restart all
+/// servers at once, and cut all clusters off if the new image cannot be pulled.
+pub fn objects(observed: &Observed, tunnel: &Tunneling, record: &Record) -> Vec<DynamicObject> {
+    let mut deployment = deployment(observed, tunnel, record);
+    let (inputs, output) =
+        (k0s::digest(&json!([tunnel.own_server_image(), record.credentials])), k0s::digest(&deployment.data));
+    let is_of_other_release = observed.tunnel.server.as_ref().is_some_and(|it| {
+        is_ours(observed, &it.meta)
+            && it.annotation(INPUTS) == Some(&inputs)
+            && it.annotation(OUTPUT) != Some(&output)
+    });
+    if is_of_other_release && observed.tunnel.config.is_some() {
+        return Vec::new();
+    }
+    deployment.metadata.annotations = Some([(INPUTS.into(), inputs), (OUTPUT.into(), output)].into());
+    vec![config(observed), deployment]
+}
+
+fn config(observed: &Observed) -> DynamicObject {
     let data = json!({ FILE: ByteString(settings().to_string().into()) });
     object::<Secret>(observed, &name(observed, CONFIG), json!({ "data": data }))
 }
 
 /// There is one pod, because a user must reach the very server to which the clients are connected. It is Ready while the
 /// port for the API is open, so its Deployment tells whether a client is connected.
-pub fn deployment(observed: &Observed, tunnel: &Tunneling) -> DynamicObject {
-    let credentials = observed.tunnel.secret.as_ref().map(|it| KEYS.map(|key| it.fact.digests.get(key)));
+fn deployment(observed: &Observed, tunnel: &Tunneling, record: &Record) -> DynamicObject {
     let api = json!({ "port": API_PORT });
     let container = json!({
         "name": SERVER,
@@ -76,7 +99,7 @@ pub fn deployment(observed: &Observed, tunnel: &Tunneling) -> DynamicObject {
         "template": {
             "metadata": {
                 "labels": labels(observed),
-                "annotations": {"k0smotron.io/config-hash": k0s::digest(&json!([settings(), credentials]))},
+                "annotations": {"k0smotron.io/config-hash": k0s::digest(&json!([settings(), record.credentials]))},
             },
             "spec": {
                 "automountServiceAccountToken": false,

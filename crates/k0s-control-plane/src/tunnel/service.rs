@@ -20,7 +20,8 @@ pub fn internal(observed: &Observed) -> DynamicObject {
 /// It also keeps open what clients were told before, including the type that their address belongs to.
 pub fn public(observed: &Observed, tunnel: &Tunneling) -> DynamicObject {
     let (mut type_, mut ports) = (tunnel.effective_service_type(), Vec::from(wanted_ports(observed, tunnel)));
-    for server in told(observed) {
+    // Without the Service, others may have taken these ports, and then the present ones must be opened first.
+    for server in told(observed).filter(|_| observed.tunnel.public.is_some()) {
         let node_port = (server.service_type == ServiceType::NodePort).then_some(server.port);
         let former = port(&format!("api-{}", server.port), server.port, node_port, CLIENT_PORT);
         if node_port.is_some() && ports.iter().any(|it| it.node_port == former.node_port) {
@@ -37,7 +38,7 @@ pub fn public(observed: &Observed, tunnel: &Tunneling) -> DynamicObject {
     service(observed, SERVER, type_, &ports)
 }
 
-fn told(observed: &Observed) -> impl Iterator<Item = &Server> {
+pub fn told(observed: &Observed) -> impl Iterator<Item = &Server> {
     observed.tunnel.record.iter().flat_map(|record| record.former.iter().chain([&record.server]))
 }
 

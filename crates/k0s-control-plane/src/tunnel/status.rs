@@ -2,6 +2,7 @@
 
 use api::hosted::ServiceType;
 use api::reasons::k0s_control_plane::tunnel_ready as reasons;
+use api::records::{TUNNEL_MANIFEST, tunnel_secret};
 use cluster_api::conditions::find;
 use jiff::{SignedDuration, Timestamp};
 use reconcile::{Condition, Effect};
@@ -54,6 +55,9 @@ fn connected(observed: &Observed, record: &Record) -> (cluster_api::Reason, Stri
         return (reasons::NOT_REACHED, message);
     }
     let is_of_node = record.detected && record.server.service_type == ServiceType::NodePort;
+    let kubeconfig = observed.tunnel.kubeconfig.as_ref();
+    let leads_elsewhere =
+        kubeconfig.is_some_and(|it| it.fact.server != kubeconfigs::internal_server(observed));
     let notes = [
         Some(format!("clients connect to {socket}")),
         (!former.is_empty()).then(|| format!("{former} stays open until none uses it")),
@@ -63,7 +67,7 @@ fn connected(observed: &Observed, record: &Record) -> (cluster_api::Reason, Stri
                  load balancer"
             )
         }),
-        (observed.workload.why_not().is_some() && !kubeconfigs::is_only_way(observed) && observed.is_initialized())
+        (observed.workload.why_not().is_some() && leads_elsewhere && observed.is_initialized())
             .then(|| format!("to let Cluster API use the tunnel, delete Secret {}-kubeconfig", observed.cluster_name())),
     ];
     (reasons::CONNECTED, notes.into_iter().flatten().collect::<Vec<_>>().join("; "))
@@ -79,11 +83,19 @@ fn not_connected(observed: &Observed, record: &Record) -> (cluster_api::Reason, 
                        to spec.k0sConfigSpec.args";
         return (reasons::NEEDS_NODE, message.to_owned());
     }
-    let first = if observed.is_initialized() { "" } else { ", and then delete the Machine" };
+    let then = match (observed.is_initialized(), kubeconfigs::is_only_way(observed)) {
+        (false, _) => ", and then delete the Machine".to_owned(),
+        (true, false) => String::new(),
+        (true, true) => format!(
+            ", and copy the key {TUNNEL_MANIFEST} of Secret {} to manifests/k0smotron-tunneling/manifest.yaml in the data \
+             directory of each controller",
+            tunnel_secret(observed.cluster_name())
+        ),
+    };
     let message = format!(
         "no client is connected to {}; if this lasts, check the pod of Deployment {} here and the pods of Deployment \
          kube-system/frpc in the workload cluster. If the hosts cannot reach that address, correct \
-         {FIELD}.serverAddress{first}",
+         {FIELD}.serverAddress{then}",
         record.server.socket(),
         name(observed, SERVER)
     );
@@ -127,6 +139,11 @@ pub async fn refused<A>(
         return Some(Condition::new(reasons::TYPE, false, reasons::PORT_CONFLICT, &known.message));
     }
     let holder = workload::node_port_holder(client, observed.namespace(), port).await;
-    let message = format!("{beginning} {holder}; choose another port, or 0 to let Kubernetes choose one");
+    let or_any = if [tunnel.api_port(), tunnel.server_port()].contains(&Some(port)) {
+        ", or 0 to let Kubernetes choose one"
+    } else {
+        ""
+    };
+    let message = format!("{beginning} {holder}; choose another port{or_any}");
     Some(Condition::new(reasons::TYPE, false, reasons::PORT_CONFLICT, message))
 }

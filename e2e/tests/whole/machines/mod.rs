@@ -92,7 +92,7 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         "topology-v1beta1" => Box::pin(topology::classes_in_v1beta1_work_and_move_on_to_v1beta2(run)),
         _ => {
             bail!(
-                "K0SMOTRON_SCENARIO={name}: use hosted, machines, operation, faults, upgrade, defaults, standalone, any of {}, or unset it",
+                "K0SMOTRON_SCENARIO={name}: use hosted, machines, operation, faults, edge, docker, tunnel, upgrade, defaults, standalone, any of {}, or unset it",
                 LONG.join(", ")
             )
         }

@@ -13,8 +13,15 @@ use crate::support::{CONTROL_PLANE, SECRET, SERVICE, TestRun, answer, condition,
 pub const TUNNEL_READY: &str = "TunnelReady";
 
 impl<'a> OnSite<'a> {
+    /// The everyday scenario. It ends with one settled cluster.
+    pub async fn beside_a_neighbour(run: &'a TestRun) -> Result<Self> {
+        let this = Self::behind_a_nat(run).await?;
+        this.a_neighbour_gets_other_ports_and_gives_them_back().await?;
+        Ok(this)
+    }
+
     /// Ends with a controller that has read cloud-config and a worker that has read Ignition.
-    pub async fn behind_a_nat(run: &'a TestRun) -> Result<Self> {
+    pub(super) async fn behind_a_nat(run: &'a TestRun) -> Result<Self> {
         run.bed.cluster.import(&e2e::images::tunnel_server()?)?;
         let this = Self::start(run, "edge").await?;
         this.apply_tunnelled(1)?;
@@ -129,7 +136,7 @@ impl<'a> OnSite<'a> {
     }
 
     /// The second cluster gets no hosts, so this takes only seconds.
-    pub async fn a_neighbour_gets_other_ports_and_gives_them_back(&self) -> Result<()> {
+    async fn a_neighbour_gets_other_ports_and_gives_them_back(&self) -> Result<()> {
         let (run, second) = (self.run, self.a_neighbour_names_the_conflict().await?);
         let missing = json!({"machineTemplate": {"spec": {"infrastructureRef": {"name": "missing"}}}});
         run.patch(CONTROL_PLANE, second.name(), json!({ "spec": missing })).await?;

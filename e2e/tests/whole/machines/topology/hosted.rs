@@ -65,7 +65,8 @@ impl OnMachines<'_> {
     async fn variables_that_the_control_plane_would_refuse_are_refused_at_once(&self) -> Result<()> {
         for (variable, value, remedy) in [
             ("service", json!({"type": "LoadBalancer", "portAllocation": "Auto"}), "remove portAllocation"),
-            ("storage", json!({"type": "kine"}), "set it back"),
+            ("storage", json!({"type": "kine"}), "set kine.dataSourceSecretName"),
+            ("storage", json!({"type": "kine", "kine": {"dataSourceSecretName": "db"}}), "set it back"),
         ] {
             let answer = self.edit_cluster(|cluster| set_variable(cluster, variable, value)).await;
             let refusal = format!("{:#}", answer.err().with_context(|| format!("{variable} was accepted"))?);
