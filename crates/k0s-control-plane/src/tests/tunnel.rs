@@ -35,11 +35,11 @@ fn settle(observed: &mut Observed) {
                     facts.server.get_or_insert(entry(it.metadata, false));
                 }
                 Effect::Apply(it) if it.name_any() == "cp-frps-config" => {
-                    facts.config = Some(entry(it.metadata, SecretFact::default()))
+                    facts.config = Some(entry(it.metadata, SecretFact::default()));
                 }
                 Effect::Apply(it) if it.name_any() == "cp-frps" => facts.public = Some(service(&it)),
                 Effect::Apply(it) if it.name_any() == "cp-frps-internal" => {
-                    facts.internal = Some(service(&it))
+                    facts.internal = Some(service(&it));
                 }
                 Effect::Act(Action::Tunnel(tunnel::Action::WriteSecret(record))) => {
                     let keys =

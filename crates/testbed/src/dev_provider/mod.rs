@@ -163,9 +163,9 @@ async fn provision(
     let (name, how) = (object.name_any(), PatchParams::default());
     api.patch(&name, &how, &Patch::Merge(json!({ "spec": spec }))).await?;
     status["initialization"] = json!({"provisioned": true});
-    let now = jiff::Timestamp::now().strftime("%FT%TZ").to_string();
+    let since = &object.metadata.creation_timestamp;
     status["conditions"] =
-        json!([{"type": "Ready", "status": "True", "reason": "Ready", "lastTransitionTime": now}]);
+        json!([{"type": "Ready", "status": "True", "reason": "Ready", "lastTransitionTime": since}]);
     api.patch_status(&name, &how, &Patch::Merge(json!({ "status": status }))).await?;
     Ok(())
 }

@@ -55,7 +55,7 @@ impl<'a> OnSite<'a> {
             match one["kind"].as_str() {
                 Some("DevCluster") => one["spec"] = json!({}),
                 Some("K0sControlPlane") => {
-                    one["spec"]["k0sConfigSpec"]["tunneling"] = json!({"enabled": true})
+                    one["spec"]["k0sConfigSpec"]["tunneling"] = json!({"enabled": true});
                 }
                 _ => {}
             }

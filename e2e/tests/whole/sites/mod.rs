@@ -10,6 +10,7 @@ mod speed;
 use anyhow::{Context, Result, ensure};
 use e2e::demo::{Demo, WORKER_ARGS, condition};
 use e2e::site::Site;
+use futures::future::LocalBoxFuture;
 use serde_json::{Value, json};
 use testbed::Cluster;
 use testbed::cluster_api::clusterctl;
@@ -57,12 +58,17 @@ impl<'a> OnSite<'a> {
         self.run.log(&format!("{}/{}: {text}", self.run.namespace, self.name()));
     }
 
-    /// Provides hosts while these steps run. If they fail, prints what is removed afterwards.
-    async fn serve(&self, steps: impl Future<Output = Result<()>>) -> Result<()> {
+    /// Provides hosts while these steps run.
+    fn serve<'b>(&'b self, steps: impl Future<Output = Result<()>> + 'b) -> LocalBoxFuture<'b, Result<()>> {
+        Box::pin(self.explain_failure(Box::pin(self.site.serve(&self.run.bed, steps))))
+    }
+
+    /// Prints what is removed afterwards.
+    async fn explain_failure(&self, steps: LocalBoxFuture<'_, Result<()>>) -> Result<()> {
         const LOG: &str = "tail -n 20 /var/log/cloud-init-output.log; journalctl -o cat -n 40 -u k0s-bootstrap; \
                            journalctl -o cat -n 30 -u k0scontroller -u k0sworker | cut -c1-300; \
                            tail -n 10 /var/log/pods/kube-system_frpc*/*/*.log; true";
-        let Err(error) = self.site.serve(&self.run.bed, steps).await else { return Ok(()) };
+        let Err(error) = steps.await else { return Ok(()) };
         for host in self.site.hosts()? {
             eprintln!("--- {}\n{}", host.name(), host.exec(LOG).await.unwrap_or_default());
         }
@@ -148,7 +154,7 @@ impl<'a> OnSite<'a> {
         ensure!(logins.trim() == "0", "somebody has logged in to {worker}");
         let before = host.exec(INSTALLED).await?;
         host.power_off().await?;
-        let stopped = jiff::Timestamp::now();
+        let stopped = reconcile::clock::now();
         host.start_again().await?;
         answer(&format!("{worker} is Ready after a reboot"), || async {
             let path = r#"jsonpath={.status.conditions[?(@.type=="Ready")]}"#;
