@@ -104,7 +104,7 @@ fn a_new_cluster_does_not_use_the_cas_of_a_deleted_control_plane() {
 
 #[test]
 fn the_kubeconfig_follows_endpoint_and_metadata_and_is_repaired() {
-    let due = Some(Action::WriteKubeconfig(wanted().kubeconfig_secrets()));
+    let due = Some(Action::WriteKubeconfig(vec!["c-kubeconfig".into()]));
     assert_eq!(action(NOW, |wanted, _, _| wanted.endpoint.as_mut().unwrap().port = 443), due);
     assert_eq!(action(NOW, |wanted, _, _| wanted.labels.clear()), due);
     assert_eq!(action(NOW, |wanted, _, _| wanted.annotations.clear()), due);
