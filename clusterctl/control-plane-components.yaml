@@ -322,12 +322,17 @@ spec:
                     type: object
                   tunneling:
                     description: >-
-                      A tunnel through which the management cluster reaches the API server. Not
-                      supported yet.
+                      A tunnel through which the management cluster reaches the API server. It needs
+                      a K0sControlPlane.
                     properties:
+                      clientImage:
+                        description: The same for `frpc`. A change replaces the Machines.
+                        type: string
                       enabled:
                         default: false
-                        description: Whether there is a tunnel. Default false; true is not supported yet.
+                        description: |-
+                          Whether there is a tunnel. Default false. Its client is a pod, so controllers need
+                          `--enable-worker` unless the endpoint can be reached too.
                         type: boolean
                       mode:
                         default: tunnel
@@ -337,19 +342,35 @@ spec:
                         - proxy
                         type: string
                       serverAddress:
-                        description: "Address at which controllers reach the server of the tunnel. Default: that of a node of the management cluster."
+                        description: |-
+                          DNS name or IP address at which hosts reach the server of the tunnel. Default: that of a node of the management
+                          cluster, of the load balancer or of the Service, depending on `serviceType`. A change replaces the Machines.
+                        type: string
+                      serverImage:
+                        description: "Image with `frps` in its `PATH`, in version 0.64 or later. Default: the official one."
                         type: string
                       serverNodePort:
                         default: 31700
-                        description: Node port to which controllers connect. Default 31700.
+                        description: |-
+                          Port to which the clients of the tunnel connect. Default 31700; with 0, Kubernetes chooses a node port, and other
+                          types of Services use 7000. A change replaces the Machines.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
                         - message: serverNodePort must be between 0 and 65535
                           rule: self >= 0 && self <= 65535
+                      serviceType:
+                        description: Type of the Service that has both ports. Default `NodePort`.
+                        enum:
+                        - ClusterIP
+                        - NodePort
+                        - LoadBalancer
+                        type: string
                       tunnelingNodePort:
                         default: 31443
-                        description: Node port at which the API server is reached through the tunnel. Default 31443.
+                        description: |-
+                          Port at which the API server is reached through the tunnel. Default 31443; with 0, Kubernetes chooses a node port,
+                          and other types of Services use 6443.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
@@ -1153,12 +1174,17 @@ spec:
                     type: object
                   tunneling:
                     description: >-
-                      A tunnel through which the management cluster reaches the API server. Not
-                      supported yet.
+                      A tunnel through which the management cluster reaches the API server. It needs
+                      a K0sControlPlane.
                     properties:
+                      clientImage:
+                        description: The same for `frpc`. A change replaces the Machines.
+                        type: string
                       enabled:
                         default: false
-                        description: Whether there is a tunnel. Default false; true is not supported yet.
+                        description: |-
+                          Whether there is a tunnel. Default false. Its client is a pod, so controllers need
+                          `--enable-worker` unless the endpoint can be reached too.
                         type: boolean
                       mode:
                         default: tunnel
@@ -1168,19 +1194,35 @@ spec:
                         - proxy
                         type: string
                       serverAddress:
-                        description: "Address at which controllers reach the server of the tunnel. Default: that of a node of the management cluster."
+                        description: |-
+                          DNS name or IP address at which hosts reach the server of the tunnel. Default: that of a node of the management
+                          cluster, of the load balancer or of the Service, depending on `serviceType`. A change replaces the Machines.
+                        type: string
+                      serverImage:
+                        description: "Image with `frps` in its `PATH`, in version 0.64 or later. Default: the official one."
                         type: string
                       serverNodePort:
                         default: 31700
-                        description: Node port to which controllers connect. Default 31700.
+                        description: |-
+                          Port to which the clients of the tunnel connect. Default 31700; with 0, Kubernetes chooses a node port, and other
+                          types of Services use 7000. A change replaces the Machines.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
                         - message: serverNodePort must be between 0 and 65535
                           rule: self >= 0 && self <= 65535
+                      serviceType:
+                        description: Type of the Service that has both ports. Default `NodePort`.
+                        enum:
+                        - ClusterIP
+                        - NodePort
+                        - LoadBalancer
+                        type: string
                       tunnelingNodePort:
                         default: 31443
-                        description: Node port at which the API server is reached through the tunnel. Default 31443.
+                        description: |-
+                          Port at which the API server is reached through the tunnel. Default 31443; with 0, Kubernetes chooses a node port,
+                          and other types of Services use 6443.
                         format: int32
                         type: integer
                         x-kubernetes-validations:
@@ -2034,12 +2076,17 @@ spec:
                             type: object
                           tunneling:
                             description: >-
-                              A tunnel through which the management cluster reaches the API server. Not
-                              supported yet.
+                              A tunnel through which the management cluster reaches the API server. It needs
+                              a K0sControlPlane.
                             properties:
+                              clientImage:
+                                description: The same for `frpc`. A change replaces the Machines.
+                                type: string
                               enabled:
                                 default: false
-                                description: Whether there is a tunnel. Default false; true is not supported yet.
+                                description: |-
+                                  Whether there is a tunnel. Default false. Its client is a pod, so controllers need
+                                  `--enable-worker` unless the endpoint can be reached too.
                                 type: boolean
                               mode:
                                 default: tunnel
@@ -2049,19 +2096,35 @@ spec:
                                 - proxy
                                 type: string
                               serverAddress:
-                                description: "Address at which controllers reach the server of the tunnel. Default: that of a node of the management cluster."
+                                description: |-
+                                  DNS name or IP address at which hosts reach the server of the tunnel. Default: that of a node of the management
+                                  cluster, of the load balancer or of the Service, depending on `serviceType`. A change replaces the Machines.
+                                type: string
+                              serverImage:
+                                description: "Image with `frps` in its `PATH`, in version 0.64 or later. Default: the official one."
                                 type: string
                               serverNodePort:
                                 default: 31700
-                                description: Node port to which controllers connect. Default 31700.
+                                description: |-
+                                  Port to which the clients of the tunnel connect. Default 31700; with 0, Kubernetes chooses a node port, and other
+                                  types of Services use 7000. A change replaces the Machines.
                                 format: int32
                                 type: integer
                                 x-kubernetes-validations:
                                 - message: serverNodePort must be between 0 and 65535
                                   rule: self >= 0 && self <= 65535
+                              serviceType:
+                                description: Type of the Service that has both ports. Default `NodePort`.
+                                enum:
+                                - ClusterIP
+                                - NodePort
+                                - LoadBalancer
+                                type: string
                               tunnelingNodePort:
                                 default: 31443
-                                description: Node port at which the API server is reached through the tunnel. Default 31443.
+                                description: |-
+                                  Port at which the API server is reached through the tunnel. Default 31443; with 0, Kubernetes chooses a node port,
+                                  and other types of Services use 6443.
                                 format: int32
                                 type: integer
                                 x-kubernetes-validations:
@@ -2591,12 +2654,17 @@ spec:
                             type: object
                           tunneling:
                             description: >-
-                              A tunnel through which the management cluster reaches the API server. Not
-                              supported yet.
+                              A tunnel through which the management cluster reaches the API server. It needs
+                              a K0sControlPlane.
                             properties:
+                              clientImage:
+                                description: The same for `frpc`. A change replaces the Machines.
+                                type: string
                               enabled:
                                 default: false
-                                description: Whether there is a tunnel. Default false; true is not supported yet.
+                                description: |-
+                                  Whether there is a tunnel. Default false. Its client is a pod, so controllers need
+                                  `--enable-worker` unless the endpoint can be reached too.
                                 type: boolean
                               mode:
                                 default: tunnel
@@ -2606,19 +2674,35 @@ spec:
                                 - proxy
                                 type: string
                               serverAddress:
-                                description: "Address at which controllers reach the server of the tunnel. Default: that of a node of the management cluster."
+                                description: |-
+                                  DNS name or IP address at which hosts reach the server of the tunnel. Default: that of a node of the management
+                                  cluster, of the load balancer or of the Service, depending on `serviceType`. A change replaces the Machines.
+                                type: string
+                              serverImage:
+                                description: "Image with `frps` in its `PATH`, in version 0.64 or later. Default: the official one."
                                 type: string
                               serverNodePort:
                                 default: 31700
-                                description: Node port to which controllers connect. Default 31700.
+                                description: |-
+                                  Port to which the clients of the tunnel connect. Default 31700; with 0, Kubernetes chooses a node port, and other
+                                  types of Services use 7000. A change replaces the Machines.
                                 format: int32
                                 type: integer
                                 x-kubernetes-validations:
                                 - message: serverNodePort must be between 0 and 65535
                                   rule: self >= 0 && self <= 65535
+                              serviceType:
+                                description: Type of the Service that has both ports. Default `NodePort`.
+                                enum:
+                                - ClusterIP
+                                - NodePort
+                                - LoadBalancer
+                                type: string
                               tunnelingNodePort:
                                 default: 31443
-                                description: Node port at which the API server is reached through the tunnel. Default 31443.
+                                description: |-
+                                  Port at which the API server is reached through the tunnel. Default 31443; with 0, Kubernetes chooses a node port,
+                                  and other types of Services use 6443.
                                 format: int32
                                 type: integer
                                 x-kubernetes-validations:
@@ -24106,6 +24190,17 @@ rules:
   - k0scontrolplanes/status
   verbs:
   - patch
+- apiGroups:
+  - apps
+  resources:
+  - deployments
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+  - delete
 - apiGroups:
   - k0smotron.io
   resources:
