@@ -25,6 +25,11 @@ pub fn control_plane_prefix(name: &str) -> String {
     format!("id-{name}-")
 }
 
+/// Lets a Plan go through all its steps also on a host that runs its version already.
+pub fn force(plan: &mut Value) {
+    plan["spec"]["commands"][0]["k0supdate"]["forceupdate"] = true.into();
+}
+
 /// What matters of the Plan.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PlanFact {
@@ -103,6 +108,8 @@ pub struct WorkerFact {
     pub architecture: String,
     /// Its condition `Ready` is `True`.
     pub ready: bool,
+    /// It is unschedulable.
+    pub cordoned: bool,
     /// The last signal of autopilot.
     pub signal: Option<Signal>,
 }

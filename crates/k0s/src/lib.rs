@@ -26,7 +26,9 @@ mod token;
 mod upgrade;
 mod version;
 
-pub use autopilot::{PLAN_NAME, PlanFact, Signal, UPDATE_TIMEOUT, Update, WorkerFact, control_plane_prefix};
+pub use autopilot::{
+    PLAN_NAME, PlanFact, Signal, UPDATE_TIMEOUT, Update, WorkerFact, control_plane_prefix, force,
+};
 pub use bootstrap_secret::bootstrap_secret;
 pub use canonical::{canonical, digest, sorted, without_empty};
 pub use cluster_config::{ClusterConfig, ConfigError, NODE_LOCAL, Parts, STATIC, changes_refused, merge};

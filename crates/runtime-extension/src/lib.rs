@@ -10,6 +10,7 @@
 mod can_update;
 mod hook;
 mod source;
+mod turns;
 mod update;
 
 use futures::future::BoxFuture;
@@ -18,6 +19,7 @@ use tokio::sync::Semaphore;
 use workload::WorkloadClusters;
 
 use hook::Hook;
+use turns::Turns;
 
 /// So many requests are checked at the same time. Whoever sends more delays other calls, and not the API server.
 const CHECKS: usize = 8;
@@ -27,12 +29,13 @@ pub struct Extension {
     client: Client,
     workloads: WorkloadClusters,
     checks: Semaphore,
+    turns: Turns,
 }
 
 impl Extension {
     /// The extension for the management cluster of this client.
     pub fn new(client: Client, workloads: WorkloadClusters) -> Self {
-        Self { client, workloads, checks: Semaphore::new(CHECKS) }
+        Self { client, workloads, checks: Semaphore::new(CHECKS), turns: Turns::new() }
     }
 }
 

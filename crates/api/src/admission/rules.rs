@@ -40,6 +40,14 @@ fn hosted(spec: &HostedControlPlaneSpec, annotations: &BTreeMap<String, String>)
         ),
         _ => {}
     }
+    let is_volatile = spec.storage_type() == StorageType::Kine
+        && matches!(spec.kine_source(), KineSource::Sqlite)
+        && spec.persistence_type() == PersistenceType::EmptyDir;
+    if is_volatile && spec.rollout.as_ref().is_some_and(|rollout| rollout.after.is_some()) {
+        all.push(
+            "spec.rollout.after: is ignored, because a new pod would not have the data; remove it".to_owned(),
+        );
+    }
     all
 }
 

@@ -112,8 +112,11 @@ fn care_for_token<S: Spec>(facts: &HostFacts<S>, owner: &OwnerFacts) -> HostStep
         return HostStep::Settled { next: Next::OnChange };
     };
     if S::ROLE == k0s::Role::Worker && may_have_a_former_node(facts, owner) {
-        // The host may still need the token. If the Node is its own after all, the token expires by itself.
-        return HostStep::Settled { next: Next::OnChange };
+        // The host may still need the token. If the Node is its own after all, the token is removed when it expires.
+        return match Duration::try_from(expires.duration_since(facts.now)) {
+            Ok(left) if !left.is_zero() => HostStep::Settled { next: Next::In(left) },
+            _ => HostStep::RemoveToken,
+        };
     }
     let released = S::ROLE == k0s::Role::Controller && owner.deleting && !owner.held;
     if owner.joined || released {

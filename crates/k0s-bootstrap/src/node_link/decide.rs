@@ -80,7 +80,8 @@ pub fn strength(machine: &MachineFacts, node: &NodeFact) -> Option<Strength> {
         .addresses
         .iter()
         .any(|one| !is_loopback(&one.address) && machine.addresses.contains(&one.address));
-    shared.then_some(Strength::Address)
+    // The address of a Machine that has lost its Node may have gone to the host of another one.
+    (shared && machine.node.is_none()).then_some(Strength::Address)
 }
 
 fn is_loopback(address: &str) -> bool {
@@ -95,9 +96,10 @@ fn is_loopback(address: &str) -> bool {
 /// 4. The workload cluster does not answer: wait.
 /// 5. No Node fits, not counting those that are being deleted: wait.
 /// 6. Several Nodes fit equally well, and none better: report them.
-/// 7. The Node that fits best has the provider ID of the Machine: set the label if it is missing.
+/// 7. The Node that fits best has the provider ID of the Machine: set the label if it is missing. If the Machine names
+///    another Node, which is deleted, remove that name first.
 /// 8. It has another provider ID: report it, and never overwrite it.
-/// 9. It has none: link it. If the Machine names another Node, which is deleted, remove that name first.
+/// 9. It has none: link it, after the same removal.
 pub fn decide(observed: &Observed) -> Step {
     before_reads(observed).unwrap_or_else(|| after_reads(observed))
 }
@@ -145,15 +147,16 @@ fn after_reads(observed: &Observed) -> Step {
         return Step::Ambiguous { nodes: best.iter().map(|node| node.name.clone()).collect() };
     };
     let labelled = node.labels.get(MACHINE_NAME_LABEL) == Some(&machine.name);
+    let is_free_or_own = node.provider_id.is_none() || node.provider_id == machine.provider_id;
+    if is_free_or_own && machine.node.as_ref().is_some_and(|deleted| *deleted != node.name) {
+        return Step::ForgetNode { fitting: node.name.clone() };
+    }
     match &node.provider_id {
         Some(_) if node.provider_id == machine.provider_id && labelled => Step::Linked,
         Some(_) if node.provider_id == machine.provider_id => {
             Step::Link { node: node.clone(), provider_id: None }
         }
         Some(found) => Step::Mismatch { node: node.name.clone(), found: found.clone() },
-        None if machine.node.as_ref().is_some_and(|deleted| *deleted != node.name) => {
-            Step::ForgetNode { fitting: node.name.clone() }
-        }
         None => Step::Link { node: node.clone(), provider_id: machine.provider_id.clone() },
     }
 }

@@ -66,6 +66,9 @@ fn rule_9_a_machine_that_got_the_deleted_node_of_a_former_one_is_linked_to_its_o
     assert!(matches!(&effects[..], [Effect::PatchStatus { patch, .. }] if *patch == forget), "{effects:?}");
     let without_a_node = Observed { nodes: Some(Reach::Yes(Vec::new())), ..observed.clone() };
     assert!(plan(&without_a_node).effects.is_empty(), "a MachineHealthCheck must still see the deleted Node");
+    let beside = |other| Observed { nodes: self::observed(&[other]).nodes, ..observed.clone() };
+    assert_eq!(decide(&beside(node("m2", None, Some("m2"), "10.0.0.1"))), Step::Wait(Wait::Node));
+    assert!(matches!(decide(&beside(node("m1", Some(ID), Some("m1"), "10.0.0.1"))), Step::ForgetNode { .. }));
     observed.machine.node = None;
     assert_eq!(linked_to(decide(&observed)), Some(("m1".to_owned(), Some(ID.to_owned()))));
 }

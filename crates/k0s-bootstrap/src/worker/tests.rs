@@ -102,7 +102,10 @@ fn rule_3_a_token_stays_while_the_machine_has_the_node_of_a_former_machine_on_it
         );
         decide(&with(changes))
     };
-    assert_eq!(step("m0", false), Step::Host(HostStep::Settled { next: Next::OnChange }));
+    assert_eq!(
+        step("m0", false),
+        Step::Host(HostStep::Settled { next: Next::In(std::time::Duration::from_mins(50)) })
+    );
     assert_eq!(step("m1", false), Step::Host(HostStep::RemoveToken));
     assert_eq!(step("host", true), Step::Host(HostStep::RemoveToken));
 }

@@ -273,11 +273,13 @@ fn c46_no_machine_is_deleted_before_a_client_runs_on_one_that_stays() {
         .annotations_mut()
         .insert("cluster.x-k8s.io/delete-machine".into(), String::new());
     edit(&mut observed, json!({"replicas": 2}));
-    observed.tunnel.client_nodes = vec!["m0".into(), "gone".into()];
+    observed.tunnel.client_nodes = vec!["m0".into(), "cp-bbbbb".into()];
     let held = plan(&observed);
     assert!(held.effects.is_empty() && held.message.contains("m0 stays until a client"), "{held:?}");
     observed.tunnel.client_nodes.push("m1".into());
     assert!(matches!(plan(&observed).effects[..], [Effect::Delete { .. }]));
+    edit(&mut observed, json!({"k0sConfigSpec": {"args": ["--debug"]}}));
+    assert_condition(&observed, "NeedsNode", "add --enable-worker again");
 }
 
 #[test]

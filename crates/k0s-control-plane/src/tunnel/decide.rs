@@ -6,6 +6,7 @@ use api::reasons::k0s_control_plane::tunnel_ready as reasons;
 use api::records::{TUNNEL_MANIFEST, tunnel_secret};
 use cluster_api::Reason;
 use cluster_api::names::kubeconfig_secret;
+use kube::ResourceExt as _;
 use kube::api::ObjectMeta;
 use serde_json::json;
 
@@ -36,7 +37,7 @@ pub enum Step<'a> {
 /// 2. The tunnel is disabled: refuse that while the managers use it. Remove it when no Machine has a client any more.
 /// 3. One of its names belongs to an object of somebody else: refuse.
 /// 4. Controllers have credentials that the Secret has lost or changed: refuse, because others would lock their clients out.
-/// 5. The port for users is one to which clients still connect: refuse.
+/// 5. The port for users is one to which clients still connect, or the clients would lose their nodes: refuse.
 /// 6. Address or port are not known: declare the Services, and wait.
 /// 7. Declare everything. A former address or port is remembered until no client uses it.
 pub fn decide(observed: &Observed) -> Step<'_> {
@@ -70,6 +71,13 @@ pub fn decide(observed: &Observed) -> Step<'_> {
             format!("{FIELD}.tunnelingNodePort: clients still connect to {port}; choose another port");
         return Step::Refuse(reasons::PORT_REFUSED, message);
     }
+    let on_controllers = k0s::is_workerish(&observed.object.spec.k0s_config_spec.args);
+    let were_on_controllers = observed.tunnel.record.as_ref().is_some_and(|it| it.on_controllers);
+    if were_on_controllers && !on_controllers && kubeconfigs::is_only_way(observed) {
+        let message = "spec.k0sConfigSpec.args: the cluster is managed through tunnel clients on the nodes of its controllers; \
+                       add --enable-worker again";
+        return Step::Refuse(reasons::NEEDS_NODE, message.to_owned());
+    }
     let server = match server(observed, tunnel) {
         Ok(server) => server,
         Err(missing) => return Step::Expose(tunnel, missing),
@@ -83,7 +91,7 @@ pub fn decide(observed: &Observed) -> Step<'_> {
         former: former.collect(),
         server,
         credentials,
-        on_controllers: k0s::is_workerish(&observed.object.spec.k0s_config_spec.args),
+        on_controllers,
         detected: tunnel.address().is_none(),
         endpoint: endpoint.clone(),
         image: tunnel.own_client_image().map(str::to_owned),
@@ -130,7 +138,9 @@ pub fn holds_back(observed: &Observed, step: &membership::Step) -> Option<String
     {
         Some(machine) => machine.name() != leaving.name() && !machine.object.is_deleting(),
         // It is a worker, or the Node of a controller that is gone.
-        None => in_use(observed).is_some_and(|record| !record.on_controllers),
+        None => {
+            !observed.object.spec.is_machine_name(&observed.object.name_any(), observed.cluster_name(), node)
+        }
     };
     (!observed.tunnel.client_nodes.iter().any(stays)).then(|| {
         format!(

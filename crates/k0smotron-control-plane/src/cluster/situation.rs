@@ -210,13 +210,14 @@ impl<'a> Situation<'a> {
     /// The rollout of the control plane pods.
     pub fn control_plane_rollout<'b>(&'b self, pods: &'b [&'b Seen<PodFact>]) -> Option<Rollout<'b>> {
         let set = self.seen.control_plane.as_ref()?;
+        let after = self.wanted.spec.rollout.as_ref().and_then(|rollout| Some(rollout.after.as_ref()?.0));
         Some(Rollout {
             set,
             pods,
             replicas: self.wanted.spec.effective_replicas(),
             // If the data is deleted with the pod, its script restarts the container instead (H-12).
             expires: !self.wanted.loses_data_with_its_pod(),
-            after: self.wanted.spec.rollout.as_ref().and_then(|rollout| Some(rollout.after.as_ref()?.0)),
+            after: after.filter(|_| !self.wanted.loses_data_with_its_pod()),
             last: None,
             parallel: false,
             deadline: self.deadline(),

@@ -1,7 +1,7 @@
 //! Which calls are accepted (P-41).
 //!
-//! Cluster API does not authenticate itself. But it sends the Machine and its config, so a caller that cannot read them
-//! is told nothing, not even whether they exist.
+//! Cluster API does not authenticate itself. But it sends the Machine and its config, so a caller that does not know their
+//! version, provider ID and download is told nothing, not even whether they exist.
 
 use cluster_api::{Machine, names};
 use kube::{Api, ResourceExt as _};

@@ -32,6 +32,8 @@ pub enum Wait {
     Failed(Timestamp),
     NoNode,
     NotReady,
+    /// The Node runs a later minor version, whose data the wanted one may not be able to read.
+    Downgrade,
     /// There are checksums, but none for the architecture of the Node.
     NoChecksum,
     /// The control plane has no worker configuration for the minor version.
@@ -46,7 +48,7 @@ pub enum Wait {
 /// 1. The Node runs the version and is Ready: the update has ended (C-24). Our Plan is removed, unless others need it.
 /// 2. Our Plan for this Node installs what is wanted: wait while it runs. If it has ended, make it again after a pause.
 /// 3. The host is in the middle of an update: let it finish, unless it is stuck.
-/// 4. The Node is not Ready, or has no checksum, or its new minor version is not served (K0S-21): wait.
+/// 4. The Node is not Ready, runs a later minor version or has no checksum, or its new minor version is not served (K0S-21): wait.
 /// 5. There is another Plan: wait until it gives way (I-18). That of somebody else never does (I-17).
 /// 6. Create a Plan.
 pub fn decide(observed: &Observed) -> Step {
@@ -80,7 +82,14 @@ pub fn joins(worker: &Worker, node: &WorkerFact, target: &Target) -> bool {
     worker.target() == target
         && obstacle(node, target).is_none()
         && !is_updated(worker, node)
+        && !is_left_cordoned(node)
         && !node.signal.as_ref().is_some_and(is_at_work)
+}
+
+/// Whether an update that has not ended has cordoned the Node. If the next one names the version that runs, autopilot
+/// completes it at once and leaves the Node cordoned, unless it is forced.
+pub fn is_left_cordoned(node: &WorkerFact) -> bool {
+    node.cordoned && node.signal.as_ref().is_some_and(|signal| signal.status != "Completed")
 }
 
 /// A kubelet does not report the build of k0s. But autopilot completes a signal only if k0s runs exactly its version.
@@ -113,6 +122,10 @@ fn obstacle(node: &WorkerFact, target: &Target) -> Option<Wait> {
     if !node.ready {
         // Autopilot would wait, too, and its Plan would hold up all other updates.
         return Some(Wait::NotReady);
+    }
+    let minor = |version: &Version| (version.major(), version.minor());
+    if kubelet(node).is_some_and(|running| minor(&running) > minor(&target.version)) {
+        return Some(Wait::Downgrade);
     }
     target.update.binaries.iter().all(|it| it.architecture != node.architecture).then_some(Wait::NoChecksum)
 }

@@ -32,6 +32,7 @@ pub fn of(observed: &Observed, wait: &Wait) -> String {
         Wait::NotReady => {
             format!("waiting for Node {node} to be Ready; if its host is lost, delete the Machine")
         }
+        Wait::Downgrade => impossible(&format!("Node {node} runs a later minor version than {version}")),
         Wait::NoChecksum => format!(
             "there is no binary for the architecture {:?} of Node {node}; add it to downloadSHA256 {}",
             architecture(observed),

@@ -14,7 +14,6 @@ mod worker;
 
 use std::time::Duration;
 
-use futures::future::join_all;
 use k0s::PlanFact;
 use kube::ResourceExt as _;
 use reconcile::{Key, clock};
@@ -44,7 +43,9 @@ pub async fn answer(extension: &Extension, request: &Request) -> Value {
     let deadline = tokio::time::Instant::from_std(clock::instant()) + hook::TIMEOUT.saturating_sub(RESERVE);
     let fields = match tokio::time::timeout_at(deadline, caller::accept(extension, request)).await {
         Ok(Ok(Some(accepted))) => {
-            let outcome = tokio::time::timeout_at(deadline, Box::pin(advance(extension, &accepted))).await;
+            let namespace = accepted.machine.namespace().unwrap_or_default();
+            let work = extension.turns.take(&namespace, Box::pin(advance(extension, &accepted)));
+            let outcome = tokio::time::timeout_at(deadline, work).await;
             match outcome.unwrap_or_else(|_| Err(anyhow::anyhow!("the clusters have not answered in time"))) {
                 Ok(Outcome::Done) => json!({"retryAfterSeconds": 0}),
                 Ok(Outcome::Again(seconds, message)) => {
@@ -105,12 +106,17 @@ async fn start(
     let (client, worker) = (&extension.client, &observed.worker);
     let mut others = observe::other_waiting_machines(client, workload.cluster(), &worker.node).await?;
     others.truncate(MOST_TARGETS - 1);
-    let companions = others.iter().map(|machine| companion(client, workload, machine, worker.target()));
     let mut nodes = vec![worker.node.clone()];
-    nodes.extend(join_all(companions).await.into_iter().flatten());
+    for machine in &others {
+        nodes.extend(companion(client, workload, machine, worker.target()).await);
+    }
     remove(workload, observed.plan.as_ref()).await?;
     let update = &worker.target().update;
-    workload.create_plan(&update.plan_for_workers(&nodes, attempt, observed.now)).await.required()?;
+    let mut plan = update.plan_for_workers(&nodes, attempt, observed.now);
+    if observed.node.as_ref().is_some_and(decide::is_left_cordoned) {
+        k0s::force(&mut plan);
+    }
+    workload.create_plan(&plan).await.required()?;
     tracing::info!(cluster = %workload.cluster(), ?nodes, version = update.version, "created a Plan");
     Ok(())
 }

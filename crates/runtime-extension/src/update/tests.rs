@@ -4,7 +4,7 @@ use jiff::{SignedDuration, Timestamp};
 use k0s::{PlanFact, Signal, WorkerFact};
 use serde_json::{Value, json};
 
-use super::decide::{Step, Wait, decide, joins};
+use super::decide::{Step, Wait, decide, is_left_cordoned, joins};
 use super::messages;
 use super::observe::Observed;
 use super::worker::{Waiting, Worker, own_target};
@@ -25,8 +25,12 @@ fn target(config: Value) -> Target {
 /// Node `w1` runs 1.35.7 and is to get 1.36.3.
 fn waiting() -> Observed {
     let own = target(json!({"downloadURL": "https://me:p@ss@h/k0s-{version}-{arch}?token=secret"}));
-    let node =
-        WorkerFact { kubelet: "v1.35.7+k0s".into(), architecture: "arm64".into(), ready: true, signal: None };
+    let node = WorkerFact {
+        kubelet: "v1.35.7+k0s".into(),
+        architecture: "arm64".into(),
+        ready: true,
+        ..WorkerFact::default()
+    };
     Observed {
         now: NOW,
         worker: Worker { node: "w1".into(), config: "c1".into(), own, next: None },
@@ -137,6 +141,19 @@ fn no_plan_is_made_that_cannot_succeed() {
     assert_eq!(observed.worker.own.update.binaries[0].sha256.as_deref(), Some("ab"));
     node(&mut observed).ready = false;
     says(&observed, "waiting for Node w1 to be Ready");
+    let mut newer = waiting();
+    node(&mut newer).kubelet = "v1.37.0+k0s".into();
+    says(&newer, "runs a later minor version than v1.36.3");
+}
+
+#[test]
+fn the_plan_after_one_that_has_left_the_node_cordoned_is_forced() {
+    for (status, cordoned, forced) in
+        [("Restart", true, true), ("FailedDownload", false, false), ("Completed", true, false)]
+    {
+        let node = WorkerFact { cordoned, ..updating("SchedulableWait", status).node.unwrap() };
+        assert_eq!(is_left_cordoned(&node), forced, "{status}");
+    }
 }
 
 fn beside(id: &str, state: &str) -> Observed {

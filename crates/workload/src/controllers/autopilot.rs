@@ -15,6 +15,8 @@ use crate::reach::Reach;
 
 /// So many controllers and so many workers of a Plan are read (H-62). No cluster has more controllers.
 pub const MOST_TARGETS: usize = 32;
+/// More than any Plan or Node needs.
+const LARGEST_OBJECT: usize = 512 << 10;
 
 #[derive(Clone, Deserialize)]
 pub(super) struct Plan {
@@ -171,6 +173,10 @@ async fn get<K: Kind>(client: kube::Client, name: &str) -> kube::Result<Option<K
     let request = Request::new(K::PATH).get(name, &GetParams::default());
     match client.request_text(request.map_err(kube::Error::BuildRequest)?).await {
         Err(kube::Error::Api(status)) if status.code == 404 => Ok(None),
+        // Lists of empty items need a hundred times their size when they are decoded.
+        Ok(text) if text.len() > LARGEST_OBJECT => {
+            Err(kube::Error::Service("the object is larger than 512 KiB".into()))
+        }
         text => serde_json::from_str(&text?).map_err(kube::Error::SerdeError),
     }
 }

@@ -183,7 +183,15 @@ impl From<ControlNode> for ControlNodeFact {
 pub(super) struct Node {
     metadata: Metadata,
     #[serde(default)]
+    spec: NodeSpec,
+    #[serde(default)]
     status: NodeStatus,
+}
+
+#[derive(Clone, Default, Deserialize)]
+#[serde(default)]
+struct NodeSpec {
+    unschedulable: bool,
 }
 
 #[derive(Clone, Default, Deserialize)]
@@ -201,11 +209,12 @@ struct NodeInfo {
 }
 
 impl From<Node> for WorkerFact {
-    fn from(Node { metadata, status }: Node) -> Self {
+    fn from(Node { metadata, spec, status }: Node) -> Self {
         Self {
             kubelet: status.node_info.kubelet_version.0,
             architecture: status.node_info.architecture.0,
             ready: status.conditions.iter().any(|it| it.r#type.0 == "Ready" && it.status.0 == "True"),
+            cordoned: spec.unschedulable,
             signal: metadata.annotations.signal,
         }
     }

@@ -99,7 +99,10 @@ impl<'a> OnSite<'a> {
                 ensure!(has_node && condition(machine, "Available"), "{} is not Available", name(machine));
             }
             let tree = self.describe(&[]).await?;
-            let objects: Vec<_> = tree.lines().filter(|line| line.contains('/')).collect();
+            // No provider reports on a DevCluster that the control plane manages.
+            let is_reported = |line: &&str| !line.contains("DevCluster ") || line.contains("Ready");
+            let objects: Vec<_> =
+                tree.lines().filter(|line| line.contains('/')).filter(is_reported).collect();
             ensure!(objects.len() > count && objects.iter().all(|line| line.contains(" True ")), "{tree}");
             Ok(())
         })

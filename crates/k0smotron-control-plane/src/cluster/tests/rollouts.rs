@@ -192,7 +192,7 @@ fn k_27_pods_that_are_older_than_rollout_after_restart_once_when_it_has_passed()
     assert!(!recorded.disruptive);
     let mut seen = after(seen, &recorded);
     let waits = plan(&seen);
-    assert!(effects(&waits).is_empty(), "{:?}", effects(&waits));
+    assert!(!waits.disruptive, "{:?}", effects(&waits));
     assert!(matches!(waits.next, Next::In(left) if left <= Duration::from_hours(1)), "{:?}", waits.next);
     seen.now = time;
     for ordinal in [2, 1, 0] {
@@ -203,7 +203,10 @@ fn k_27_pods_that_are_older_than_rollout_after_restart_once_when_it_has_passed()
         seen.pods[ordinal].fact.ready_since = Some(seen.now);
         seen.now += SignedDuration::from_secs(10);
     }
-    assert!(effects(&plan(&seen)).is_empty());
+    assert!(!plan(&seen).disruptive);
+    let mut sqlite = settled(SQLITE);
+    (sqlite.spec.rollout, sqlite.now) = (seen.spec.rollout, time);
+    assert!(!plan(&sqlite).disruptive, "its data would be deleted with the pod");
 }
 
 /// H-27.
