@@ -11,17 +11,14 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use e2e::bed::{self, Bed};
 use e2e::demo::{Demo, condition};
-use e2e::k0s::K0s;
 use e2e::pool::{JOIN_PORT, Pool};
-use e2e::progress::Progress;
 use e2e::writer::Writer;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Client, Config};
 use serde_json::Value;
-use testbed::{Cluster, ClusterOptions};
 
 use self::by_hand::ByHand;
-use crate::manager;
+use crate::bed_args::BedArgs;
 use crate::requests::Requests;
 use crate::table::{Table, as_f64};
 
@@ -34,26 +31,15 @@ pub struct Args {
     /// Number of control planes over which memory is averaged
     #[arg(long, default_value_t = 30)]
     copies: usize,
-    /// Version of k0s
-    #[arg(long, default_value = e2e::k0s::VERSION)]
-    version: String,
-    /// Path of the manager [default: it is built with the profile $K0SMOTRON_PROFILE, or release]
-    #[arg(long)]
-    manager: Option<PathBuf>,
-    /// State folder of the cluster, which is created for this benchmark and removed at the end
-    #[arg(long, default_value = "/var/lib/k0smotron-bench")]
-    state: PathBuf,
+    #[command(flatten)]
+    bed: BedArgs,
 }
 
 /// Runs the benchmark and prints the table.
 pub async fn run(args: Args) -> Result<()> {
     ensure!(args.copies > 0, "--copies must be at least 1");
-    testbed::debian::require_root()?;
-    let program = manager::program(args.manager.as_deref())?;
-    let k0s = K0s::find(&args.version)?;
-    let cluster = Cluster::start(ClusterOptions { state: args.state.clone(), keep: None }).await?;
-    bed::install(&cluster, &program, &Progress::start()).await?;
-    let bed = Bed { cluster, k0s };
+    let (program, k0s) = args.bed.programs()?;
+    let bed = args.bed.with_providers(&program, k0s).await?;
     let table = Box::pin(measure(&bed, program, args.copies)).await?;
     println!("Three controllers and a worker, with {}\n\n{table}", bed.k0s.describe());
     bed.cluster.down()

@@ -3,6 +3,7 @@
 //! Figures are printed as tables in Markdown. No time is asserted, because it depends on the machine; the ratio of
 //! two times of the same run hardly does.
 
+mod bed_args;
 mod convert;
 mod environment;
 mod http_get;

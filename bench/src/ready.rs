@@ -8,10 +8,9 @@ mod moments;
 mod probe;
 mod report;
 
-use std::path::PathBuf;
-
 use anyhow::{Result, ensure};
 
+use crate::bed_args::BedArgs;
 use crate::scale::Storage;
 
 /// Options of `bench ready`.
@@ -23,21 +22,14 @@ pub struct Args {
     /// Storage of the control planes
     #[arg(long, value_enum, default_value = "kine")]
     storage: Storage,
-    /// Version of k0s
-    #[arg(long, default_value = e2e::k0s::VERSION)]
-    version: String,
-    /// Path of the manager [default: it is built with the profile $K0SMOTRON_PROFILE, or release]
-    #[arg(long)]
-    manager: Option<PathBuf>,
-    /// State folder of the cluster, which is created for this benchmark and removed at the end
-    #[arg(long, default_value = "/var/lib/k0smotron-bench")]
-    state: PathBuf,
+    #[command(flatten)]
+    bed: BedArgs,
 }
 
 /// Runs the benchmark and prints the tables.
 pub async fn run(args: Args) -> Result<()> {
     ensure!(args.runs > 0, "--runs must be at least 1");
-    let bed = bed::Bed::up(&args).await?;
+    let bed = bed::Bed::up(&args.bed).await?;
     let spec = hosted::Spec { storage: args.storage, version: bed.version.clone() };
     // The first run is not counted, because files are not in the page cache yet. Its objects are those that are
     // applied by hand later.

@@ -1,20 +1,16 @@
 //! Compares a cluster from the ClusterClass `k0s-remote` with the same cluster from the plain template, and counts the
 //! writes of the managers once it has settled.
 
-use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, ensure};
 use e2e::bed::{self, Bed};
 use e2e::demo::Demo;
-use e2e::k0s::K0s;
 use e2e::pool::{JOIN_PORT, Pool};
-use e2e::progress::Progress;
 use e2e::topology::ON_MACHINES;
 use serde_json::json;
-use testbed::{Cluster, ClusterOptions};
 
-use crate::manager;
+use crate::bed_args::BedArgs;
 use crate::table::{Table, as_f64, median};
 
 /// A controller counts as available a minute after it has joined, and that is written to its objects.
@@ -27,26 +23,15 @@ pub struct Args {
     /// Number of clusters of each kind
     #[arg(long, default_value_t = 3)]
     runs: usize,
-    /// Version of k0s
-    #[arg(long, default_value = e2e::k0s::VERSION)]
-    version: String,
-    /// Path of the manager [default: it is built with the profile $K0SMOTRON_PROFILE, or release]
-    #[arg(long)]
-    manager: Option<PathBuf>,
-    /// State folder of the cluster, which is created for this benchmark and removed at the end
-    #[arg(long, default_value = "/var/lib/k0smotron-bench")]
-    state: PathBuf,
+    #[command(flatten)]
+    bed: BedArgs,
 }
 
 /// Runs the benchmark and prints the table.
 pub async fn run(args: Args) -> Result<()> {
     ensure!(args.runs > 0, "--runs must be at least 1");
-    testbed::debian::require_root()?;
-    let program = manager::program(args.manager.as_deref())?;
-    let k0s = K0s::find(&args.version)?;
-    let cluster = Cluster::start(ClusterOptions { state: args.state.clone(), keep: None }).await?;
-    bed::install(&cluster, &program, &Progress::start()).await?;
-    let bed = Bed { cluster, k0s };
+    let (program, k0s) = args.bed.programs()?;
+    let bed = args.bed.with_providers(&program, k0s).await?;
     let table = Box::pin(measure(&bed, args.runs)).await?;
     println!("A controller and a worker, with {}\n\n{table}", bed.k0s.describe());
     bed.cluster.down()

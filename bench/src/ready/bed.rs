@@ -4,14 +4,12 @@ use std::fs;
 
 use anyhow::{Context, Result};
 use e2e::images;
-use e2e::k0s::K0s;
 use kube::Client;
 use serde_json::json;
 use testbed::control_plane::{AuditEntry, apply};
-use testbed::{Cluster, ClusterOptions, cluster_api, debian};
+use testbed::{Cluster, cluster_api};
 
-use super::Args;
-use crate::manager;
+use crate::bed_args::BedArgs;
 
 /// The namespace of the control planes.
 pub const NAMESPACE: &str = "bench";
@@ -29,13 +27,11 @@ pub struct Bed {
 
 impl Bed {
     /// Starts the cluster and waits until the manager is Available.
-    pub async fn up(args: &Args) -> Result<Self> {
-        debian::require_root()?;
-        let program = manager::program(args.manager.as_deref())?;
-        let k0s = K0s::find(&args.version)?;
+    pub async fn up(args: &BedArgs) -> Result<Self> {
+        let (program, k0s) = args.programs()?;
         let files =
             [images::manager(&program)?, images::k0s(&k0s)?, images::etcd()?, testbed::image::busybox()?];
-        let cluster = Cluster::start(ClusterOptions { state: args.state.clone(), keep: None }).await?;
+        let cluster = args.cluster().await?;
         for file in files {
             cluster.import(&file)?;
         }

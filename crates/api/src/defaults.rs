@@ -16,3 +16,7 @@ pub use control_plane::RANDOM_LETTERS;
 pub use host::*;
 pub use hosted::*;
 pub use remote_machine::*;
+
+fn non_empty(text: Option<&String>) -> Option<&str> {
+    text.map(String::as_str).filter(|text| !text.is_empty())
+}

@@ -102,24 +102,17 @@ pub async fn act(
                 members()?.orphan(name).member.with_context(|| format!("there is no EtcdMember {name}"))?;
             workload().await?.set_leave(member, true, reconcile.now).await.required()?;
         }
-        Action::CancelUpdate => delete_plan(&workload().await?, facts.own_plan()).await?,
+        Action::CancelUpdate => workload().await?.delete_plan(facts.own_plan()).await.required()?,
         Action::StartUpdate(attempt) => {
             let update = in_place::update(observed).context("the spec asks for no update in place")?;
             let controllers: Vec<_> = members()?.with_role(Role::Voter).map(Controller::name).collect();
             let workload = workload().await?;
-            delete_plan(&workload, facts.replaceable_plan()).await?;
+            workload.delete_plan(facts.replaceable_plan()).await.required()?;
             let plan = update.plan(&facts.plan_prefix, &controllers, *attempt, reconcile.now);
             workload.create_plan(&plan).await.required()?;
         }
     }
     Ok(true)
-}
-
-async fn delete_plan(workload: &WorkloadCluster, plan: Option<&k0s::PlanFact>) -> anyhow::Result<()> {
-    match plan {
-        Some(plan) => workload.delete_plan(plan).await.required(),
-        None => Ok(()),
-    }
 }
 
 /// k0s gets stuck on a member without a lease, so the member goes first. The ControlNode goes last, because after a

@@ -62,7 +62,7 @@ pub fn progress(observed: &Observed, plan: &PlanFact) -> String {
             None => format!("{name}: {state}"),
         }
     });
-    let state = if plan.state.is_empty() { "not begun" } else { &plan.state };
+    let state = plan.shown_state();
     let description = (!plan.description.is_empty()).then(|| plan.description.clone());
     [format!("the Plan is {state}")].into_iter().chain(description).chain(each).collect::<Vec<_>>().join(", ")
 }

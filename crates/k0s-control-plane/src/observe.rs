@@ -111,6 +111,12 @@ impl Observed {
         self.machines.iter().find(|machine| machine.name() == name)
     }
 
+    /// Whether any controller has a kubelet, or new ones get one.
+    pub fn has_kubelets(&self) -> bool {
+        k0s::is_workerish(&self.object.spec.k0s_config_spec.args)
+            || self.machines.iter().any(OwnMachine::has_kubelet)
+    }
+
     /// The Machines that have joined and not left, also those that were released without a leave.
     pub fn voters(&self) -> impl Iterator<Item = &OwnMachine> {
         self.machines.iter().filter(|machine| matches!(machine.record(), Record::Joined(_)))

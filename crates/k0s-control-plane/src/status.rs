@@ -101,14 +101,12 @@ impl Report<'_> {
                 replicas,
             })
             .collect();
-        let has_kubelets = k0s::is_workerish(&object.spec.k0s_config_spec.args)
-            || machines.iter().any(OwnMachine::has_kubelet);
         K0sControlPlaneStatus {
             observed_generation: object.metadata.generation,
             initialization: Some(ControlPlaneInitialization {
                 control_plane_initialized: Some(self.facts.initialized),
             }),
-            external_managed_control_plane: Some(!has_kubelets),
+            external_managed_control_plane: Some(!self.observed.has_kubelets()),
             version: versions.first().map(|oldest| oldest.version.clone()),
             versions,
             selector: Some(format!(

@@ -72,8 +72,12 @@ pub fn created_from(observed: &Observed) -> String {
 pub fn compare(observed: &Observed) -> Vec<Comparison> {
     let spec = &observed.object.spec;
     let (hash, source) = (config_hash(&spec.k0s_config_spec), created_from(observed));
+    // Until the manifest for the present spec exists, it is not known whether it will be another one.
+    let is_known = observed.desired.is_some() && tunnel::obstacle(observed).is_none();
+    let tunnel = tunnel::of_new_machines(observed);
     let one = |machine: &OwnMachine| {
-        let mut found = with_spec(observed, machine, &hash);
+        let has_other_tunnel = is_known && machine.annotation(TUNNEL) != tunnel.as_deref();
+        let mut found = with_spec(observed, machine, &hash, has_other_tunnel);
         // An older k0s that was installed before is updated in place, which needs no replacement.
         let is_curable = spec.updates_in_place() && machine.version() == spec.k0s_version();
         let differs = (found.version.is_some() && !is_curable) || found.download || !found.others.is_empty();
@@ -91,7 +95,7 @@ pub fn compare(observed: &Observed) -> Vec<Comparison> {
     observed.machines.iter().map(one).collect()
 }
 
-fn with_spec(observed: &Observed, machine: &OwnMachine, hash: &str) -> Comparison {
+fn with_spec(observed: &Observed, machine: &OwnMachine, hash: &str, has_other_tunnel: bool) -> Comparison {
     let spec = &observed.object.spec;
     let versions = in_place::other_version(observed, machine).zip(spec.k0s_version());
     let mut found = Comparison {
@@ -115,9 +119,7 @@ fn with_spec(observed: &Observed, machine: &OwnMachine, hash: &str) -> Compariso
         }
         Some(_) => found.others.push("spec.k0sConfigSpec has changed".to_owned()),
     }
-    // Until the manifest for the present spec exists, it is not known whether it will be another one.
-    let is_known = !found.unknown && observed.desired.is_some() && tunnel::obstacle(observed).is_none();
-    if is_known && machine.annotation(TUNNEL) != tunnel::of_new_machines(observed).as_deref() {
+    if !found.unknown && has_other_tunnel {
         found.others.push("spec.k0sConfigSpec.tunneling has changed".to_owned());
     }
     let includes_local = spec.rollout.as_ref().and_then(|it| it.include_node_local_config) == Some(true);

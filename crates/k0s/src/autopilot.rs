@@ -70,6 +70,11 @@ impl PlanFact {
         )
     }
 
+    /// Its state, for a message.
+    pub fn shown_state(&self) -> &str {
+        if self.state.is_empty() { "not begun" } else { &self.state }
+    }
+
     /// Whether we have made it for workers.
     pub fn is_for_workers(&self) -> bool {
         self.id.starts_with(WORKERS_PREFIX)

@@ -34,19 +34,19 @@ fn hosted(spec: &HostedControlPlaneSpec, annotations: &BTreeMap<String, String>)
              storage.kine.dataSourceSecretName"
                 .to_owned(),
         ),
-        KineSource::Sqlite if spec.persistence_type() == PersistenceType::EmptyDir => all.push(
-            "spec.persistence.type: sqlite on an emptyDir loses all data of the cluster when its pod is replaced; use pvc"
-                .to_owned(),
-        ),
+        KineSource::Sqlite if spec.persistence_type() == PersistenceType::EmptyDir => {
+            all.push(
+                "spec.persistence.type: sqlite on an emptyDir loses all data of the cluster when its pod is replaced; use pvc"
+                    .to_owned(),
+            );
+            if spec.rollout.as_ref().is_some_and(|rollout| rollout.after.is_some()) {
+                all.push(
+                    "spec.rollout.after: is ignored, because a new pod would not have the data; remove it"
+                        .to_owned(),
+                );
+            }
+        }
         _ => {}
-    }
-    let is_volatile = spec.storage_type() == StorageType::Kine
-        && matches!(spec.kine_source(), KineSource::Sqlite)
-        && spec.persistence_type() == PersistenceType::EmptyDir;
-    if is_volatile && spec.rollout.as_ref().is_some_and(|rollout| rollout.after.is_some()) {
-        all.push(
-            "spec.rollout.after: is ignored, because a new pod would not have the data; remove it".to_owned(),
-        );
     }
     all
 }

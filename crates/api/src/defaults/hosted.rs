@@ -2,6 +2,7 @@
 
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 
+use super::non_empty;
 use crate::hosted::{
     EtcdStorage, HostedControlPlaneSpec, PortAllocation, ServiceType, Storage, StorageType, VolumeRequest,
 };
@@ -23,11 +24,6 @@ pub const KINE_PLACEHOLDER: &str = "__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER_
 pub const ETCD_SCALE_DOWN_DELAY_SECONDS: i32 = 300;
 /// Seconds after which a rollout without progress counts as stalled; longer than an image pull that succeeds takes.
 pub const PROGRESS_DEADLINE_SECONDS: i32 = 600;
-
-/// The text, unless it is absent or empty.
-fn non_empty(text: Option<&String>) -> Option<&str> {
-    text.map(String::as_str).filter(|text| !text.is_empty())
-}
 
 /// The port, unless it is unset or 0. Validation has already reported numbers that are no ports.
 fn port(wanted: Option<i64>, default: u16) -> u16 {

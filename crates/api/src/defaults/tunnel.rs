@@ -1,5 +1,6 @@
 //! Defaults of a tunnel.
 
+use super::non_empty;
 use crate::K0sConfigSpec;
 use crate::controller_config::Tunneling;
 use crate::hosted::ServiceType;
@@ -14,7 +15,7 @@ impl K0sConfigSpec {
 impl Tunneling {
     /// The address that the user has chosen, without the brackets of an IPv6 address.
     pub fn address(&self) -> Option<&str> {
-        given(self.server_address.as_deref()).map(|address| address.trim_matches(['[', ']']))
+        non_empty(self.server_address.as_ref()).map(|address| address.trim_matches(['[', ']']))
     }
 
     /// The port to which clients of the tunnel connect; `None` if the choice is left to Kubernetes.
@@ -34,17 +35,13 @@ impl Tunneling {
 
     /// The image of the server, if the user has chosen one.
     pub fn own_server_image(&self) -> Option<&str> {
-        given(self.server_image.as_deref())
+        non_empty(self.server_image.as_ref())
     }
 
     /// The image of the client, if the user has chosen one.
     pub fn own_client_image(&self) -> Option<&str> {
-        given(self.client_image.as_deref())
+        non_empty(self.client_image.as_ref())
     }
-}
-
-fn given(text: Option<&str>) -> Option<&str> {
-    text.filter(|text| !text.is_empty())
 }
 
 fn port(number: i32) -> Option<u16> {

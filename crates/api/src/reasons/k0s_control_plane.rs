@@ -1,4 +1,6 @@
 //! The kind `K0sControlPlane`.
+//!
+//! The file is long because it is one table: a single call of `reasons!` declares the constants and lists them all.
 
 reasons! {
     "K0sControlPlane"

@@ -76,9 +76,7 @@ fn connected(observed: &Observed, record: &Record) -> (cluster_api::Reason, Stri
 fn not_connected(observed: &Observed, record: &Record) -> (cluster_api::Reason, String) {
     // A worker needs a token, which cannot be created without a way to the API.
     let has_worker = observed.workers > 0 && observed.is_initialized();
-    let has_kubelets = k0s::is_workerish(&observed.object.spec.k0s_config_spec.args)
-        || observed.machines.iter().any(OwnMachine::has_kubelet);
-    if !has_kubelets && !has_worker {
+    if !observed.has_kubelets() && !has_worker {
         let message = "the client of the tunnel is a pod, and there is no node that could run it; add --enable-worker \
                        to spec.k0sConfigSpec.args";
         return (reasons::NEEDS_NODE, message.to_owned());

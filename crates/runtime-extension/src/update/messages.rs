@@ -17,7 +17,7 @@ pub fn impossible(why: &str) -> String {
 pub fn of(observed: &Observed, wait: &Wait) -> String {
     let (node, version) = (&observed.worker.node, &observed.worker.target().version);
     let plan = observed.plan.clone().unwrap_or_default();
-    let state = if plan.state.is_empty() { "not begun" } else { &plan.state };
+    let state = plan.shown_state();
     match wait {
         Wait::Progress => match signal(observed).filter(|it| !it.status.is_empty() && !it.has_failed()) {
             Some(signal) if signal.status == "Completed" => {

@@ -14,7 +14,6 @@ mod worker;
 
 use std::time::Duration;
 
-use k0s::PlanFact;
 use kube::ResourceExt as _;
 use reconcile::{Key, clock};
 use serde_json::{Value, json};
@@ -81,7 +80,7 @@ async fn advance(extension: &Extension, Accepted { machine, source }: &Accepted)
     let observed = observe::observe(client, &workload, &cluster, *worker).await?;
     let wait = match decide::decide(&observed) {
         Step::Done { remove_plan } => {
-            remove(&workload, observed.plan.as_ref().filter(|_| remove_plan)).await?;
+            workload.delete_plan(observed.plan.as_ref().filter(|_| remove_plan)).await.required()?;
             tracing::info!(cluster = %key, machine = machine.name_any(), "the update has ended");
             return Ok(Outcome::Done);
         }
@@ -110,7 +109,7 @@ async fn start(
     for machine in &others {
         nodes.extend(companion(client, workload, machine, worker.target()).await);
     }
-    remove(workload, observed.plan.as_ref()).await?;
+    workload.delete_plan(observed.plan.as_ref()).await.required()?;
     let update = &worker.target().update;
     let mut plan = update.plan_for_workers(&nodes, attempt, observed.now);
     if observed.node.as_ref().is_some_and(decide::is_left_cordoned) {
@@ -135,11 +134,4 @@ async fn companion(
     let node = workload.worker(&worker.node).await.required().ok()??;
     let is_paused = cluster_api::is_paused(None, &machine.metadata);
     (!is_paused && decide::joins(&worker, &node, target)).then_some(worker.node)
-}
-
-async fn remove(workload: &WorkloadCluster, plan: Option<&PlanFact>) -> anyhow::Result<()> {
-    match plan {
-        Some(plan) => workload.delete_plan(plan).await.required(),
-        None => Ok(()),
-    }
 }

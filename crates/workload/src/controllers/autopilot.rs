@@ -163,8 +163,9 @@ impl WorkloadCluster {
         .await
     }
 
-    /// Deletes the Plan that was observed, unless it is gone.
-    pub async fn delete_plan(&self, plan: &PlanFact) -> Reach<()> {
+    /// Deletes the Plan that was observed, if there was one and it is not gone.
+    pub async fn delete_plan(&self, plan: Option<&PlanFact>) -> Reach<()> {
+        let Some(plan) = plan else { return Reach::Yes(()) };
         self.ask("delete the Plan of autopilot", |client| delete::<Plan>(client, PLAN_NAME, &plan.uid)).await
     }
 }

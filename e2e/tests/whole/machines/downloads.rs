@@ -11,7 +11,7 @@ use testbed::tools::{architecture, pages};
 use crate::support::TestRun;
 
 /// The k0s in the default directory is a read-only mount.
-const INSTALL_DIR: &str = "/usr/local/sbin";
+pub const INSTALL_DIR: &str = "/usr/local/sbin";
 
 pub struct Downloads {
     pub server: String,
@@ -40,16 +40,12 @@ impl Downloads {
     pub fn instead_of_installed(&self, spec: &mut Value) {
         spec["preInstalledK0s"] = json!(false);
         spec["k0sInstallDir"] = json!(INSTALL_DIR);
-        spec["downloadURL"] = json!(self.url());
+        spec["downloadURL"] = json!(url(&self.server));
     }
 
     /// The same as the value of the variable `k0s` of the shipped classes.
     pub fn variable(&self) -> Value {
-        json!({"downloadURL": self.url(), "installDir": INSTALL_DIR})
-    }
-
-    fn url(&self) -> String {
-        format!("{}/k0s-{{version}}-{{arch}}", self.server)
+        variable_for(&self.server)
     }
 
     /// Changes the spec of a control plane, or a patch for it, so that it downloads and checks this k0s.
@@ -59,4 +55,13 @@ impl Downloads {
         self.instead_of_installed(&mut spec["k0sConfigSpec"]);
         spec["k0sConfigSpec"]["downloadSHA256"] = json!({architecture(): sum});
     }
+}
+
+/// The variable `k0s` for downloads from this server.
+pub fn variable_for(server: &str) -> Value {
+    json!({"downloadURL": url(server), "installDir": INSTALL_DIR})
+}
+
+fn url(server: &str) -> String {
+    format!("{server}/k0s-{{version}}-{{arch}}")
 }

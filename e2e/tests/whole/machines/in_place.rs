@@ -17,7 +17,7 @@ use kube::{Api, Client, ResourceExt};
 use serde_json::{Value, json};
 use testbed::tools::architecture;
 
-use super::downloads::Downloads;
+use super::downloads::{Downloads, INSTALL_DIR, variable_for};
 use super::state::name;
 use crate::support::{
     CAPI_CLUSTER, Extension, MACHINE, POOLED, REMOTE_MACHINE, SECRET, TestRun, answer, condition, eventually,
@@ -28,8 +28,6 @@ const NAME: &str = "kept";
 const WORKERS: usize = 3;
 /// A file in the directory of k0s, which the clean-up of a host removes.
 const FILE: &str = "/var/lib/k0s/kept";
-/// The default directory has a read-only mount.
-const INSTALL_DIR: &str = "/usr/local/sbin";
 
 struct InPlace<'a> {
     run: &'a TestRun,
@@ -48,7 +46,7 @@ pub async fn workers_of_a_full_pool_are_updated_in_place(run: &TestRun, next: &K
         Downloads::of(run, &pool, &[first, next].into_iter().chain(&last).collect::<Vec<_>>()).await?;
     let demo = Demo { name: NAME.into(), namespace: run.namespace.clone() };
     let mut objects = pool.cluster_of_class(&run.bed, &demo, "hcp-topology", 1, WORKERS)?;
-    topology::set_variable(topology::cluster(&mut objects)?, "k0s", k0s_from(&downloads.server));
+    topology::set_variable(topology::cluster(&mut objects)?, "k0s", downloads.variable());
     for k0s in [first, next] {
         pool.import_images(k0s).await?;
     }
@@ -89,11 +87,6 @@ pub async fn workers_of_a_full_pool_are_updated_in_place(run: &TestRun, next: &K
     }
     run.delete(CAPI_CLUSTER, NAME).await?;
     extension.remove().await
-}
-
-/// The value of the variable `k0s`.
-fn k0s_from(server: &str) -> Value {
-    json!({"installDir": INSTALL_DIR, "downloadURL": format!("{server}/k0s-{{version}}-{{arch}}")})
 }
 
 fn is_away(node: &Node) -> bool {
@@ -198,7 +191,7 @@ impl InPlace<'_> {
 
     async fn edit(&self, k0s: &K0s, server: &str) -> Result<()> {
         let mut cluster = self.run.get(CAPI_CLUSTER, NAME).await?;
-        topology::set_variable(&mut cluster, "k0s", k0s_from(server));
+        topology::set_variable(&mut cluster, "k0s", variable_for(server));
         let changes =
             json!({"version": topology::version(k0s), "variables": cluster["spec"]["topology"]["variables"]});
         self.run.patch(CAPI_CLUSTER, NAME, json!({"spec": {"topology": changes}})).await

@@ -9,6 +9,7 @@ use serde_json::Value;
 use testbed::machine::Machine;
 
 use super::{NAME, OnMachines};
+pub use crate::support::name;
 use crate::support::{
     CONTROL_PLANE, CONTROLLER_CONFIG, MACHINE, POOLED, REMOTE_MACHINE, answer, kubectl, workload_client,
 };
@@ -18,10 +19,6 @@ pub const MEMBERS: &str = "/apis/etcd.k0sproject.io/v1beta1/etcdmembers";
 pub const LEASES: &str = "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases";
 const CONTROL_NODES: &str = "/apis/autopilot.k0sproject.io/v1beta2/controlnodes";
 const CONTROLLER_NODES: &str = "/api/v1/nodes?labelSelector=node.k0sproject.io/role=control-plane";
-
-pub fn name(object: &Value) -> &str {
-    object["metadata"]["name"].as_str().unwrap_or_default()
-}
 
 pub fn is_deleting(object: &Value) -> bool {
     object["metadata"]["deletionTimestamp"].is_string()

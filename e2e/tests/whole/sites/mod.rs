@@ -15,7 +15,7 @@ use serde_json::{Value, json};
 use testbed::Cluster;
 use testbed::cluster_api::clusterctl;
 
-use crate::support::{CAPI_CLUSTER, MACHINE, TestRun, answer, kubectl};
+use crate::support::{CAPI_CLUSTER, MACHINE, TestRun, answer, kubectl, name};
 
 /// The scenarios of the long run. Each has a namespace of its name.
 pub const LONG: [&str; 2] = ["docker", "tunnel"];
@@ -37,10 +37,6 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
     }
     Box::pin(rollout::a_cluster_behind_a_nat_grows_and_moves_to_another_port_while_its_manager_is_killed(run))
         .await
-}
-
-fn name(object: &Value) -> &str {
-    object["metadata"]["name"].as_str().unwrap_or_default()
 }
 
 impl<'a> OnSite<'a> {

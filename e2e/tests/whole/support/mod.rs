@@ -27,7 +27,7 @@ pub use hosted::{hosted, hosted_ready, member, pods};
 pub use managers::{KillLoop, costs, upgrade_managers, with_other_namespaces_left_alone};
 pub use objects::{
     CAPI_CLUSTER, CLUSTER, CONTROL_PLANE, CONTROLLER_CONFIG, HOSTED_CONTROL_PLANE, MACHINE, POD, POOLED,
-    REMOTE_MACHINE, REQUEST, SECRET, SERVICE, condition, differences, objects_of, written,
+    REMOTE_MACHINE, REQUEST, SECRET, SERVICE, condition, differences, name, objects_of, written,
 };
 pub use traffic::{Traffic, settle};
 pub use workload::{workload_client, workload_config};

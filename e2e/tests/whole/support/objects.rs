@@ -169,6 +169,10 @@ impl TestRun {
     }
 }
 
+pub fn name(object: &Value) -> &str {
+    object["metadata"]["name"].as_str().unwrap_or_default()
+}
+
 /// Status, reason and message of a condition.
 pub fn condition<'a>(object: &'a Value, type_: &str) -> Option<(&'a str, &'a str, &'a str)> {
     let mut conditions = object["status"]["conditions"].as_array()?.iter();
