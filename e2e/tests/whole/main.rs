@@ -71,6 +71,7 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
             Ok(hosted)
         });
         let (on_machines, hosted) = try_join!(on_machines, hosted)?;
+        OnSite::until_the_tunnel_has_its_address(behind_nat).await?;
         let busy = [operation.namespace.as_str(), &defaults.namespace, &behind_nat.namespace];
         on_machines.explain_failure(settled_clusters_cost_no_request(run, &busy)).await?;
         anyhow::Ok((on_machines, hosted))
@@ -82,7 +83,7 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
         try_join!(
             Box::pin(machines::defaults_that_are_written_out_replace_nothing(defaults)),
             Box::pin(Operation::comes_up(operation, pool, next)),
-            Box::pin(OnSite::beside_a_neighbour(behind_nat))
+            Box::pin(OnSite::behind_a_nat(behind_nat))
         )
     });
     let ((on_machines, hosted), (smallest, operated, edge)) = try_join!(in_default, others)?;
@@ -92,7 +93,7 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
         versions::clusterctl_upgrades_the_providers_and_changes_no_cluster(run).await?;
     }
     let ends = Box::pin(async {
-        try_join!(on_machines.shrinks(), hosted.delete(run), edge.delete())?;
+        try_join!(on_machines.shrinks(), hosted.delete(run))?;
         try_join!(on_machines.delete(), hosted_etcd(run))
     });
     let other_ends = Box::pin(async {
@@ -103,7 +104,7 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
     with_other_namespaces_left_alone(
         run,
         &[&behind_nat.namespace],
-        Box::pin(async { try_join!(ends, other_ends, faults(run)) }),
+        Box::pin(async { try_join!(ends, other_ends, faults(run), Box::pin(edge.ends_after_a_neighbour())) }),
     )
     .await?;
     if testbed::is_long_run() {
@@ -155,9 +156,9 @@ async fn operation(shared: &TestRun) -> Result<()> {
 
 async fn edge(shared: &TestRun) -> Result<()> {
     let run = shared.within("edge", shared.bed.k0s.clone())?;
-    let edge = OnSite::beside_a_neighbour(&run).await?;
+    let edge = OnSite::behind_a_nat(&run).await?;
     settled_clusters_cost_no_request(&run, &[]).await?;
-    edge.delete().await
+    edge.ends_after_a_neighbour().await
 }
 
 /// Runs them at the same time. One that fails does not end the others.

@@ -13,15 +13,8 @@ use crate::support::{CONTROL_PLANE, SECRET, SERVICE, TestRun, answer, condition,
 pub const TUNNEL_READY: &str = "TunnelReady";
 
 impl<'a> OnSite<'a> {
-    /// The everyday scenario. It ends with one settled cluster.
-    pub async fn beside_a_neighbour(run: &'a TestRun) -> Result<Self> {
-        let this = Self::behind_a_nat(run).await?;
-        this.a_neighbour_gets_other_ports_and_gives_them_back().await?;
-        Ok(this)
-    }
-
     /// Ends with a controller that has read cloud-config and a worker that has read Ignition.
-    pub(super) async fn behind_a_nat(run: &'a TestRun) -> Result<Self> {
+    pub async fn behind_a_nat(run: &'a TestRun) -> Result<Self> {
         run.bed.cluster.import(&e2e::images::tunnel_server()?)?;
         let this = Self::start(run, "edge").await?;
         this.apply_tunnelled(1)?;
@@ -39,6 +32,18 @@ impl<'a> OnSite<'a> {
         })
         .await?;
         Ok(this)
+    }
+
+    /// To choose the address, the manager lists the nodes, and that request names no namespace.
+    pub async fn until_the_tunnel_has_its_address(run: &TestRun) -> Result<()> {
+        let secrets = Api::<Secret>::namespaced(run.client.clone(), &run.namespace);
+        let name = "edge-tunnel-kubeconfig";
+        answer(name, || async { Ok(secrets.get(name).await?) }).await.map(drop)
+    }
+
+    pub async fn ends_after_a_neighbour(self) -> Result<()> {
+        self.a_neighbour_gets_other_ports_and_gives_them_back().await?;
+        self.delete().await
     }
 
     /// Applies the shipped template with a tunnel, and with our provider for tests.

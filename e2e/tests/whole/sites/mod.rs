@@ -173,7 +173,7 @@ impl<'a> OnSite<'a> {
         Ok(())
     }
 
-    pub async fn delete(self) -> Result<()> {
+    async fn delete(self) -> Result<()> {
         self.serve(self.run.delete(CAPI_CLUSTER, self.name())).await?;
         ensure!(self.site.hosts()?.is_empty(), "hosts are left");
         answer("nothing is left of the cluster", || async {
