@@ -109,7 +109,7 @@ spec:
           kine:
             type: object
             properties:
-              dataSourceSecretName: {type: string}
+              dataSourceSecretName: {type: string, minLength: 1}
   - name: domain
     required: false
     schema:

@@ -116,7 +116,7 @@ spec:
           kine:
             type: object
             properties:
-              dataSourceSecretName: {type: string}
+              dataSourceSecretName: {type: string, minLength: 1}
   - name: domain
     required: false
     schema:

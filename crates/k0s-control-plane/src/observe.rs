@@ -172,7 +172,7 @@ pub async fn observe(
     let facts = observed.facts();
     observed.lost_quorum = outage::lost_quorum(controller, &observed, &facts, &key).await?;
     let step = membership::decide(&facts);
-    observed.tunnel.client_nodes = tunnel::client_nodes(controller, &observed, &step).await?;
+    observed.tunnel.clients = tunnel::clients(controller, &observed, &step).await?;
     if step.needs_new_machine() {
         observed.missing = creation::missing_reference(controller, &observed).await?;
     }

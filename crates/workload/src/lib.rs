@@ -43,5 +43,5 @@ pub use reach::Reach;
 pub use references::References;
 pub use secrets::{SecretFact, data_digest, digest, secrets};
 pub use tokens::{KUBE_SYSTEM, Made, TokenSecret, new_token, token_secret_name};
-pub use tunnel::{TUNNEL_CLIENT, TUNNEL_CLIENT_LABEL, TUNNEL_CLIENT_SECRET};
+pub use tunnel::{TUNNEL_CLIENT, TUNNEL_CLIENT_LABEL, TUNNEL_CLIENT_SECRET, TunnelClient, TunnelClients};
 pub use way::Way;

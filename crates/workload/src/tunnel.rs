@@ -1,9 +1,9 @@
 //! The client of a tunnel, as it runs in a workload cluster.
 
 use k8s_openapi::api::apps::v1::Deployment;
-use k8s_openapi::api::core::v1::{Pod, Secret};
-use kube::Api;
-use kube::api::{DeleteParams, ListParams};
+use k8s_openapi::api::core::v1::{Pod, PodTemplateSpec, Secret};
+use kube::api::{DeleteParams, ListParams, PostParams};
+use kube::{Api, ResourceExt as _};
 
 use crate::cluster::WorkloadCluster;
 use crate::reach::Reach;
@@ -15,6 +15,26 @@ pub const TUNNEL_CLIENT: &str = "frpc";
 pub const TUNNEL_CLIENT_SECRET: &str = "frpc-config";
 /// The label of both. Objects of those names without it belong to somebody else.
 pub const TUNNEL_CLIENT_LABEL: &str = "k0smotron.io/tunnel-client";
+/// The annotation in which k0s notes what it has applied.
+const CHECKSUM: &str = "k0s.k0sproject.io/stack-checksum";
+
+/// The Deployment of the client, and its pods.
+#[derive(Clone, Debug, Default)]
+pub struct TunnelClients {
+    /// Identifies the settings of new pods.
+    pub settings: Option<String>,
+    /// The pods that are Ready.
+    pub ready: Vec<TunnelClient>,
+}
+
+/// A pod of the client.
+#[derive(Clone, Debug)]
+pub struct TunnelClient {
+    /// Where it runs.
+    pub node: String,
+    /// Identifies its settings.
+    pub settings: String,
+}
 
 impl WorkloadCluster {
     /// Whether a pod of the client runs, and all its pods have this label.
@@ -34,17 +54,34 @@ impl WorkloadCluster {
         })
     }
 
-    /// The nodes with a Ready pod of the client that has a label of this name.
-    pub async fn tunnel_client_nodes(&self, label: &str) -> Reach<Vec<String>> {
-        let found = self.ask("list the pods of the tunnel client", |client| async move {
+    /// `label` is the one whose value identifies the settings of a pod.
+    pub async fn tunnel_clients(&self, label: &str) -> Reach<TunnelClients> {
+        let found = self.ask("read the tunnel client and its pods", |client| async move {
             let selection = ListParams::default().labels(&format!("app={TUNNEL_CLIENT},{label}")).limit(100);
-            Api::<Pod>::namespaced(client, KUBE_SYSTEM).list(&selection).await
+            let pods = Api::<Pod>::namespaced(client.clone(), KUBE_SYSTEM).list(&selection).await?;
+            Ok((Api::<Deployment>::namespaced(client, KUBE_SYSTEM).get_opt(TUNNEL_CLIENT).await?, pods))
         });
-        let node = |pod: Pod| {
+        let ready = |pod: Pod| {
             pod.status?.conditions?.iter().find(|it| it.type_ == "Ready" && it.status == "True")?;
-            pod.spec?.node_name.filter(|_| pod.metadata.deletion_timestamp.is_none())
+            let node = pod.spec?.node_name.filter(|_| pod.metadata.deletion_timestamp.is_none())?;
+            Some(TunnelClient { node, settings: pod.metadata.labels?.remove(label)? })
         };
-        found.await.map(|pods| pods.into_iter().filter_map(node).collect())
+        found.await.map(|(deployment, pods)| TunnelClients {
+            settings: deployment.and_then(|it| it.spec?.template.metadata?.labels?.remove(label)),
+            ready: pods.into_iter().filter_map(ready).collect(),
+        })
+    }
+
+    /// Replaces the template of the pods. k0s skips an object that has the checksum of its manifest, so that is removed.
+    pub async fn set_tunnel_clients(&self, pods: PodTemplateSpec) -> Reach<()> {
+        self.ask("correct the tunnel client", |client| async move {
+            let deployments = Api::<Deployment>::namespaced(client, KUBE_SYSTEM);
+            let mut deployment = deployments.get(TUNNEL_CLIENT).await?;
+            deployment.annotations_mut().remove(CHECKSUM);
+            deployment.spec.get_or_insert_default().template = pods;
+            deployments.replace(TUNNEL_CLIENT, &PostParams::default(), &deployment).await.map(drop)
+        })
+        .await
     }
 
     /// Deletes the client. k0s does not, if the controller that leads has never had the manifest.

@@ -2,7 +2,7 @@
 
 use api::records::TUNNEL_MANIFEST;
 use kube::api::DynamicObject;
-use workload::SecretFact;
+use workload::{SecretFact, TunnelClient};
 
 use super::*;
 use crate::Action;
@@ -273,13 +273,26 @@ fn c46_no_machine_is_deleted_before_a_client_runs_on_one_that_stays() {
         .annotations_mut()
         .insert("cluster.x-k8s.io/delete-machine".into(), String::new());
     edit(&mut observed, json!({"replicas": 2}));
-    observed.tunnel.client_nodes = vec!["m0".into(), "cp-bbbbb".into()];
+    let client = |node: &str| TunnelClient { node: node.into(), settings: "former".into() };
+    observed.tunnel.clients.ready = vec![client("m0"), client("cp-bbbbb")];
     let held = plan(&observed);
     assert!(held.effects.is_empty() && held.message.contains("m0 stays until a client"), "{held:?}");
-    observed.tunnel.client_nodes.push("m1".into());
+    observed.tunnel.clients.ready.push(client("m1"));
     assert!(matches!(plan(&observed).effects[..], [Effect::Delete { .. }]));
     edit(&mut observed, json!({"k0sConfigSpec": {"args": ["--debug"]}}));
     assert_condition(&observed, "NeedsNode", "add --enable-worker again");
+}
+
+#[test]
+fn c46_clients_are_corrected_only_if_their_settings_are_outdated_and_do_not_work() {
+    let mut observed = tunnelled(&json!({}));
+    observed.tunnel.clients.ready = vec![TunnelClient { node: "m0".into(), settings: "former".into() }];
+    let correction = Effect::Act(Action::Tunnel(tunnel::Action::CorrectClients(record(&observed).clone())));
+    for (given, is_corrected) in [("former", false), ("blocked", true), (&record(&observed).digest(), false)]
+    {
+        observed.tunnel.clients.settings = Some(given.into());
+        assert_eq!(tunnel::effects(&observed).contains(&correction), is_corrected, "{given}");
+    }
 }
 
 #[test]

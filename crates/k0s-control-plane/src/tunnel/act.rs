@@ -27,6 +27,8 @@ pub enum Action {
     /// Generate the credentials that are missing, and store the manifest with this record.
     WriteSecret(Record),
     WriteKubeconfigs(keys::Action),
+    /// Give the pods of the client in the workload cluster the settings of this record.
+    CorrectClients(Record),
     /// Delete the client in the workload cluster, and then the Secret with this uid.
     Remove(String),
 }
@@ -58,6 +60,12 @@ pub async fn act(
         Action::WriteKubeconfigs(action) => {
             let wanted = for_users(observed, objects::wanted_keys(observed, cluster));
             controller.keys.act(reconcile, &wanted.context("the tunnel has no address")?, action).await
+        }
+        Action::CorrectClients(record) => {
+            let pods = serde_json::from_value(client::deployment(record)["spec"]["template"].take())?;
+            let workload = controller.workloads.of(&Key::of(cluster), false).await?.required()?;
+            workload.set_tunnel_clients(pods).await.required()?;
+            Ok(true)
         }
         Action::Remove(uid) => {
             if observed.is_initialized() {
@@ -102,13 +110,8 @@ fn data(
 
 #[cfg(test)]
 mod tests {
+    use super::super::record::example as record;
     use super::*;
-
-    fn record(port: u16) -> Record {
-        let server = json!({"address": "10.0.0.1", "port": port, "serviceType": "NodePort"});
-        let record = json!({"server": server, "detected": true, "credentials": "", "onControllers": true, "endpoint": {"host": "lb", "port": 6443}, "former": []});
-        serde_json::from_value(record).unwrap()
-    }
 
     fn secret(data: &BTreeMap<String, ByteString>) -> Secret {
         let mut secret = Secret { data: Some(data.clone()), ..Secret::default() };

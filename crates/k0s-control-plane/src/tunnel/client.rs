@@ -1,10 +1,11 @@
 //! The manifest of the client, which k0s applies in the workload cluster.
 //!
 //! k0s applies the copy of the controller that leads, so during a rollout an old and a new manifest may take turns. All
-//! settings are therefore in the template of the pods. Pods with new settings count as started only when their node
-//! reaches the server, so that those with the former settings stay if the new address or port is blocked.
+//! settings are therefore in the template of the pods. Pods with new settings count as started only when they have
+//! logged in, so that one with the former settings stays if the new address is blocked or belongs to somebody else.
 
 use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
 
 use k8s_openapi::ByteString;
 use serde_json::{Value, json};
@@ -20,6 +21,8 @@ const FILE: &str = "frpc.json";
 const SETTINGS: &str = "k0smotron.io/frpc-config";
 /// The keys of the credentials that clients get.
 const KEYS: [&str; 4] = [TOKEN, CLIENT_PAIR[0], CLIENT_PAIR[1], SERVER_PAIR[0]];
+/// The port on the loopback interface that a client opens after its login.
+const LOGIN_PORT: u16 = 7431;
 
 /// Taints of controllers, and of nodes that wait for something that may have to come through the tunnel, such as a pod
 /// network or the end of a cordon.
@@ -83,6 +86,11 @@ fn settings(record: &Record) -> Value {
             },
         },
         "log": {"disablePrintColor": true},
+        // frpc has no other sign of a login that a probe could see. The visitor leads nowhere.
+        "visitors": [{
+            "name": "logged-in", "type": "stcp", "serverName": "none",
+            "bindAddr": login_address(record), "bindPort": LOGIN_PORT,
+        }],
         "proxies": [
             proxy("kube-apiserver", json!({"type": "tcp", "remotePort": API_PORT})),
             proxy("kube-apiserver-proxy", json!({"type": "tcpmux", "multiplexer": "httpconnect", "customDomains": [host]})),
@@ -90,9 +98,16 @@ fn settings(record: &Record) -> Value {
     })
 }
 
+/// Pods with different settings may share the network of a host, and the probe of one must not find the other.
+fn login_address(record: &Record) -> Ipv4Addr {
+    let [a, b, c, ..] = u64::from_str_radix(&record.digest(), 16).unwrap_or_default().to_be_bytes();
+    // Services of the host use 127.0.x.x, and the last address is that for broadcasts.
+    Ipv4Addr::new(127, a.clamp(1, 254), b, c)
+}
+
 /// The two pods never share a node, because Kubernetes would not separate them when a second node comes. They use the
 /// network of the host, so they run before the pod network does.
-fn deployment(record: &Record) -> Value {
+pub fn deployment(record: &Record) -> Value {
     // Cluster API drains a node through the tunnel, and an evicted client could return to the same node.
     let labels = json!({"app": TUNNEL_CLIENT, TUNNEL: record.digest(), "cluster.x-k8s.io/drain": "skip"});
     let container = json!({
@@ -101,7 +116,7 @@ fn deployment(record: &Record) -> Value {
         "imagePullPolicy": "IfNotPresent",
         "command": ["frpc", "--config", format!("{DIRECTORY}/{FILE}")],
         "env": [{"name": "POD_NAME", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}],
-        "startupProbe": until_open(&json!({"host": record.server.address, "port": record.server.port})),
+        "startupProbe": until_open(&json!({"host": login_address(record), "port": LOGIN_PORT})),
         "resources": {"requests": {"cpu": "10m", "memory": "32Mi"}, "limits": {"memory": "256Mi"}},
         "securityContext": unprivileged(),
         "volumeMounts": [{"name": "config", "mountPath": DIRECTORY, "readOnly": true}],
@@ -112,8 +127,8 @@ fn deployment(record: &Record) -> Value {
     let unreachable = json!({
         "key": "node.kubernetes.io/unreachable", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 10,
     });
-    let tolerations =
-        TOLERATED.iter().map(|key| json!({"key": key, "operator": "Exists"})).chain([unreachable]);
+    let keys = TOLERATED.into_iter().chain(record.taints.iter().map(String::as_str));
+    let tolerations = keys.map(|key| json!({"key": key, "operator": "Exists"})).chain([unreachable]);
     // Whoever controls the node of a client has its credentials, and can receive the connections that are meant for the API.
     let nodes = if record.on_controllers {
         json!({"node.k0sproject.io/role": "control-plane"})
@@ -144,4 +159,30 @@ fn deployment(record: &Record) -> Value {
             },
         },
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::super::record::example;
+    use super::*;
+
+    #[test]
+    fn c46_a_client_counts_as_started_when_it_has_logged_in_itself() {
+        let [old, new] = [31700, 31701].map(|port| {
+            let (record, path) = (example(port), "/spec/template/spec/containers/0/startupProbe/tcpSocket");
+            let (probe, visitor) =
+                (deployment(&record).pointer(path).cloned(), &settings(&record)["visitors"][0]);
+            assert_eq!(probe, Some(json!({"host": visitor["bindAddr"], "port": visitor["bindPort"]})));
+            login_address(&record)
+        });
+        assert!(old.is_loopback() && old != new);
+    }
+
+    #[test]
+    fn the_taints_of_controllers_are_tolerated() {
+        let record = Record { taints: ["dedicated".to_owned()].into(), ..example(31700) };
+        let tolerations = deployment(&record)["spec"]["template"]["spec"]["tolerations"].take();
+        assert!(tolerations.as_array().unwrap().contains(&json!({"key": "dedicated", "operator": "Exists"})));
+        assert_ne!(record.digest(), example(31700).digest());
+    }
 }

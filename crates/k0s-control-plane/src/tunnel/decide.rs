@@ -71,7 +71,8 @@ pub fn decide(observed: &Observed) -> Step<'_> {
             format!("{FIELD}.tunnelingNodePort: clients still connect to {port}; choose another port");
         return Step::Refuse(reasons::PORT_REFUSED, message);
     }
-    let on_controllers = k0s::is_workerish(&observed.object.spec.k0s_config_spec.args);
+    let args = &observed.object.spec.k0s_config_spec.args;
+    let on_controllers = k0s::is_workerish(args);
     let were_on_controllers = observed.tunnel.record.as_ref().is_some_and(|it| it.on_controllers);
     if were_on_controllers && !on_controllers && kubeconfigs::is_only_way(observed) {
         let message = "spec.k0sConfigSpec.args: the cluster is managed through tunnel clients on the nodes of its controllers; \
@@ -92,6 +93,7 @@ pub fn decide(observed: &Observed) -> Step<'_> {
         server,
         credentials,
         on_controllers,
+        taints: k0s::taint_keys(args).into_iter().filter(|_| on_controllers).map(str::to_owned).collect(),
         detected: tunnel.address().is_none(),
         endpoint: endpoint.clone(),
         image: tunnel.own_client_image().map(str::to_owned),
@@ -122,13 +124,14 @@ pub fn obstacle(observed: &Observed) -> Option<String> {
     }
 }
 
-/// The Machine that this step deletes, if the managers need the tunnel.
+/// The Machine that this step deletes, if the managers need the tunnel. The first controller of a cluster that has never
+/// answered has no successor to wait for.
 pub(super) fn deleted_behind_tunnel<'a>(
     observed: &'a Observed,
     step: &membership::Step,
 ) -> Option<&'a OwnMachine> {
     let (membership::Step::Delete(name) | membership::Step::Replace(name)) = step else { return None };
-    observed.machine(name).filter(|_| kubeconfigs::is_only_way(observed))
+    observed.machine(name).filter(|_| observed.is_initialized() && kubeconfigs::is_only_way(observed))
 }
 
 /// Why the Machine that this step would delete has to stay.
@@ -142,12 +145,21 @@ pub fn holds_back(observed: &Observed, step: &membership::Step) -> Option<String
             !observed.object.spec.is_machine_name(&observed.object.name_any(), observed.cluster_name(), node)
         }
     };
-    (!observed.tunnel.client_nodes.iter().any(stays)).then(|| {
+    (!observed.tunnel.clients.ready.iter().any(|client| stays(&client.node))).then(|| {
         format!(
             "Machine {} stays until a client of the tunnel runs on another node; see the pods of Deployment \
              kube-system/frpc in the workload cluster",
             leaving.name()
         )
+    })
+}
+
+/// Whether the clients have been given outdated settings with which none of them starts. k0s applies only the manifest of
+/// the controller that leads, and a rollout deletes that one last, so a correction would never reach them.
+pub(super) fn clients_need_correction(observed: &Observed, wanted: &Record) -> bool {
+    let clients = &observed.tunnel.clients;
+    clients.settings.as_ref().is_some_and(|given| {
+        *given != wanted.digest() && !clients.ready.iter().any(|client| client.settings == *given)
     })
 }
 

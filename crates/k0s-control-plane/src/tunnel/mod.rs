@@ -21,7 +21,7 @@ mod status;
 pub use act::{Action, act};
 pub use decide::{holds_back, in_use, obstacle, of_new_machines};
 pub use kubeconfigs::{for_cluster_api, for_users, rival_of, route_event};
-pub use observe::{Facts, Watches, client_nodes, clients_have_moved};
+pub use observe::{Facts, Watches, clients, clients_have_moved};
 pub use plan::{effects, next};
 pub use status::{condition, needs_user, refused};
 

@@ -12,7 +12,7 @@ use k8s_openapi::api::core::v1::{Node, Service, ServicePort};
 use kube::Api;
 use kube::api::{ApiResource, DynamicObject, ListParams};
 use reconcile::{Cache, Context, Entry, Key, Triggers};
-use workload::{Reach, SecretFact, WorkloadCluster, keys};
+use workload::{Reach, SecretFact, TunnelClients, WorkloadCluster, keys};
 
 use super::record::Record;
 use super::{COMPONENT, CONFIG, INTERNAL, SERVER, decide, kubeconfigs, name};
@@ -45,8 +45,8 @@ pub struct Facts {
     pub node_address: Option<String>,
     /// All clients use the present address and port. It is read only when the Machines have been replaced for that.
     pub clients_have_moved: bool,
-    /// The nodes on which a client is Ready. They are read only before a Machine is deleted.
-    pub client_nodes: Vec<String>,
+    /// They are read only before a Machine is deleted.
+    pub clients: TunnelClients,
 }
 
 /// What matters of a Service.
@@ -124,18 +124,18 @@ pub async fn clients_have_moved(controller: &ControlPlanes, observed: &Observed)
 }
 
 /// Asks the workload cluster, if this step could remove the last client.
-pub async fn client_nodes(
+pub async fn clients(
     controller: &ControlPlanes,
     observed: &Observed,
     step: &membership::Step,
-) -> anyhow::Result<Vec<String>> {
+) -> anyhow::Result<TunnelClients> {
     if decide::deleted_behind_tunnel(observed, step).is_some()
         && let Some(workload) = answering(controller, observed).await?
-        && let Reach::Yes(nodes) = workload.tunnel_client_nodes(TUNNEL).await
+        && let Reach::Yes(clients) = workload.tunnel_clients(TUNNEL).await
     {
-        return Ok(nodes);
+        return Ok(clients);
     }
-    Ok(Vec::new())
+    Ok(TunnelClients::default())
 }
 
 async fn answering(

@@ -8,7 +8,9 @@ use kube::Resource;
 use reconcile::{Effect, Entry, ObjectId};
 use workload::keys;
 
-use super::decide::{Step, awaits_clients, decide, has_manifest, holds_back, is_ours};
+use super::decide::{
+    Step, awaits_clients, clients_need_correction, decide, has_manifest, holds_back, is_ours,
+};
 use super::{Action, kubeconfigs, server, service, status};
 use crate::act;
 use crate::observe::Observed;
@@ -43,6 +45,8 @@ pub fn effects(observed: &Observed) -> Vec<Effect<act::Action>> {
             let is_owned = facts.secret.as_ref().is_some_and(|it| is_ours(observed, &it.meta));
             if !(is_owned && has_manifest(observed, &record) && facts.record.as_ref() == Some(&record)) {
                 effects.push(act(Action::WriteSecret(record)));
+            } else if clients_need_correction(observed, &record) {
+                effects.push(act(Action::CorrectClients(record)));
             } else if let Some(action @ keys::Action::WriteKubeconfig(_)) = &facts.keys.action {
                 effects.push(act(Action::WriteKubeconfigs(action.clone())));
             }

@@ -86,18 +86,28 @@ pub fn joins(worker: &Worker, node: &WorkerFact, target: &Target) -> bool {
         && !node.signal.as_ref().is_some_and(is_at_work)
 }
 
-/// Whether an update that has not ended has cordoned the Node. If the next one names the version that runs, autopilot
-/// completes it at once and leaves the Node cordoned, unless it is forced.
-pub fn is_left_cordoned(node: &WorkerFact) -> bool {
+/// If an update names the version that runs, autopilot completes it at once and leaves the Node cordoned, unless it is
+/// forced. Others are not forced, because autopilot would then accept whatever version it has downloaded.
+pub fn needs_force(node: &WorkerFact, target: &Target) -> bool {
+    is_left_cordoned(node) && has_kubelet_of(node, target)
+}
+
+fn has_kubelet_of(node: &WorkerFact, target: &Target) -> bool {
+    kubelet(node).is_some_and(|running| running.numbers() == target.version.numbers())
+}
+
+/// Whether an update that has not ended has cordoned the Node.
+fn is_left_cordoned(node: &WorkerFact) -> bool {
     node.cordoned && node.signal.as_ref().is_some_and(|signal| signal.status != "Completed")
 }
 
-/// A kubelet does not report the build of k0s. But autopilot completes a signal only if k0s runs exactly its version.
+/// A kubelet does not report the build of k0s. But autopilot completes a signal that is not forced only if k0s runs exactly
+/// its version.
 fn is_updated(worker: &Worker, node: &WorkerFact) -> bool {
     let completed = node.signal.as_ref().filter(|signal| signal.status == "Completed");
     [&worker.own, worker.target()].iter().any(|target| {
         completed.is_some_and(|signal| signal.version == target.update.version)
-            && kubelet(node).is_some_and(|running| running.numbers() == target.version.numbers())
+            && has_kubelet_of(node, target)
     })
 }
 

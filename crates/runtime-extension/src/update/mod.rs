@@ -112,7 +112,7 @@ async fn start(
     workload.delete_plan(observed.plan.as_ref()).await.required()?;
     let update = &worker.target().update;
     let mut plan = update.plan_for_workers(&nodes, attempt, observed.now);
-    if observed.node.as_ref().is_some_and(decide::is_left_cordoned) {
+    if observed.node.as_ref().is_some_and(|node| decide::needs_force(node, worker.target())) {
         k0s::force(&mut plan);
     }
     workload.create_plan(&plan).await.required()?;

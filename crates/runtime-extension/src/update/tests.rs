@@ -4,7 +4,7 @@ use jiff::{SignedDuration, Timestamp};
 use k0s::{PlanFact, Signal, WorkerFact};
 use serde_json::{Value, json};
 
-use super::decide::{Step, Wait, decide, is_left_cordoned, joins};
+use super::decide::{Step, Wait, decide, joins, needs_force};
 use super::messages;
 use super::observe::Observed;
 use super::worker::{Waiting, Worker, own_target};
@@ -147,12 +147,16 @@ fn no_plan_is_made_that_cannot_succeed() {
 }
 
 #[test]
-fn the_plan_after_one_that_has_left_the_node_cordoned_is_forced() {
-    for (status, cordoned, forced) in
-        [("Restart", true, true), ("FailedDownload", false, false), ("Completed", true, false)]
-    {
-        let node = WorkerFact { cordoned, ..updating("SchedulableWait", status).node.unwrap() };
-        assert_eq!(is_left_cordoned(&node), forced, "{status}");
+fn the_plan_after_one_that_has_left_the_node_cordoned_is_forced_if_it_names_the_version_that_runs() {
+    for (status, cordoned, kubelet, forced) in [
+        ("Restart", true, "v1.36.3+k0s", true),
+        ("Restart", true, "v1.35.7+k0s", false),
+        ("FailedDownload", false, "v1.36.3+k0s", false),
+        ("Completed", true, "v1.36.3+k0s", false),
+    ] {
+        let Observed { worker, node, .. } = updating("SchedulableWait", status);
+        let node = WorkerFact { cordoned, kubelet: kubelet.into(), ..node.unwrap() };
+        assert_eq!(needs_force(&node, worker.target()), forced, "{status} {kubelet}");
     }
 }
 

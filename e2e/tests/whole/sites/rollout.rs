@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use anyhow::{Result, ensure};
 use e2e::bed::NAMESPACE;
+use e2e::pool::JOIN_PORT;
 use serde_json::json;
 
 use super::edge::TUNNEL_READY;
@@ -54,10 +55,45 @@ impl OnSite<'_> {
                 ensure!(nodes.starts_with(&format!("node/{}-", cluster.name())), "its nodes are {nodes}");
             }
             second.log("after the correction of its address it runs beside the first, on ports that Kubernetes chose");
-            Ok(())
+            second.recovers_from_a_move_to_a_wrong_server().await
         };
         second.serve(steps).await?;
         second.delete().await
+    }
+
+    /// The load balancer of the site accepts connections, so only the login shows that it is not the server.
+    async fn recovers_from_a_move_to_a_wrong_server(&self) -> Result<()> {
+        let replaces_the_controller = async |tunneling| {
+            let former = self.machines().await?.remove(0);
+            self.edit_tunnel(tunneling).await?;
+            self.run.until_deleted(MACHINE, name(&former)).await?;
+            self.until_healthy(1).await
+        };
+        let address = *self.site.endpoint().ip();
+        replaces_the_controller(
+            json!({"serviceType": "ClusterIP", "serverAddress": address, "serverNodePort": JOIN_PORT}),
+        )
+        .await?;
+        let host = self.site.hosts()?.remove(0);
+        answer("a client with the wrong address runs, and only the former one is Ready", || async {
+            let pods = host.exec("k0s kubectl get pods -n kube-system -l app=frpc --no-headers").await?;
+            let running = |ready| pods.lines().filter(|pod| pod.contains(" Running ") && pod.contains(ready)).count();
+            ensure!(running(" 0/1 ") == 1 && running(" 1/1 ") == 1, "{pods}");
+            host.exec("cat /var/log/pods/kube-system_frpc*/*/*.log | grep -c 'connect to server error' | grep -vx '[012]'").await
+        })
+        .await?;
+        replaces_the_controller(
+            json!({"serviceType": "NodePort", "serverAddress": null, "serverNodePort": 0}),
+        )
+        .await?;
+        answer("the former ports are closed", || async {
+            let ports = self.node_ports().await?;
+            ensure!(ports.len() == 2, "the ports are {ports:?}");
+            Ok(())
+        })
+        .await?;
+        self.log("it stayed reachable after a move to a wrong server, and has finished the correction");
+        Ok(())
     }
 
     /// The manager is killed after the change, and whenever a Machine has come or gone.

@@ -66,6 +66,7 @@ impl OnMachines<'_> {
         for (variable, value, remedy) in [
             ("service", json!({"type": "LoadBalancer", "portAllocation": "Auto"}), "remove portAllocation"),
             ("storage", json!({"type": "kine"}), "set kine.dataSourceSecretName"),
+            ("storage", json!({"type": "kine", "kine": {"dataSourceSecretName": ""}}), "at least 1 chars"),
             ("storage", json!({"type": "kine", "kine": {"dataSourceSecretName": "db"}}), "set it back"),
         ] {
             let answer = self.edit_cluster(|cluster| set_variable(cluster, variable, value)).await;
