@@ -71,24 +71,9 @@ pub fn data_dir<S: AsRef<str>>(arguments: &[S]) -> &str {
     given.and_then(|flag| flag.value).filter(|dir| !dir.is_empty()).unwrap_or(crate::names::DATA_DIR)
 }
 
-/// The keys of the taints that these arguments give a node.
-pub fn taint_keys<S: AsRef<str>>(arguments: &[S]) -> Vec<&str> {
-    let lists =
-        flags(arguments).into_iter().filter(|flag| flag.name == "--taints").filter_map(|flag| flag.value);
-    let keys = lists.flat_map(|list| list.split(',')).filter_map(|taint| taint.split(['=', ':']).next());
-    keys.filter(|key| !key.is_empty()).collect()
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn taints_may_be_listed_and_repeated() {
-        let arguments =
-            ["--taints=a=b:NoSchedule,c:NoExecute", "--labels=d=e", "--taints", "f:NoSchedule", "--taints="];
-        assert_eq!(taint_keys(&arguments), ["a", "c", "f"]);
-    }
 
     #[test]
     fn some_flags_make_a_controller_a_node_too() {

@@ -40,7 +40,7 @@ pub use controllers::{
 pub use download::{ARCHITECTURES, Binary, Checksums, Download, DownloadError, binaries};
 pub use etcd_member::LeaveLevel;
 pub use features::Feature;
-pub use flags::{Flag, data_dir, flags, is_workerish, taint_keys};
+pub use flags::{Flag, data_dir, flags, is_workerish};
 pub use install::{NodeArgs, START_WORKER, install_controller, install_worker};
 pub use network::with_network;
 pub use notation::in_notation;

@@ -15,8 +15,9 @@ pub const TUNNEL_CLIENT: &str = "frpc";
 pub const TUNNEL_CLIENT_SECRET: &str = "frpc-config";
 /// The label of both. Objects of those names without it belong to somebody else.
 pub const TUNNEL_CLIENT_LABEL: &str = "k0smotron.io/tunnel-client";
-/// The annotation in which k0s notes what it has applied.
-const CHECKSUM: &str = "k0s.k0sproject.io/stack-checksum";
+/// The annotations in which k0s notes what it has applied.
+const APPLIED: [&str; 2] =
+    ["k0s.k0sproject.io/stack-checksum", "k0s.k0sproject.io/last-applied-configuration"];
 
 /// The Deployment of the client, and its pods.
 #[derive(Clone, Debug, Default)]
@@ -72,12 +73,12 @@ impl WorkloadCluster {
         })
     }
 
-    /// Replaces the template of the pods. k0s skips an object that has the checksum of its manifest, so that is removed.
+    /// Replaces the template of the pods. k0s compares a manifest only with its own notes, so those are removed.
     pub async fn set_tunnel_clients(&self, pods: PodTemplateSpec) -> Reach<()> {
         self.ask("correct the tunnel client", |client| async move {
             let deployments = Api::<Deployment>::namespaced(client, KUBE_SYSTEM);
             let mut deployment = deployments.get(TUNNEL_CLIENT).await?;
-            deployment.annotations_mut().remove(CHECKSUM);
+            deployment.annotations_mut().retain(|key, _| !APPLIED.contains(&key.as_str()));
             deployment.spec.get_or_insert_default().template = pods;
             deployments.replace(TUNNEL_CLIENT, &PostParams::default(), &deployment).await.map(drop)
         })

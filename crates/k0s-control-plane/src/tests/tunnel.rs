@@ -88,6 +88,11 @@ fn outdated(observed: &Observed) -> bool {
     crate::up_to_date::compare(observed).iter().any(|it| !it.is_up_to_date())
 }
 
+fn corrects_clients(observed: &Observed) -> bool {
+    let correction = tunnel::Action::CorrectClients(record(observed).clone());
+    tunnel::effects(observed).contains(&Effect::Act(Action::Tunnel(correction)))
+}
+
 /// The type of the public Service, and its ports as `port:nodePort`.
 fn exposed(observed: &Observed) -> String {
     let Effect::Apply(service) = &tunnel::effects(observed)[0] else { unreachable!() };
@@ -163,6 +168,9 @@ fn c46_a_former_port_stays_open_until_machines_and_clients_have_left_it() {
         settle(&mut observed);
         assert_eq!(exposed(&observed), during);
         assert_condition(&observed, "NotReached", "still use 10.0.0.1:31700");
+        observed.tunnel.clients.ready = vec![TunnelClient { node: "m0".into(), settings: "former".into() }];
+        observed.tunnel.clients.settings = Some("former".into());
+        assert!(corrects_clients(&observed));
         observed.tunnel.clients_have_moved = true;
         settle(&mut observed);
         assert_eq!(exposed(&observed), after);
@@ -277,21 +285,23 @@ fn c46_no_machine_is_deleted_before_a_client_runs_on_one_that_stays() {
     observed.tunnel.clients.ready = vec![client("m0"), client("cp-bbbbb")];
     let held = plan(&observed);
     assert!(held.effects.is_empty() && held.message.contains("m0 stays until a client"), "{held:?}");
+    observed.tunnel.clients.settings = Some("former".into());
+    assert!(corrects_clients(&observed), "their image may be one that only the old hosts have");
     observed.tunnel.clients.ready.push(client("m1"));
+    assert!(!corrects_clients(&observed));
     assert!(matches!(plan(&observed).effects[..], [Effect::Delete { .. }]));
     edit(&mut observed, json!({"k0sConfigSpec": {"args": ["--debug"]}}));
     assert_condition(&observed, "NeedsNode", "add --enable-worker again");
 }
 
 #[test]
-fn c46_clients_are_corrected_only_if_their_settings_are_outdated_and_do_not_work() {
+fn c46_outdated_settings_of_clients_are_corrected_if_they_do_not_work() {
     let mut observed = tunnelled(&json!({}));
     observed.tunnel.clients.ready = vec![TunnelClient { node: "m0".into(), settings: "former".into() }];
-    let correction = Effect::Act(Action::Tunnel(tunnel::Action::CorrectClients(record(&observed).clone())));
     for (given, is_corrected) in [("former", false), ("blocked", true), (&record(&observed).digest(), false)]
     {
         observed.tunnel.clients.settings = Some(given.into());
-        assert_eq!(tunnel::effects(&observed).contains(&correction), is_corrected, "{given}");
+        assert_eq!(corrects_clients(&observed), is_corrected, "{given}");
     }
 }
 

@@ -24,20 +24,6 @@ const KEYS: [&str; 4] = [TOKEN, CLIENT_PAIR[0], CLIENT_PAIR[1], SERVER_PAIR[0]];
 /// The port on the loopback interface that a client opens after its login.
 const LOGIN_PORT: u16 = 7431;
 
-/// Taints of controllers, and of nodes that wait for something that may have to come through the tunnel, such as a pod
-/// network or the end of a cordon.
-const TOLERATED: [&str; 9] = [
-    "node.kubernetes.io/unschedulable",
-    "node-role.kubernetes.io/control-plane",
-    "node-role.kubernetes.io/master",
-    "node.kubernetes.io/not-ready",
-    "node.kubernetes.io/network-unavailable",
-    "node.cloudprovider.kubernetes.io/uninitialized",
-    "node.cluster.x-k8s.io/uninitialized",
-    "node.cilium.io/agent-not-ready",
-    "CriticalAddonsOnly",
-];
-
 /// `credentials` is the data of the Secret in the management cluster.
 pub fn manifest(record: &Record, credentials: &BTreeMap<String, ByteString>) -> anyhow::Result<String> {
     let data: BTreeMap<_, _> = KEYS.iter().map(|key| (key, credentials.get(*key))).collect();
@@ -124,11 +110,12 @@ pub fn deployment(record: &Record) -> Value {
     let file =
         json!({"path": FILE, "fieldRef": {"fieldPath": format!("metadata.annotations['{SETTINGS}']")}});
     let sources = json!([{"secret": {"name": TUNNEL_CLIENT_SECRET}}, {"downwardAPI": {"items": [file]}}]);
-    let unreachable = json!({
-        "key": "node.kubernetes.io/unreachable", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 10,
-    });
-    let keys = TOLERATED.into_iter().chain(record.taints.iter().map(String::as_str));
-    let tolerations = keys.map(|key| json!({"key": key, "operator": "Exists"})).chain([unreachable]);
+    // The removal of any taint may have to come through the tunnel. Only the first toleration that matches counts for an
+    // eviction, so a client still leaves a node that is gone.
+    let tolerations = json!([
+        {"key": "node.kubernetes.io/unreachable", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 10},
+        {"operator": "Exists"},
+    ]);
     // Whoever controls the node of a client has its credentials, and can receive the connections that are meant for the API.
     let nodes = if record.on_controllers {
         json!({"node.k0sproject.io/role": "control-plane"})
@@ -151,7 +138,7 @@ pub fn deployment(record: &Record) -> Value {
                     "automountServiceAccountToken": false,
                     "priorityClassName": "system-cluster-critical",
                     "nodeSelector": nodes,
-                    "tolerations": tolerations.collect::<Vec<_>>(),
+                    "tolerations": tolerations,
                     "affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [apart]}},
                     "containers": [container],
                     "volumes": [{"name": "config", "projected": {"sources": sources}}],
@@ -176,13 +163,5 @@ mod tests {
             login_address(&record)
         });
         assert!(old.is_loopback() && old != new);
-    }
-
-    #[test]
-    fn the_taints_of_controllers_are_tolerated() {
-        let record = Record { taints: ["dedicated".to_owned()].into(), ..example(31700) };
-        let tolerations = deployment(&record)["spec"]["template"]["spec"]["tolerations"].take();
-        assert!(tolerations.as_array().unwrap().contains(&json!({"key": "dedicated", "operator": "Exists"})));
-        assert_ne!(record.digest(), example(31700).digest());
     }
 }

@@ -11,6 +11,7 @@ use kube::api::ObjectMeta;
 use serde_json::json;
 
 use super::record::{Record, Server};
+use super::status::is_overdue;
 use super::{CLIENT_PAIR, FIELD, SERVER, SERVER_PAIR, TOKEN, kubeconfigs, name, service};
 use crate::annotations::TUNNEL;
 use crate::observe::{Observed, OwnMachine};
@@ -71,8 +72,7 @@ pub fn decide(observed: &Observed) -> Step<'_> {
             format!("{FIELD}.tunnelingNodePort: clients still connect to {port}; choose another port");
         return Step::Refuse(reasons::PORT_REFUSED, message);
     }
-    let args = &observed.object.spec.k0s_config_spec.args;
-    let on_controllers = k0s::is_workerish(args);
+    let on_controllers = k0s::is_workerish(&observed.object.spec.k0s_config_spec.args);
     let were_on_controllers = observed.tunnel.record.as_ref().is_some_and(|it| it.on_controllers);
     if were_on_controllers && !on_controllers && kubeconfigs::is_only_way(observed) {
         let message = "spec.k0sConfigSpec.args: the cluster is managed through tunnel clients on the nodes of its controllers; \
@@ -93,7 +93,6 @@ pub fn decide(observed: &Observed) -> Step<'_> {
         server,
         credentials,
         on_controllers,
-        taints: k0s::taint_keys(args).into_iter().filter(|_| on_controllers).map(str::to_owned).collect(),
         detected: tunnel.address().is_none(),
         endpoint: endpoint.clone(),
         image: tunnel.own_client_image().map(str::to_owned),
@@ -154,13 +153,18 @@ pub fn holds_back(observed: &Observed, step: &membership::Step) -> Option<String
     })
 }
 
-/// Whether the clients have been given outdated settings with which none of them starts. k0s applies only the manifest of
-/// the controller that leads, and a rollout deletes that one last, so a correction would never reach them.
+/// Whether the clients have outdated settings that k0s will not replace, because it applies only the manifest of the
+/// controller that leads, and a rollout deletes that one last. Settings that work get the usual time to make way.
 pub(super) fn clients_need_correction(observed: &Observed, wanted: &Record) -> bool {
     let clients = &observed.tunnel.clients;
-    clients.settings.as_ref().is_some_and(|given| {
-        *given != wanted.digest() && !clients.ready.iter().any(|client| client.settings == *given)
-    })
+    let Some(given) = clients.settings.as_ref().filter(|given| **given != wanted.digest()) else {
+        return false;
+    };
+    let are_awaited = || {
+        awaits_clients(observed).is_some()
+            || holds_back(observed, &membership::decide(&observed.facts())).is_some()
+    };
+    !clients.ready.iter().any(|client| client.settings == *given) || (is_overdue(observed) && are_awaited())
 }
 
 /// The record of an enabled tunnel.

@@ -15,7 +15,7 @@ use reconcile::{Cache, Context, Entry, Key, Triggers};
 use workload::{Reach, SecretFact, TunnelClients, WorkloadCluster, keys};
 
 use super::record::Record;
-use super::{COMPONENT, CONFIG, INTERNAL, SERVER, decide, kubeconfigs, name};
+use super::{COMPONENT, CONFIG, INTERNAL, SERVER, decide, kubeconfigs, name, status};
 use crate::ControlPlanes;
 use crate::annotations::TUNNEL;
 use crate::observe::Observed;
@@ -45,7 +45,7 @@ pub struct Facts {
     pub node_address: Option<String>,
     /// All clients use the present address and port. It is read only when the Machines have been replaced for that.
     pub clients_have_moved: bool,
-    /// They are read only before a Machine is deleted.
+    /// They are read only before a Machine is deleted, and while they keep a former port open.
     pub clients: TunnelClients,
 }
 
@@ -123,13 +123,14 @@ pub async fn clients_have_moved(controller: &ControlPlanes, observed: &Observed)
     Ok(workload.tunnel_clients_have(TUNNEL, &record.digest()).await == Reach::Yes(true))
 }
 
-/// Asks the workload cluster, if this step could remove the last client.
+/// Asks the workload cluster, if this step could remove the last client, or if the clients are late.
 pub async fn clients(
     controller: &ControlPlanes,
     observed: &Observed,
     step: &membership::Step,
 ) -> anyhow::Result<TunnelClients> {
-    if decide::deleted_behind_tunnel(observed, step).is_some()
+    let are_late = decide::awaits_clients(observed).is_some() && status::is_overdue(observed);
+    if (are_late || decide::deleted_behind_tunnel(observed, step).is_some())
         && let Some(workload) = answering(controller, observed).await?
         && let Reach::Yes(clients) = workload.tunnel_clients(TUNNEL).await
     {

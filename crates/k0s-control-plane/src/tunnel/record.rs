@@ -1,7 +1,6 @@
 //! What clients were told. It is an annotation of the Secret with their manifest, so both change in one write, and
 //! `clusterctl move` takes both along.
 
-use std::collections::BTreeSet;
 use std::net::IpAddr;
 
 use api::hosted::ServiceType;
@@ -22,8 +21,6 @@ pub struct Record {
     pub image: Option<String>,
     /// Controllers have kubelets, so clients run only there.
     pub on_controllers: bool,
-    /// The keys of the taints that the user gives those controllers.
-    pub taints: BTreeSet<String>,
     /// A digest of the token and the certificates.
     pub credentials: String,
     /// Where some clients may still connect.
@@ -41,16 +38,9 @@ pub struct Server {
 impl Record {
     /// Identifies the manifest. It does not cover our defaults, so that a new release replaces no Machine.
     pub fn digest(&self) -> String {
-        let Self { server, endpoint, image, on_controllers, taints, credentials, .. } = self;
-        let settings = json!([
-            server.address,
-            server.port,
-            endpoint.to_string(),
-            image,
-            on_controllers,
-            taints,
-            credentials
-        ]);
+        let Self { server, endpoint, image, on_controllers, credentials, .. } = self;
+        let settings =
+            json!([server.address, server.port, endpoint.to_string(), image, on_controllers, credentials]);
         workload::digest(settings.to_string().as_bytes())[..16].to_owned()
     }
 }
@@ -75,7 +65,7 @@ impl Server {
 pub fn example(port: u16) -> Record {
     let record = json!({
         "server": {"address": "10.0.0.1", "port": port, "serviceType": "NodePort"}, "detected": true, "former": [],
-        "endpoint": {"host": "lb", "port": 6443}, "onControllers": true, "taints": [], "credentials": "",
+        "endpoint": {"host": "lb", "port": 6443}, "onControllers": true, "credentials": "",
     });
     serde_json::from_value(record).unwrap()
 }

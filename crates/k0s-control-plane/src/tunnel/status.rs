@@ -106,7 +106,7 @@ pub(super) fn overdue_at(observed: &Observed) -> Option<Timestamp> {
     newest.checked_add(USUAL_START).ok()
 }
 
-fn is_overdue(observed: &Observed) -> bool {
+pub(super) fn is_overdue(observed: &Observed) -> bool {
     overdue_at(observed).is_some_and(|at| at <= observed.now)
 }
 

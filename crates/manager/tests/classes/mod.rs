@@ -8,9 +8,9 @@ use sha2::{Digest, Sha256};
 
 /// Each class with its flavor, and the beginning of the digest of its objects.
 const CLASSES: [(&str, &str, &str); 3] = [
-    ("k0smotron-remote", "hcp-topology", "bce67d2d3ef4"),
+    ("k0smotron-remote", "hcp-topology", "d02f87d09045"),
     ("k0s-remote", "topology", "594199aaa42a"),
-    ("k0smotron-docker", "docker", "e999bddb7588"),
+    ("k0smotron-docker", "docker", "9421f2dcf830"),
 ];
 
 fn path(file: &str) -> PathBuf {
