@@ -80,10 +80,11 @@ pub fn previous_minor_version() -> Result<K0s> {
     named_by("K0S_BINARY_PREVIOUS").unwrap_or_else(|| K0s::find(PREVIOUS_MINOR))
 }
 
-/// The two minor versions before this k0s, and then this one. With `K0S_BINARY`, only `K0S_BINARY_PREVIOUS` comes
-/// before it, if that is set.
+/// The two minor versions before this k0s, and then this one. With `K0S_BINARY`, only
+/// `K0S_BINARY_SECOND_PREVIOUS` and `K0S_BINARY_PREVIOUS` come before it, if they are set.
 pub fn upgrades_to(last: &K0s) -> Result<Vec<K0s>> {
-    let mut all = vec![K0s::find(SECOND_PREVIOUS_MINOR)?, previous_minor_version()?];
+    let first = named_by("K0S_BINARY_SECOND_PREVIOUS").unwrap_or_else(|| K0s::find(SECOND_PREVIOUS_MINOR))?;
+    let mut all = vec![first, previous_minor_version()?];
     all.retain(|k0s| k0s.version != last.version);
     all.push(last.clone());
     Ok(all)
