@@ -2,7 +2,7 @@
 
 use api::records::TUNNEL_MANIFEST;
 use kube::api::DynamicObject;
-use workload::{SecretFact, TunnelClient};
+use workload::{SecretFact, TunnelClient, TunnelClients};
 
 use super::*;
 use crate::Action;
@@ -303,6 +303,8 @@ fn c46_outdated_settings_of_clients_are_corrected_if_they_do_not_work() {
         observed.tunnel.clients.settings = Some(given.into());
         assert_eq!(corrects_clients(&observed), is_corrected, "{given}");
     }
+    observed.tunnel.clients = TunnelClients { settings: Some("blocked".into()), ready: Vec::new() };
+    assert!(!corrects_clients(&observed));
 }
 
 #[test]

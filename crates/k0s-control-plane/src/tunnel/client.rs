@@ -1,8 +1,8 @@
 //! The manifest of the client, which k0s applies in the workload cluster.
 //!
 //! k0s applies the copy of the controller that leads, so during a rollout an old and a new manifest may take turns. All
-//! settings are therefore in the template of the pods. Pods with new settings count as started only when they have
-//! logged in, so that one with the former settings stays if the new address is blocked or belongs to somebody else.
+//! settings are therefore in the template of the pods. Pods with new settings are Ready only when they have logged in
+//! and their node reaches the endpoint, so that one with the former settings stays if the new ones do not work.
 
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
@@ -46,7 +46,7 @@ fn metadata(name: &str) -> Value {
 /// endpoint of the Cluster, because the Service `kubernetes` works only when kube-proxy or its replacement runs.
 fn settings(record: &Record) -> Value {
     let file = |key: &str| format!("{DIRECTORY}/{key}");
-    let host = record.endpoint.host.trim_matches(['[', ']']).to_ascii_lowercase();
+    let host = endpoint_host(record);
     let proxy = |name: &str, mut own: Value| {
         let common = json!({
             "name": name, "localIP": host, "localPort": record.endpoint.port, "loadBalancer": {"group": name},
@@ -84,6 +84,10 @@ fn settings(record: &Record) -> Value {
     })
 }
 
+fn endpoint_host(record: &Record) -> String {
+    record.endpoint.host.trim_matches(['[', ']']).to_ascii_lowercase()
+}
+
 /// Pods with different settings may share the network of a host, and the probe of one must not find the other.
 fn login_address(record: &Record) -> Ipv4Addr {
     let [a, b, c, ..] = u64::from_str_radix(&record.digest(), 16).unwrap_or_default().to_be_bytes();
@@ -96,6 +100,10 @@ fn login_address(record: &Record) -> Ipv4Addr {
 pub fn deployment(record: &Record) -> Value {
     // Cluster API drains a node through the tunnel, and an evicted client could return to the same node.
     let labels = json!({"app": TUNNEL_CLIENT, TUNNEL: record.digest(), "cluster.x-k8s.io/drain": "skip"});
+    // It never fails again once it has passed, because Kubernetes would remove a client that is not Ready first.
+    let mut reaches_endpoint =
+        until_open(&json!({"host": endpoint_host(record), "port": record.endpoint.port}));
+    reaches_endpoint["periodSeconds"] = json!(10);
     let container = json!({
         "name": TUNNEL_CLIENT,
         "image": record.image.clone().unwrap_or_else(|| format!("docker.io/fatedier/frpc:{FRP_VERSION}")),
@@ -103,6 +111,7 @@ pub fn deployment(record: &Record) -> Value {
         "command": ["frpc", "--config", format!("{DIRECTORY}/{FILE}")],
         "env": [{"name": "POD_NAME", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}],
         "startupProbe": until_open(&json!({"host": login_address(record), "port": LOGIN_PORT})),
+        "readinessProbe": reaches_endpoint,
         "resources": {"requests": {"cpu": "10m", "memory": "32Mi"}, "limits": {"memory": "256Mi"}},
         "securityContext": unprivileged(),
         "volumeMounts": [{"name": "config", "mountPath": DIRECTORY, "readOnly": true}],
@@ -163,5 +172,11 @@ mod tests {
             login_address(&record)
         });
         assert!(old.is_loopback() && old != new);
+    }
+
+    #[test]
+    fn c46_a_client_with_a_wrong_endpoint_does_not_become_ready() {
+        let pod = deployment(&example(31700))["spec"]["template"]["spec"].take();
+        assert_eq!(pod["containers"][0]["readinessProbe"]["tcpSocket"], json!({"host": "lb", "port": 6443}));
     }
 }

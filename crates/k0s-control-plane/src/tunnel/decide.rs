@@ -160,6 +160,10 @@ pub(super) fn clients_need_correction(observed: &Observed, wanted: &Record) -> b
     let Some(given) = clients.settings.as_ref().filter(|given| **given != wanted.digest()) else {
         return false;
     };
+    // Another change would make Kubernetes remove the oldest pods that are not Ready, and those may be the only good ones.
+    if clients.ready.is_empty() {
+        return false;
+    }
     let are_awaited = || {
         awaits_clients(observed).is_some()
             || holds_back(observed, &membership::decide(&observed.facts())).is_some()
