@@ -141,7 +141,10 @@ impl<'a> OnMachines<'a> {
             ensure!(all.is_empty(), "changes within {seconds} s: {all:#?}");
             Ok(())
         };
-        answer("the cluster has settled", || changes(15)).await?;
+        // k0s may create the Lease of a new Node before the kubelet does, without a time. Kubernetes then overlooks its
+        // renewals, and takes the Node for unreachable once, a minute after it has joined.
+        let quiet = if self.run.bed.k0s.genuine() { 70 } else { 15 };
+        answer("the cluster has settled", || changes(quiet)).await?;
         changes(60).await?;
         self.log("no object has changed for 60 s");
         Ok(())
