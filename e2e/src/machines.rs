@@ -72,18 +72,18 @@ pub(crate) async fn import_images(machine: &Machine, k0s: &K0s) -> Result<()> {
 /// A k0s that stops an etcd member before it removes it: `K0S_BINARY_OLD`, or one that is found as usual. With only
 /// `K0S_BINARY` it is that program, whatever its version.
 pub fn old_version() -> Result<K0s> {
-    named_by("K0S_BINARY_OLD").unwrap_or_else(|| K0s::find(STOPS_FIRST))
+    given_or_found("K0S_BINARY_OLD", STOPS_FIRST)
 }
 
 /// The k0s from which a cluster is upgraded by one minor version: `K0S_BINARY_PREVIOUS`, or one that is found as usual.
 pub fn previous_minor_version() -> Result<K0s> {
-    named_by("K0S_BINARY_PREVIOUS").unwrap_or_else(|| K0s::find(PREVIOUS_MINOR))
+    given_or_found("K0S_BINARY_PREVIOUS", PREVIOUS_MINOR)
 }
 
 /// The two minor versions before this k0s, and then this one. With `K0S_BINARY`, only
 /// `K0S_BINARY_SECOND_PREVIOUS` and `K0S_BINARY_PREVIOUS` come before it, if they are set.
 pub fn upgrades_to(last: &K0s) -> Result<Vec<K0s>> {
-    let first = named_by("K0S_BINARY_SECOND_PREVIOUS").unwrap_or_else(|| K0s::find(SECOND_PREVIOUS_MINOR))?;
+    let first = given_or_found("K0S_BINARY_SECOND_PREVIOUS", SECOND_PREVIOUS_MINOR)?;
     let mut all = vec![first, previous_minor_version()?];
     all.retain(|k0s| k0s.version != last.version);
     all.push(last.clone());
@@ -93,7 +93,7 @@ pub fn upgrades_to(last: &K0s) -> Result<Vec<K0s>> {
 /// A k0s that removes a dead etcd member at once, and its successor. With `K0S_BINARY` they are that program and
 /// `K0S_BINARY_NEXT`, or the same program again.
 pub fn versions_for_repairs() -> Result<(K0s, K0s)> {
-    let next = named_by(NEXT).unwrap_or_else(|| K0s::find(STOPS_FIRST))?;
+    let next = given_or_found(NEXT, STOPS_FIRST)?;
     Ok((K0s::find("v1.34.3+k0s.0")?, next))
 }
 
@@ -101,6 +101,10 @@ pub fn versions_for_repairs() -> Result<(K0s, K0s)> {
 /// genuine k0s.
 pub fn next_version(k0s: &K0s) -> Result<Option<K0s>> {
     named_by(NEXT).or_else(|| (!k0s.genuine()).then(|| K0s::stand_in(NEXT_VERSION))).transpose()
+}
+
+fn given_or_found(variable: &str, version: &str) -> Result<K0s> {
+    named_by(variable).unwrap_or_else(|| K0s::find(version))
 }
 
 /// The program whose path is in this environment variable.

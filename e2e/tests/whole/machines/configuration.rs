@@ -4,9 +4,8 @@ use anyhow::{Result, ensure};
 use e2e::host_images::HostImages;
 use serde_json::{Value, json};
 
-use super::state::name;
 use super::{NAME, OnMachines};
-use crate::support::{CONTROL_PLANE, REMOTE_MACHINE, eventually, kubectl, workload_client};
+use crate::support::{CONTROL_PLANE, REMOTE_MACHINE, eventually, kubectl, name, workload_client};
 
 /// Not the default. The load balancer passes on no other join port.
 pub const JOIN_PORT: u16 = 9444;

@@ -5,9 +5,9 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use testbed::machine::Machine;
 
-use super::state::{JOINED_AT, name};
+use super::state::JOINED_AT;
 use super::{NAME, OnMachines};
-use crate::support::{CONTROL_PLANE, REMOTE_MACHINE, TestRun, answer, condition, kubectl};
+use crate::support::{CONTROL_PLANE, REMOTE_MACHINE, TestRun, answer, condition, kubectl, name};
 
 const LONGEST_DELETION: Duration = Duration::from_mins(3);
 const KINDS: &str = "clusters.cluster.x-k8s.io,k0scontrolplane,machinedeployment,machineset,machine,k0scontrollerconfig,\

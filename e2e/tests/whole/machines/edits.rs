@@ -8,9 +8,9 @@ use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
 use super::downloads::Downloads;
-use super::state::{JOINED_AT, name};
+use super::state::JOINED_AT;
 use super::{NAME, OnMachines};
-use crate::support::{CONTROL_PLANE, MACHINE, answer, kubectl, workload_client};
+use crate::support::{CONTROL_PLANE, MACHINE, answer, kubectl, name, workload_client};
 
 const LONG_AGO: &str = "2020-01-01T00:00:00Z";
 const NOTE: &str = "survives";

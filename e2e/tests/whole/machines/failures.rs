@@ -3,9 +3,8 @@
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 
-use super::state::name;
 use super::{NAME, OnMachines};
-use crate::support::{CONTROL_PLANE, MACHINE, eventually};
+use crate::support::{CONTROL_PLANE, MACHINE, eventually, name};
 
 const ETCD_DATA: &str = "/var/lib/k0s/etcd/member";
 const SAVED_DATA: &str = "/var/lib/k0s/saved-member";

@@ -18,10 +18,9 @@ use serde_json::{Value, json};
 use testbed::tools::architecture;
 
 use super::downloads::{Downloads, INSTALL_DIR, variable_for};
-use super::state::name;
 use crate::support::{
     CAPI_CLUSTER, Extension, MACHINE, POOLED, REMOTE_MACHINE, SECRET, TestRun, answer, condition, eventually,
-    kubectl, workload_client,
+    kubectl, name, workload_client,
 };
 
 const NAME: &str = "kept";

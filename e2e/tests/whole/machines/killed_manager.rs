@@ -3,9 +3,11 @@
 use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 
-use super::state::{JOINED_AT, name};
+use super::state::JOINED_AT;
 use super::{NAME, OnMachines};
-use crate::support::{CONTROL_PLANE, FaultyManager, MACHINE, REMOTE_MACHINE, TestRun, answer, eventually};
+use crate::support::{
+    CONTROL_PLANE, FaultyManager, MACHINE, REMOTE_MACHINE, TestRun, answer, eventually, name,
+};
 
 pub async fn a_manager_that_is_killed_again_and_again_loses_no_member(run: &TestRun) -> Result<()> {
     // Each new manager has to see the leases being renewed, which takes seconds.

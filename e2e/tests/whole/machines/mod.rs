@@ -31,7 +31,7 @@ use e2e::pool::Pool;
 use futures::future::LocalBoxFuture;
 use serde_json::{Value, json};
 
-use crate::support::{CONTROL_PLANE, TestRun, WITHOUT_NODES};
+use crate::support::{CONTROL_PLANE, TestRun, WITHOUT_NODES, name};
 
 pub use defaults::defaults_that_are_written_out_replace_nothing;
 pub use killed_manager::a_manager_that_is_killed_again_and_again_loses_no_member;
@@ -157,7 +157,7 @@ impl<'a> OnMachines<'a> {
     /// Applies the template without its MachineDeployment, after `edit` has changed the spec of the control plane.
     fn without_workers(run: &'a TestRun, pool: Pool, edit: impl Fn(&mut Value)) -> Result<Self> {
         Self::apply(run, pool, |mut objects| {
-            objects.retain(|one| !state::name(one).ends_with("-workers"));
+            objects.retain(|one| !name(one).ends_with("-workers"));
             objects
                 .iter_mut()
                 .filter(|one| one["kind"] == "K0sControlPlane")

@@ -5,9 +5,9 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use serde_json::json;
 
-use super::state::{is_deleting, name};
+use super::state::is_deleting;
 use super::{NAME, OnMachines, no_kubelets};
-use crate::support::{CONTROL_PLANE, TestRun};
+use crate::support::{CONTROL_PLANE, TestRun, name};
 
 const PARTITION: Duration = Duration::from_mins(2);
 

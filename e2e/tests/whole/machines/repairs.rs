@@ -6,9 +6,9 @@ use anyhow::{Context, Result, ensure};
 use serde_json::{Value, json};
 
 use super::deletion::remove_objects;
-use super::state::{is_deleting, name};
+use super::state::is_deleting;
 use super::{NAME, OnMachines};
-use crate::support::{CONTROL_PLANE, MACHINE, POOLED, TestRun, answer, kubectl};
+use crate::support::{CONTROL_PLANE, MACHINE, POOLED, TestRun, answer, kubectl, name};
 
 /// k0s removes a dead member after five minutes, and the replacement may take two more.
 const LONGEST_REPAIR: Duration = Duration::from_mins(7);

@@ -7,9 +7,9 @@ use jiff::Timestamp;
 use serde_json::Value;
 
 use super::deletion::ensure_clean;
-use super::state::{LEASES, MEMBERS, name};
+use super::state::{LEASES, MEMBERS};
 use super::{NAME, OnMachines};
-use crate::support::{CONTROL_PLANE, MACHINE, POOLED, answer, kubectl, workload_client};
+use crate::support::{CONTROL_PLANE, MACHINE, POOLED, answer, kubectl, name, workload_client};
 
 /// The longest acceptable time without an acknowledged write, in seconds.
 const LONGEST_GAP: f64 = 10.0;

@@ -8,9 +8,9 @@ use serde_json::Value;
 use testbed::Cluster;
 use testbed::cluster_api::clusterctl;
 
-use super::state::{JOINED_AT, is_deleting, name};
+use super::state::{JOINED_AT, is_deleting};
 use super::{NAME, OnMachines};
-use crate::support::{CONTROL_PLANE, condition, kubectl};
+use crate::support::{CONTROL_PLANE, condition, kubectl, name};
 
 /// The time between samples, which is also the time that the status has to catch up with a change.
 const INTERVAL: Duration = Duration::from_secs(5);

@@ -9,9 +9,8 @@ use serde_json::Value;
 use testbed::machine::Machine;
 
 use super::{NAME, OnMachines};
-pub use crate::support::name;
 use crate::support::{
-    CONTROL_PLANE, CONTROLLER_CONFIG, MACHINE, POOLED, REMOTE_MACHINE, answer, kubectl, workload_client,
+    CONTROL_PLANE, CONTROLLER_CONFIG, MACHINE, POOLED, REMOTE_MACHINE, answer, kubectl, name, workload_client,
 };
 
 pub const JOINED_AT: &str = "k0smotron.io/joined-at";

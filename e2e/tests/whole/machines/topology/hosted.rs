@@ -8,10 +8,9 @@ use e2e::topology::{self, set_variable};
 use serde_json::{Value, json};
 
 use crate::machines::downloads::Downloads;
-use crate::machines::state::name;
 use crate::machines::{NAME, OnMachines};
 use crate::shown::clusterctl_shows_all_objects_available;
-use crate::support::{HOSTED_CONTROL_PLANE, POD, POOLED, TestRun, eventually, workload_client};
+use crate::support::{HOSTED_CONTROL_PLANE, POD, POOLED, TestRun, eventually, name, workload_client};
 
 const SECOND_POOL: &str = "edge";
 

@@ -14,9 +14,11 @@ use e2e::pool::Pool;
 use e2e::topology;
 use serde_json::{Value, json};
 
-use super::state::{is_deleting, name};
+use super::state::is_deleting;
 use super::{NAME, OnMachines};
-use crate::support::{CAPI_CLUSTER, POOLED, TestRun, Traffic, answer, differences, eventually, objects_of};
+use crate::support::{
+    CAPI_CLUSTER, POOLED, TestRun, Traffic, answer, differences, eventually, name, objects_of,
+};
 
 pub use hosted::a_hosted_cluster_of_the_shipped_class_is_changed_through_its_topology;
 pub use on_machines::a_cluster_of_the_shipped_class_is_changed_through_its_topology;

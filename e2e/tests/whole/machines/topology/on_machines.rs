@@ -7,10 +7,9 @@ use serde_json::json;
 
 use crate::machines::OnMachines;
 use crate::machines::downloads::Downloads;
-use crate::machines::state::name;
 use crate::machines::updates::LONGEST_GAP;
 use crate::shown::clusterctl_shows_all_objects_available;
-use crate::support::TestRun;
+use crate::support::{TestRun, name};
 
 /// `run` has the first of the versions.
 pub async fn a_cluster_of_the_shipped_class_is_changed_through_its_topology(

@@ -6,9 +6,8 @@ use api::kinds::Version;
 use e2e::topology;
 use serde_json::{Value, json};
 
-use crate::machines::state::name;
 use crate::machines::{NAME, OnMachines};
-use crate::support::{CAPI_CLUSTER, CONTROL_PLANE, HOSTED_CONTROL_PLANE, TestRun, WITHOUT_NODES};
+use crate::support::{CAPI_CLUSTER, CONTROL_PLANE, HOSTED_CONTROL_PLANE, TestRun, WITHOUT_NODES, name};
 use crate::versions::in_v1beta1;
 
 /// The namespace of the classes.
