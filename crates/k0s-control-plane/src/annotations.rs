@@ -18,6 +18,8 @@ pub const RETRY_JOIN: &str = "k0smotron.io/retry-join";
 pub const RETRIED_JOIN: &str = "k0smotron.io/retried-join";
 /// On the control plane, by users: the digest of a new address at which the database of this cluster is.
 pub const SAME_DATABASE: &str = "k0smotron.io/same-database";
+/// On the control plane, by users: a new endpoint of the Cluster that the clients of its tunnel may use, as `host:port`.
+pub const TUNNEL_ENDPOINT: &str = "k0smotron.io/tunnel-endpoint";
 /// On the control plane, by users: outdated Machines are neither replaced nor updated.
 pub const PAUSE_ROLLOUT: &str = "k0smotron.io/pause-rollout";
 /// On a Machine: since when its controller has been dead, or its infrastructure machine gone.

@@ -24,6 +24,8 @@ const APPLIED: [&str; 2] =
 pub struct TunnelClients {
     /// Identifies the settings of new pods.
     pub settings: Option<String>,
+    /// A pod has been Ready for so long that the Deployment counts it as available.
+    pub has_available: bool,
     /// The pods that are Ready.
     pub ready: Vec<TunnelClient>,
 }
@@ -68,6 +70,8 @@ impl WorkloadCluster {
             Some(TunnelClient { node, settings: pod.metadata.labels?.remove(label)? })
         };
         found.await.map(|(deployment, pods)| TunnelClients {
+            has_available: deployment.as_ref().and_then(|it| it.status.as_ref()?.available_replicas)
+                > Some(0),
             settings: deployment.and_then(|it| it.spec?.template.metadata?.labels?.remove(label)),
             ready: pods.into_iter().filter_map(ready).collect(),
         })

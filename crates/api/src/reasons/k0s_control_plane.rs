@@ -385,6 +385,11 @@ reasons! {
             next: "The controller waits.",
             remedy: "Add --enable-worker to the arguments of the controllers.",
         }
+        ENDPOINT_CHANGED "EndpointChanged" {
+            meaning: "The endpoint of a Cluster that is managed through the tunnel has changed.",
+            next: "The clients keep the former endpoint, and the controller creates no Machine.",
+            remedy: "Change the endpoint back, or confirm it with the annotation that the message names.",
+        }
         NOT_REACHED "NotReached" {
             meaning: "No client is connected at the present address and port, although there was time for it.",
             next: "The controller waits, and keeps former ports open.",

@@ -88,6 +88,20 @@ fn outdated(observed: &Observed) -> bool {
     crate::up_to_date::compare(observed).iter().any(|it| !it.is_up_to_date())
 }
 
+fn former_client() -> TunnelClients {
+    let ready = vec![TunnelClient { node: "m0".into(), settings: "former".into() }];
+    TunnelClients { settings: Some("former".into()), has_available: true, ready }
+}
+
+/// A cluster that the managers reach only through its tunnel.
+fn behind_a_nat() -> Observed {
+    let mut observed = tunnelled(&json!({}));
+    let annotations = Some([("k0smotron.io/reached-through".into(), "tunnel".into())].into());
+    observed.tunnel.kubeconfig =
+        Some(entry(ObjectMeta { annotations, ..ObjectMeta::default() }, SecretFact::default()));
+    observed
+}
+
 fn corrects_clients(observed: &Observed) -> bool {
     let correction = tunnel::Action::CorrectClients(record(observed).clone());
     tunnel::effects(observed).contains(&Effect::Act(Action::Tunnel(correction)))
@@ -168,8 +182,7 @@ fn c46_a_former_port_stays_open_until_machines_and_clients_have_left_it() {
         settle(&mut observed);
         assert_eq!(exposed(&observed), during);
         assert_condition(&observed, "NotReached", "still use 10.0.0.1:31700");
-        observed.tunnel.clients.ready = vec![TunnelClient { node: "m0".into(), settings: "former".into() }];
-        observed.tunnel.clients.settings = Some("former".into());
+        observed.tunnel.clients = former_client();
         assert!(corrects_clients(&observed));
         observed.tunnel.clients_have_moved = true;
         settle(&mut observed);
@@ -268,10 +281,7 @@ fn a_disabled_tunnel_is_removed_when_no_machine_has_a_client() {
 
 #[test]
 fn c46_no_machine_is_deleted_before_a_client_runs_on_one_that_stays() {
-    let mut observed = tunnelled(&json!({}));
-    let annotations = Some([("k0smotron.io/reached-through".into(), "tunnel".into())].into());
-    observed.tunnel.kubeconfig =
-        Some(entry(ObjectMeta { annotations, ..ObjectMeta::default() }, SecretFact::default()));
+    let mut observed = behind_a_nat();
     for at in 0..3 {
         let ready = json!({"type": "NodeReady", "status": "True", "reason": "R", "message": "", "lastTransitionTime": CREATED});
         machine(&mut observed, at).status =
@@ -286,6 +296,7 @@ fn c46_no_machine_is_deleted_before_a_client_runs_on_one_that_stays() {
     let held = plan(&observed);
     assert!(held.effects.is_empty() && held.message.contains("m0 stays until a client"), "{held:?}");
     observed.tunnel.clients.settings = Some("former".into());
+    observed.tunnel.clients.has_available = true;
     assert!(corrects_clients(&observed), "their image may be one that only the old hosts have");
     observed.tunnel.clients.ready.push(client("m1"));
     assert!(!corrects_clients(&observed));
@@ -297,14 +308,37 @@ fn c46_no_machine_is_deleted_before_a_client_runs_on_one_that_stays() {
 #[test]
 fn c46_outdated_settings_of_clients_are_corrected_if_they_do_not_work() {
     let mut observed = tunnelled(&json!({}));
-    observed.tunnel.clients.ready = vec![TunnelClient { node: "m0".into(), settings: "former".into() }];
+    observed.tunnel.clients = former_client();
     for (given, is_corrected) in [("former", false), ("blocked", true), (&record(&observed).digest(), false)]
     {
         observed.tunnel.clients.settings = Some(given.into());
         assert_eq!(corrects_clients(&observed), is_corrected, "{given}");
     }
-    observed.tunnel.clients = TunnelClients { settings: Some("blocked".into()), ready: Vec::new() };
-    assert!(!corrects_clients(&observed));
+    observed.tunnel.clients =
+        TunnelClients { settings: Some("blocked".into()), has_available: false, ..former_client() };
+    assert!(!corrects_clients(&observed), "Kubernetes would remove the client that has just become Ready");
+}
+
+#[test]
+fn c46_clients_that_are_the_only_way_get_another_endpoint_only_after_a_confirmation() {
+    let port_after_change = |observed: &mut Observed| {
+        observed.cluster.as_mut().unwrap().spec.control_plane_endpoint.as_mut().unwrap().port = 9443;
+        settle(observed);
+        record(observed).endpoint.port
+    };
+    assert_eq!(port_after_change(&mut tunnelled(&json!({}))), 9443);
+    let mut observed = behind_a_nat();
+    let endpoint = record(&observed).endpoint.clone();
+    let confirm = |observed: &mut Observed, port: i32| {
+        let annotations = Arc::make_mut(&mut observed.object).annotations_mut();
+        annotations.insert("k0smotron.io/tunnel-endpoint".into(), format!("{}:{port}", endpoint.host));
+    };
+    confirm(&mut observed, 7443);
+    assert_eq!(port_after_change(&mut observed), endpoint.port);
+    assert_condition(&observed, "EndpointChanged", &format!("tunnel-endpoint={}:9443", endpoint.host));
+    assert!(!outdated(&observed));
+    confirm(&mut observed, 9443);
+    assert_eq!(port_after_change(&mut observed), 9443);
 }
 
 #[test]

@@ -50,6 +50,7 @@ fn settings(record: &Record) -> Value {
     let proxy = |name: &str, mut own: Value| {
         let common = json!({
             "name": name, "localIP": host, "localPort": record.endpoint.port, "loadBalancer": {"group": name},
+            // frp never resets its count of failures, so only the first one is tolerated.
             "healthCheck": {"type": "tcp", "intervalSeconds": 5, "timeoutSeconds": 3, "maxFailed": 2},
         });
         k0s::merge(&mut own, common);
@@ -104,6 +105,8 @@ pub fn deployment(record: &Record) -> Value {
     let mut reaches_endpoint =
         until_open(&json!({"host": endpoint_host(record), "port": record.endpoint.port}));
     reaches_endpoint["periodSeconds"] = json!(10);
+    // If a name has several addresses, the kubelet waits two seconds for the first one.
+    reaches_endpoint["timeoutSeconds"] = json!(5);
     let container = json!({
         "name": TUNNEL_CLIENT,
         "image": record.image.clone().unwrap_or_else(|| format!("docker.io/fatedier/frpc:{FRP_VERSION}")),
@@ -172,6 +175,17 @@ mod tests {
             login_address(&record)
         });
         assert!(old.is_loopback() && old != new);
+    }
+
+    #[test]
+    fn c46_a_client_tolerates_every_taint_but_leaves_an_unreachable_node() {
+        let pod = deployment(&example(31700))["spec"]["template"]["spec"].take();
+        let first_for = |key: &str| {
+            let mut all = pod["tolerations"].as_array().unwrap().iter();
+            all.find(|it| it["operator"] == "Exists" && (it["key"] == key || it["key"].is_null())).unwrap()
+        };
+        assert!(first_for("node.kubernetes.io/unreachable")["tolerationSeconds"].is_number());
+        assert_eq!(*first_for("example.com/any"), json!({"operator": "Exists"}));
     }
 
     #[test]

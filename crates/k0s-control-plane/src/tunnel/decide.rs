@@ -4,8 +4,8 @@ use api::controller_config::Tunneling;
 use api::hosted::ServiceType;
 use api::reasons::k0s_control_plane::tunnel_ready as reasons;
 use api::records::{TUNNEL_MANIFEST, tunnel_secret};
-use cluster_api::Reason;
 use cluster_api::names::kubeconfig_secret;
+use cluster_api::{ApiEndpoint, Reason};
 use kube::ResourceExt as _;
 use kube::api::ObjectMeta;
 use serde_json::json;
@@ -13,7 +13,7 @@ use serde_json::json;
 use super::record::{Record, Server};
 use super::status::is_overdue;
 use super::{CLIENT_PAIR, FIELD, SERVER, SERVER_PAIR, TOKEN, kubeconfigs, name, service};
-use crate::annotations::TUNNEL;
+use crate::annotations::{TUNNEL, TUNNEL_ENDPOINT};
 use crate::observe::{Observed, OwnMachine};
 
 const CREDENTIALS: [&str; 5] = [TOKEN, SERVER_PAIR[0], SERVER_PAIR[1], CLIENT_PAIR[0], CLIENT_PAIR[1]];
@@ -38,7 +38,8 @@ pub enum Step<'a> {
 /// 2. The tunnel is disabled: refuse that while the managers use it. Remove it when no Machine has a client any more.
 /// 3. One of its names belongs to an object of somebody else: refuse.
 /// 4. Controllers have credentials that the Secret has lost or changed: refuse, because others would lock their clients out.
-/// 5. The port for users is one to which clients still connect, or the clients would lose their nodes: refuse.
+/// 5. The port for users is one to which clients still connect, the clients would lose their nodes, or their endpoint has
+///    changed without a confirmation: refuse.
 /// 6. Address or port are not known: declare the Services, and wait.
 /// 7. Declare everything. A former address or port is remembered until no client uses it.
 pub fn decide(observed: &Observed) -> Step<'_> {
@@ -79,6 +80,9 @@ pub fn decide(observed: &Observed) -> Step<'_> {
                        add --enable-worker again";
         return Step::Refuse(reasons::NEEDS_NODE, message.to_owned());
     }
+    if let Some(message) = unconfirmed_endpoint(observed, endpoint) {
+        return Step::Refuse(reasons::ENDPOINT_CHANGED, message);
+    }
     let server = match server(observed, tunnel) {
         Ok(server) => server,
         Err(missing) => return Step::Expose(tunnel, missing),
@@ -98,6 +102,21 @@ pub fn decide(observed: &Observed) -> Step<'_> {
         image: tunnel.own_client_image().map(str::to_owned),
     };
     Step::Serve(tunnel, record)
+}
+
+/// A client can only test whether the endpoint accepts connections. Clients for one that does so without being the API would
+/// replace those that work, and the correction could not reach the cluster.
+fn unconfirmed_endpoint(observed: &Observed, endpoint: &ApiEndpoint) -> Option<String> {
+    let former = &observed.tunnel.record.as_ref()?.endpoint;
+    let is_confirmed = observed.object.annotations().get(TUNNEL_ENDPOINT) == Some(&endpoint.to_string());
+    let is_at_risk = observed.is_initialized() && kubeconfigs::is_only_way(observed);
+    (former != endpoint && is_at_risk && !is_confirmed).then(|| {
+        format!(
+            "the endpoint of the Cluster has changed from {former} to {endpoint}, and a wrong one would cut the cluster off; \
+             change it back, or check that the controllers reach the API there, and annotate this object with \
+             {TUNNEL_ENDPOINT}={endpoint}"
+        )
+    })
 }
 
 /// Rule 2.
@@ -160,8 +179,8 @@ pub(super) fn clients_need_correction(observed: &Observed, wanted: &Record) -> b
     let Some(given) = clients.settings.as_ref().filter(|given| **given != wanted.digest()) else {
         return false;
     };
-    // Another change would make Kubernetes remove the oldest pods that are not Ready, and those may be the only good ones.
-    if clients.ready.is_empty() {
+    // Another change would make Kubernetes remove the oldest pods that are not available, and those may be the only good ones.
+    if !clients.has_available {
         return false;
     }
     let are_awaited = || {

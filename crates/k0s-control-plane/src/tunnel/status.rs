@@ -92,10 +92,11 @@ fn not_connected(observed: &Observed, record: &Record) -> (cluster_api::Reason, 
     };
     let message = format!(
         "no client is connected to {}; if this lasts, check the pod of Deployment {} here and the pods of Deployment \
-         kube-system/frpc in the workload cluster. If the hosts cannot reach that address, correct \
-         {FIELD}.serverAddress{then}",
+         kube-system/frpc in the workload cluster, whose nodes must also reach the endpoint {}. If the hosts cannot reach the \
+         first address, correct {FIELD}.serverAddress{then}",
         record.server.socket(),
-        name(observed, SERVER)
+        name(observed, SERVER),
+        record.endpoint
     );
     (if is_overdue(observed) { reasons::NOT_REACHED } else { reasons::PENDING }, message)
 }
