@@ -93,10 +93,10 @@ fn former_client() -> TunnelClients {
     TunnelClients { settings: Some("former".into()), has_available: true, ready }
 }
 
-/// A cluster that the managers reach only through its tunnel.
-fn behind_a_nat() -> Observed {
+/// A cluster with a tunnel that the managers reach in this way.
+fn reached_through(way: &str) -> Observed {
     let mut observed = tunnelled(&json!({}));
-    let annotations = Some([("k0smotron.io/reached-through".into(), "tunnel".into())].into());
+    let annotations = Some([("k0smotron.io/reached-through".into(), way.into())].into());
     observed.tunnel.kubeconfig =
         Some(entry(ObjectMeta { annotations, ..ObjectMeta::default() }, SecretFact::default()));
     observed
@@ -281,7 +281,7 @@ fn a_disabled_tunnel_is_removed_when_no_machine_has_a_client() {
 
 #[test]
 fn c46_no_machine_is_deleted_before_a_client_runs_on_one_that_stays() {
-    let mut observed = behind_a_nat();
+    let mut observed = reached_through("tunnel");
     for at in 0..3 {
         let ready = json!({"type": "NodeReady", "status": "True", "reason": "R", "message": "", "lastTransitionTime": CREATED});
         machine(&mut observed, at).status =
@@ -317,6 +317,9 @@ fn c46_outdated_settings_of_clients_are_corrected_if_they_do_not_work() {
     observed.tunnel.clients =
         TunnelClients { settings: Some("blocked".into()), has_available: false, ..former_client() };
     assert!(!corrects_clients(&observed), "Kubernetes would remove the client that has just become Ready");
+    observed.tunnel.clients.has_available = true;
+    observed.tunnel.clients.ready.clear();
+    assert!(!corrects_clients(&observed), "the status of the Deployment is outdated");
 }
 
 #[test]
@@ -326,8 +329,9 @@ fn c46_clients_that_are_the_only_way_get_another_endpoint_only_after_a_confirmat
         settle(observed);
         record(observed).endpoint.port
     };
-    assert_eq!(port_after_change(&mut tunnelled(&json!({}))), 9443);
-    let mut observed = behind_a_nat();
+    assert_eq!(port_after_change(&mut reached_through("endpoint")), 9443);
+    assert_ne!(port_after_change(&mut tunnelled(&json!({}))), 9443, "the kubeconfig has just been deleted");
+    let mut observed = reached_through("tunnel");
     let endpoint = record(&observed).endpoint.clone();
     let confirm = |observed: &mut Observed, port: i32| {
         let annotations = Arc::make_mut(&mut observed.object).annotations_mut();

@@ -75,7 +75,7 @@ pub fn decide(observed: &Observed) -> Step<'_> {
     }
     let on_controllers = k0s::is_workerish(&observed.object.spec.k0s_config_spec.args);
     let were_on_controllers = observed.tunnel.record.as_ref().is_some_and(|it| it.on_controllers);
-    if were_on_controllers && !on_controllers && kubeconfigs::is_only_way(observed) {
+    if were_on_controllers && !on_controllers && kubeconfigs::may_be_only_way(observed) {
         let message = "spec.k0sConfigSpec.args: the cluster is managed through tunnel clients on the nodes of its controllers; \
                        add --enable-worker again";
         return Step::Refuse(reasons::NEEDS_NODE, message.to_owned());
@@ -109,11 +109,11 @@ pub fn decide(observed: &Observed) -> Step<'_> {
 fn unconfirmed_endpoint(observed: &Observed, endpoint: &ApiEndpoint) -> Option<String> {
     let former = &observed.tunnel.record.as_ref()?.endpoint;
     let is_confirmed = observed.object.annotations().get(TUNNEL_ENDPOINT) == Some(&endpoint.to_string());
-    let is_at_risk = observed.is_initialized() && kubeconfigs::is_only_way(observed);
+    let is_at_risk = observed.is_initialized() && kubeconfigs::may_be_only_way(observed);
     (former != endpoint && is_at_risk && !is_confirmed).then(|| {
         format!(
             "the endpoint of the Cluster has changed from {former} to {endpoint}, and a wrong one would cut the cluster off; \
-             change it back, or check that the controllers reach the API there, and annotate this object with \
+             set it to {former} if that works, or check that the controllers reach the API at the new one, and annotate this object with \
              {TUNNEL_ENDPOINT}={endpoint}"
         )
     })
@@ -180,7 +180,7 @@ pub(super) fn clients_need_correction(observed: &Observed, wanted: &Record) -> b
         return false;
     };
     // Another change would make Kubernetes remove the oldest pods that are not available, and those may be the only good ones.
-    if !clients.has_available {
+    if !clients.has_available || clients.ready.is_empty() {
         return false;
     }
     let are_awaited = || {

@@ -100,6 +100,11 @@ pub(super) fn is_only_way(observed: &Observed) -> bool {
     way(observed) == Some(TUNNEL)
 }
 
+/// The same, or that is being decided again, because the user has deleted the Secret.
+pub(super) fn may_be_only_way(observed: &Observed) -> bool {
+    way(observed).map_or(observed.is_initialized(), |way| way == TUNNEL)
+}
+
 /// The event for the reconcile that rewrites the Secret.
 pub fn route_event(observed: &Observed) -> Option<Event> {
     let secret = observed.tunnel.kubeconfig.as_ref().filter(|it| it.annotation(REACHED_THROUGH).is_none())?;
