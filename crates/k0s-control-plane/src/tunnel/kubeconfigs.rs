@@ -100,7 +100,7 @@ pub(super) fn is_only_way(observed: &Observed) -> bool {
     way(observed) == Some(TUNNEL)
 }
 
-/// The same, or that is being decided again, because the user has deleted the Secret.
+/// The same, or that is being decided again, because the user has deleted the Secret. Only for a cluster that has a tunnel.
 pub(super) fn may_be_only_way(observed: &Observed) -> bool {
     way(observed).map_or(observed.is_initialized(), |way| way == TUNNEL)
 }
