@@ -24102,14 +24102,6 @@ rules:
   - k0smotron.io
   resources:
   - clusters
-  verbs:
-  - get
-  - list
-  - watch
-  - patch
-- apiGroups:
-  - k0smotron.io
-  resources:
   - jointokenrequests
   verbs:
   - get
@@ -24139,6 +24131,7 @@ rules:
   - list
   - watch
   - patch
+  - delete
 - apiGroups:
   - cluster.x-k8s.io
   resources:
@@ -24207,7 +24200,6 @@ rules:
   - clusters
   verbs:
   - create
-  - delete
 - apiGroups:
   - infrastructure.cluster.x-k8s.io
   resources:

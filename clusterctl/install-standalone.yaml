@@ -7591,14 +7591,6 @@ rules:
   - k0smotron.io
   resources:
   - clusters
-  verbs:
-  - get
-  - list
-  - watch
-  - patch
-- apiGroups:
-  - k0smotron.io
-  resources:
   - jointokenrequests
   verbs:
   - get

@@ -29,6 +29,7 @@ mod schema;
 mod sensitive;
 pub mod shared;
 mod size;
+pub mod time_to_live;
 mod validation;
 pub mod worker_config;
 
@@ -47,3 +48,10 @@ pub use remote_cluster::{RemoteCluster, RemoteClusterSpec, RemoteClusterStatus, 
 pub use remote_machine::{RemoteMachine, RemoteMachineSpec, RemoteMachineStatus, RemoteMachineTemplate};
 pub use sensitive::Sensitive;
 pub use worker_config::{ConfigStatus, K0sWorkerConfig, K0sWorkerConfigSpec, K0sWorkerConfigTemplate};
+
+/// Whether the control plane of a Cluster is a K0sControlPlane or a K0smotronControlPlane.
+pub fn has_our_control_plane(cluster: &cluster_api::Cluster) -> bool {
+    ["K0sControlPlane", "K0smotronControlPlane"]
+        .iter()
+        .any(|kind| cluster.control_plane_of_kind(kind).is_some())
+}

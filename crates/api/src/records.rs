@@ -11,6 +11,8 @@ pub const LEAVES_AT_SHUTDOWN: &str = "k0smotron.io/leaves-at-shutdown";
 pub const ALLOW_DOWNGRADE: &str = "k0smotron.io/allow-downgrade";
 /// On a Cluster whose API server has answered: `kube-system:` and the uid of that namespace.
 pub const CLUSTER_ID: &str = "k0sproject.io/cluster-id";
+/// A label on what is generated for a `k0smotron.io` Cluster: its uid.
+pub const CLUSTER_UID: &str = "k0smotron.io/cluster-uid";
 /// The key in the ConfigMap [`init_lock`] whose value is the name of the Machine.
 pub const INIT_LOCK_KEY: &str = "machine";
 

@@ -85,12 +85,33 @@ fn page(kind: &Kind) -> String {
     text
 }
 
+fn reasons() -> String {
+    let mut text = format!(
+        "{GENERATED}\n\n# Conditions and events\n\n`kubectl k0smotron describe` shows the same sentences for a cluster.\n"
+    );
+    for kind in api::reasons::ALL {
+        let name = if kind.kind.is_empty() { "Every kind" } else { kind.kind };
+        writeln!(text, "\n## {name}").unwrap();
+        let events = ("events", "Conditions that change are also published as events.", kind.events);
+        let conditions = kind.conditions.iter().map(|it| (it.name, it.tells, it.reasons));
+        for (type_, tells, reasons) in conditions.chain([events]).filter(|(.., all)| !all.is_empty()) {
+            let head = "| reason | meaning | what happens next | what you can do |\n|---|---|---|---|";
+            writeln!(text, "\n### {name}: {type_}\n\n{tells}\n\n{head}").unwrap();
+            for it in reasons {
+                writeln!(text, "| `{}` | {} | {} | {} |", it.name, it.meaning, it.next, it.remedy).unwrap();
+            }
+        }
+    }
+    text
+}
+
 fn index() -> String {
     let line =
         |kind: &Kind| format!("| [{0}]({0}.md) | `{1}` | {2} |\n", kind.kind, kind.group, kind.description);
     format!(
         "{GENERATED}\n\n# Reference\n\nEach kind is served in v1beta2 and v1beta1. A field has the same path in both unless its \
-         page names another.\n\"Since 2.1\" includes earlier releases.\n\n| kind | group | |\n|---|---|---|\n{}",
+         page names another.\n\"Since 2.1\" includes earlier releases. \
+         [Conditions and events](conditions.md) have a page of their own.\n\n| kind | group | |\n|---|---|---|\n{}",
         KINDS.iter().map(line).collect::<String>()
     )
 }
@@ -98,7 +119,8 @@ fn index() -> String {
 #[test]
 fn the_reference_pages_are_current() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference");
-    for (name, text) in KINDS.iter().map(|kind| (kind.kind, page(kind))).chain([("README", index())]) {
+    let others = [("README", index()), ("conditions", reasons())];
+    for (name, text) in KINDS.iter().map(|kind| (kind.kind, page(kind))).chain(others) {
         let path = folder.join(format!("{name}.md"));
         if std::env::var_os("UPDATE_CRDS").is_some() {
             std::fs::create_dir_all(&folder).unwrap();

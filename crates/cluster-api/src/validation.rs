@@ -107,6 +107,7 @@ impl<K: WithoutRules> Validate for K {
     }
 }
 
+impl WithoutRules for crate::Cluster {}
 impl WithoutRules for crate::Machine {}
 
 #[cfg(test)]

@@ -5,6 +5,7 @@ use std::process;
 use std::time::Duration;
 
 use anyhow::Context as _;
+use k0smotron_control_plane::time_to_live;
 use kube::Config;
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use nix::sys::resource::{Resource, getrlimit, setrlimit};
@@ -200,7 +201,8 @@ fn start_hosted(context: &Context, flags: &Flags, workloads: &WorkloadClusters) 
     let options =
         join_token_request::Options { workloads: workloads.clone(), concurrency, cross_namespace_grants };
     context.spawn(join_token_request::run(context.of_one_controller(), options));
-    2
+    context.spawn(time_to_live::run::<api::HostedCluster>(context.of_one_controller(), concurrency));
+    3
 }
 
 /// Returns the number of started controllers.
@@ -210,7 +212,8 @@ fn start_with_core(context: &Context, flags: &Flags, workloads: &WorkloadCluster
     let concurrency = usize::from(flags.concurrency);
     let mut started = 0;
     if mode.control_plane() {
-        started += 2;
+        started += 3;
+        context.spawn(time_to_live::run::<cluster_api::Cluster>(context.of_one_controller(), concurrency));
         context.spawn(k0s_control_plane::run(context.of_one_controller(), workloads.clone(), concurrency));
         context.spawn(k0smotron_control_plane::control_plane::run(context.of_one_controller(), concurrency));
     }

@@ -23,10 +23,11 @@ pub fn prepare(demo: &Path) -> Result<()> {
     let folder = folder()?;
     let programs = folder.join("bin");
     fs::create_dir_all(&programs).with_context(|| programs.display().to_string())?;
-    for tool in [Tool::Kubectl, Tool::Clusterctl] {
-        let link = programs.join(tool.name());
+    let plug_in = demo.with_file_name("kubectl-k0smotron");
+    for program in [tools::path(Tool::Kubectl)?, tools::path(Tool::Clusterctl)?, plug_in] {
+        let link = programs.join(program.file_name().unwrap_or_default());
         let _ = fs::remove_file(&link);
-        symlink(tools::path(tool)?, &link).with_context(|| link.display().to_string())?;
+        symlink(program, &link).with_context(|| link.display().to_string())?;
     }
     let out = root::command(demo, &[])?.arg("kubeconfig").output().context("cannot run sudo")?;
     ensure!(out.status.success(), "{}", String::from_utf8_lossy(&out.stderr).trim());
@@ -67,6 +68,7 @@ fn try_open(command: &[&str]) -> Result<ExitCode> {
             eprintln!(
                 "kubectl --context management get pods -A            the cluster that runs its control plane"
             );
+            eprintln!("kubectl k0smotron --context management describe demo");
             eprintln!("clusterctl --kubeconfig-context management describe cluster demo");
             eprintln!(
                 "exit                                                leaves this shell; the clusters keep running"

@@ -39,7 +39,17 @@ pub const STEPS: [Step; 11] = [
         doing: "compiling k0smotron",
         seconds: 330.0,
         program: Program::Cargo,
-        args: &["build", "--locked", "--workspace", "--bin", "manager", "--bin", "demo"],
+        args: &[
+            "build",
+            "--locked",
+            "--workspace",
+            "--bin",
+            "manager",
+            "--bin",
+            "demo",
+            "--bin",
+            "kubectl-k0smotron",
+        ],
         remedy: "cargo build --locked --workspace --bins",
     },
     Step {

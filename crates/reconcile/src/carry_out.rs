@@ -58,6 +58,7 @@ impl<C: Controller> Driver<C> {
         explain_failures(&mut plan, &failures, C::FAILURE_CONDITION);
         let live = status_of(&entry.fact)?;
         let object = reference::<C::Kind>(&entry.meta);
+        self.publish_new(key, &object, &plan).await;
         if changed && !failed {
             self.publish_changes(&object, &plan).await;
         }
@@ -151,7 +152,8 @@ impl<C: Controller> Driver<C> {
             Effect::ApplyAs(manager, object) => writer.apply_as(*manager, object).await,
             Effect::ApplyStatus(object) => writer.apply_status(object).await,
             Effect::Create(object) => writer.create(object).await,
-            Effect::Delete { what, uid } => writer.delete(what, uid).await,
+            Effect::Delete { what, uid } => writer.delete(what, uid, None).await,
+            Effect::DeleteUnchanged { what, uid, version } => writer.delete(what, uid, Some(version)).await,
             Effect::Patch { what, guard, patch } => writer.patch(what, None, guard, patch).await,
             Effect::PatchStatus { what, version, patch } => {
                 writer.patch(what, Some("status"), &Guard::Version(version.clone()), patch).await

@@ -161,7 +161,7 @@ impl<K> Reconcile<K> {
 
     /// Deletes an object; `false` if it is gone already, even if there is another one with that name.
     pub async fn delete(&self, what: &crate::ObjectId, uid: &str) -> anyhow::Result<bool> {
-        self.writer.delete(what, uid).await
+        self.writer.delete(what, uid, None).await
     }
 
     /// One object of a watched kind in any namespace. One that cannot be decoded is an error, because it is not absent.

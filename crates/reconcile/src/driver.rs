@@ -25,7 +25,7 @@ use crate::client::NoAnswer;
 use crate::clock;
 use crate::context::Context;
 use crate::controller::{Controller, Reads, Reconcile};
-use crate::effect::Next;
+use crate::effect::{Event, Next};
 use crate::entry::{Change, Entry, Key};
 use crate::events::reference;
 use crate::metrics::Outcome;
@@ -77,6 +77,8 @@ pub(crate) struct Memory {
     applied: Applied,
     /// The failure about which the last event was published.
     pub(crate) reported_failure: Option<String>,
+    /// The events of the last plan that are published when they are new.
+    pub(crate) published: Vec<Event>,
     /// The step, while the object waits.
     waits_for: Option<&'static str>,
 }

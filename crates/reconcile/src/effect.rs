@@ -31,6 +31,15 @@ pub enum Effect<Action = Infallible> {
         /// The uid that was observed. Another object with the same name is left alone.
         uid: String,
     },
+    /// Deletes an object, unless somebody has changed it since it was read. Then the reconcile is repeated.
+    DeleteUnchanged {
+        /// Which object.
+        what: ObjectId,
+        /// The uid that was observed.
+        uid: String,
+        /// The `resourceVersion` that was observed.
+        version: String,
+    },
     /// Merge patch, for what a server-side apply cannot do: to remove fields of other field managers, or to change an
     /// object only if nobody else has changed it. If the object is gone already, that is no failure.
     Patch {
@@ -204,6 +213,9 @@ pub enum PublishWhen {
     /// The message of this condition differs from the one in the live object, for what is reported again from time to
     /// time.
     MessageChanged(&'static str),
+    /// The former plan did not have this event. That is for controllers without conditions, because it is published again
+    /// after each start of the manager.
+    New,
 }
 
 /// One event for `kubectl describe`.

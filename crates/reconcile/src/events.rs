@@ -34,6 +34,21 @@ impl<C: Controller> Driver<C> {
         }
     }
 
+    /// Publishes the events that wait for nothing but being new.
+    pub(crate) async fn publish_new(
+        &self,
+        key: &Key,
+        object: &ObjectReference,
+        plan: &Plan<C::Status, C::Action>,
+    ) {
+        let events = || plan.events.iter().filter(|event| event.publish == PublishWhen::New);
+        let former = self
+            .remember(key, |memory| std::mem::replace(&mut memory.published, events().cloned().collect()));
+        for event in events().filter(|event| !former.contains(event)) {
+            self.send(object, plan.step, event).await;
+        }
+    }
+
     /// Publishes the events about conditions that differ from `live`, and are about to be written.
     pub(crate) async fn publish_conditions(
         &self,
@@ -44,7 +59,7 @@ impl<C: Controller> Driver<C> {
         let now = |type_| plan.conditions.iter().find(|condition| condition.type_ == type_);
         for event in &plan.events {
             let publish = match event.publish {
-                PublishWhen::Changed => false,
+                PublishWhen::Changed | PublishWhen::New => false,
                 PublishWhen::ConditionChanged(type_) => {
                     now(type_).is_some_and(|now| status::condition_changed(now, live))
                 }

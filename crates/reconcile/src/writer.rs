@@ -226,12 +226,19 @@ impl Writer {
         }
     }
 
-    pub(crate) async fn delete(&self, what: &ObjectId, uid: &str) -> anyhow::Result<bool> {
+    pub(crate) async fn delete(
+        &self,
+        what: &ObjectId,
+        uid: &str,
+        version: Option<&str>,
+    ) -> anyhow::Result<bool> {
         let namespace = what.namespace.clone().unwrap_or_default();
         let key = Key::new(namespace.as_str(), &*what.name);
         lock(&self.applied).remove(&hash((&what.resource.kind, &key, self.manager, Part::Main)));
-        let how = DeleteParams::background()
-            .preconditions(Preconditions { uid: Some(uid.to_owned()), resource_version: None });
+        let how = DeleteParams::background().preconditions(Preconditions {
+            uid: Some(uid.to_owned()),
+            resource_version: version.map(str::to_owned),
+        });
         let api: Api<Stored> = api(self.context.client(), &what.resource, &namespace);
         match api.delete(&what.name, &how).await {
             // The object still has finalizers.
@@ -247,6 +254,7 @@ impl Writer {
                 }
                 Ok(true)
             }
+            Err(error) if code(&error) == Some(409) && version.is_some() => Err(Outdated.into()),
             // The object with this uid is gone already.
             Err(error) if matches!(code(&error), Some(404 | 409)) => Ok(false),
             Err(error) => Err(error)

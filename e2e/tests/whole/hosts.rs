@@ -10,7 +10,7 @@ use k8s_openapi::api::core::v1::Node;
 use kube::api::Api;
 use serde_json::{Value, json};
 
-use crate::support::{Fleet, MACHINE, REMOTE_MACHINE, TestRun, eventually, workload_client};
+use crate::support::{Fleet, MACHINE, PlugIn, REMOTE_MACHINE, TestRun, eventually, workload_client};
 
 /// The name of the Machine, its K0sWorkerConfig and its RemoteMachine.
 const NAME: &str = "faulty";
@@ -46,6 +46,7 @@ pub async fn the_errors_of_a_host_are_reported_and_it_recovers(
         run.until_condition(REMOTE_MACHINE, NAME, BOOTSTRAP, "HostKeyMismatch", &["SHA256:"]).await?;
     run.until_event(REMOTE_MACHINE, NAME, "HostKeyMismatch", &["SHA256:"]).await?;
     run.log(&format!("a changed host key was reported: {message}"));
+    PlugIn::of_administrator(run).explains(&demo.name, "SHA256:", "k0smotron.io/accept-new-host-key").await?;
     run.apply(&[key(NAME, &right)]).await?;
     run.annotate(REMOTE_MACHINE, NAME, "k0smotron.io/accept-new-host-key", "true").await?;
     run.until_event(REMOTE_MACHINE, NAME, "HostKeyForgotten", &[]).await?;

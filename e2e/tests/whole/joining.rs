@@ -1,4 +1,4 @@
-//! A worker that joins manually, with a JoinTokenRequest (H-45, H-46).
+//! A worker that joins manually, with the JoinTokenRequest of `kubectl k0smotron token` (H-45, H-46).
 
 use std::io::Write as _;
 use std::process::{Command, Stdio};
@@ -11,23 +11,19 @@ use k8s_openapi::api::core::v1::{Node, Secret};
 use kube::Client;
 use kube::api::{Api, DeleteParams, ListParams, PostParams};
 use kube::config::Kubeconfig;
-use serde_json::json;
 
 use crate::storage::ON_A_PVC;
-use crate::support::{Fleet, REQUEST, SECRET, TestRun, eventually, workload_client, workload_config};
+use crate::support::{
+    Fleet, PlugIn, REQUEST, SECRET, TestRun, eventually, name, workload_client, workload_config,
+};
 
-const NAME: &str = "by-hand";
 /// The index of the host that joins.
 const HOST: usize = 1;
 
 pub async fn a_worker_joins_by_hand_with_a_token(run: &TestRun, fleet: &Fleet) -> Result<()> {
-    let request = json!({"apiVersion": "k0smotron.io/v1beta2", "kind": "JoinTokenRequest",
-        "metadata": {"name": NAME, "namespace": "default"}, "spec": {"clusterName": ON_A_PVC, "expiry": "1h"}});
-    run.apply(&[request]).await?;
-    run.until_condition(REQUEST, NAME, "JoinTokenSecretCreated", "Created", &[]).await?;
-    let secret = run.get(SECRET, NAME).await?;
-    let token = STANDARD.decode(secret["data"]["token"].as_str().context("no token")?)?;
-    let token = String::from_utf8(token)?;
+    let token = PlugIn::of_administrator(run).output(&["token", ON_A_PVC, "--timeout=4m"]).await?;
+    let request = run.list(REQUEST, "").await?.into_iter().find(|it| it["spec"]["clusterName"] == ON_A_PVC);
+    let request = request.context("there is no JoinTokenRequest")?;
     let bearer = bearer(run, &token).await?;
     authenticate(&bearer).await.context("the new token does not work")?;
 
@@ -46,9 +42,9 @@ pub async fn a_worker_joins_by_hand_with_a_token(run: &TestRun, fleet: &Fleet) -
     .await?;
     run.log("a worker joined manually, with the token of a JoinTokenRequest");
 
-    let id = run.get(REQUEST, NAME).await?["status"]["tokenID"].as_str().context("no token ID")?.to_owned();
-    run.delete(REQUEST, NAME).await?;
-    run.until_deleted(SECRET, NAME).await?;
+    let id = request["status"]["tokenID"].as_str().context("no token ID")?.to_owned();
+    run.delete(REQUEST, name(&request)).await?;
+    run.until_deleted(SECRET, name(&request)).await?;
     let secrets: Api<Secret> = Api::namespaced(workload_client(run, ON_A_PVC).await?, "kube-system");
     let left = secrets.list(&ListParams::default().fields("type=bootstrap.kubernetes.io/token")).await?;
     let left: Vec<_> = left.iter().filter_map(|secret| secret.metadata.name.as_ref()).collect();

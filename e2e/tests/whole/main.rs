@@ -9,6 +9,7 @@ mod etcd;
 mod hosts;
 mod joining;
 mod machines;
+mod plug_in;
 mod rights;
 mod shown;
 mod silence;
@@ -45,6 +46,7 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
         "upgrade" => Box::pin(upgrade(run)).await?,
         "defaults" => Box::pin(defaults(run)).await?,
         "operation" => Box::pin(operation(run)).await?,
+        "plug-in" => Box::pin(plug_in::serves_jobs_and_developers(run)).await?,
         "edge" => Box::pin(edge(run)).await?,
         names => long_scenarios(run, &names.split(',').collect::<Vec<_>>()).await?,
     }
@@ -63,6 +65,8 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
         let on_machines = Box::pin(async {
             let on_machines = OnMachines::comes_up(run).await?;
             on_machines.changes().await?;
+            let parts = ["K0sControlPlane", "MachineDeployment", "Machine"];
+            plug_in::describe_shows_a_healthy_cluster(run, "metal", &parts).await?;
             anyhow::Ok(on_machines)
         });
         let hosted = Box::pin(async {
@@ -94,7 +98,12 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
     }
     let ends = Box::pin(async {
         try_join!(on_machines.shrinks(), hosted.delete(run))?;
-        try_join!(on_machines.delete(), hosted_etcd(run))
+        // The scenario for etcd leaves a processor free, and kills the manager that the plug-in needs.
+        let and_then_the_plug_in = async {
+            on_machines.delete().await?;
+            Box::pin(plug_in::serves_jobs_and_developers(run)).await
+        };
+        try_join!(and_then_the_plug_in, hosted_etcd(run))
     });
     let other_ends = Box::pin(async {
         let _managers =
@@ -206,6 +215,8 @@ impl Hosted {
         let (fleet, demo) = (Fleet::start(run).await?, Self::first());
         template::a_cluster_comes_up_from_the_template(run, &fleet, &demo).await?;
         shown::clusterctl_and_kubectl_show_a_healthy_cluster(run, &demo).await?;
+        let parts = ["K0smotronControlPlane", "Cluster.k0smotron.io", "Pod", "RemoteCluster", "Machine"];
+        plug_in::describe_shows_a_healthy_cluster(run, &demo.name, &parts).await?;
         template::pods_logs_exec_and_services_work_through_the_hosted_control_plane(run, &demo).await?;
         template::the_pods_of_k0s_are_ready_and_names_resolve(run, &demo).await?;
         versions::manifests_in_v1beta2_restart_no_pod(run, &fleet, &demo).await?;

@@ -10,7 +10,8 @@ use testbed::cluster::network::{NODE_IP, POD_SUBNET};
 use testbed::postgres::Postgres;
 
 use crate::support::{
-    CLUSTER, TestRun, WITHOUT_NODES, answer, eventually, hosted, hosted_ready, kubectl, pods, workload_client,
+    CLUSTER, PlugIn, TestRun, WITHOUT_NODES, answer, eventually, hosted, hosted_ready, kubectl, pods,
+    workload_client,
 };
 
 /// The cluster whose data is on a PVC. A worker joins it later.
@@ -82,11 +83,14 @@ impl Storages {
         let postgres = Postgres::start(&run.bed.cluster.dir(), NODE_IP, PORT, &[POD_SUBNET]).await?;
         let source = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "database", "namespace": "default"},
             "stringData": {"K0SMOTRON_KINE_DATASOURCE_URL": postgres.data_source("kine")}});
-        run.apply(&[source]).await?;
         let samples = samples(run)?;
         for pair in samples.chunks(2) {
             for sample in pair {
                 run.apply(&[hosted(sample.name, &sample.spec)]).await?;
+                if sample.name == ON_SQL {
+                    PlugIn::of_administrator(run).explains(ON_SQL, "database", "Create the Secret").await?;
+                    run.apply(std::slice::from_ref(&source)).await?;
+                }
             }
             for sample in pair {
                 hosted_ready(run, sample.name, 1, sample.members).await?;

@@ -4,7 +4,7 @@ use anyhow::{Context, Result, ensure};
 use e2e::demo::{Demo, condition};
 use serde_json::{Value, json};
 
-use crate::support::{Fleet, TestRun, eventually, kubectl};
+use crate::support::{CAPI_CLUSTER, Fleet, PlugIn, TestRun, eventually, kubectl};
 
 /// Our kinds are written in v1beta1 here.
 pub async fn a_cluster_comes_up_from_the_template(run: &TestRun, fleet: &Fleet, demo: &Demo) -> Result<()> {
@@ -101,13 +101,14 @@ pub async fn the_pods_of_k0s_are_ready_and_names_resolve(run: &TestRun, demo: &D
     Ok(())
 }
 
-/// All generated objects are deleted (H-56), and the host can join another cluster at once.
+/// When its time to live is over (H-67), all generated objects are deleted (H-56), and the host can join another cluster at once.
 pub async fn a_deleted_cluster_leaves_nothing_and_its_host_joins_another(
     run: &TestRun,
     fleet: &Fleet,
     demo: &Demo,
 ) -> Result<()> {
-    delete(run, demo).await?;
+    run.annotate(CAPI_CLUSTER, &demo.name, api::time_to_live::DELETE_AFTER, "1s").await?;
+    run.until_deleted(CAPI_CLUSTER, &demo.name).await?;
     eventually("nothing of the cluster is left", || async {
         let kinds = "kmc,k0smotroncontrolplane,machine,k0sworkerconfig,remotemachine,remotecluster,statefulset,pod,service,configmap,secret";
         let left = kubectl(&run.kubeconfig(), &["get", kinds, "-o", "name"]).await?;
@@ -124,13 +125,7 @@ pub async fn a_deleted_cluster_leaves_nothing_and_its_host_joins_another(
         }
     })?;
     second.ready(&run.bed.cluster, &run.progress).await?;
-    delete(run, &second).await?;
+    PlugIn::of_administrator(run).output(&["down", &second.name]).await?;
     run.log("the same host joined a second cluster");
     Ok(())
-}
-
-async fn delete(run: &TestRun, demo: &Demo) -> Result<()> {
-    kubectl(&run.kubeconfig(), &["delete", "cluster.cluster.x-k8s.io", &demo.name, "--timeout=180s"])
-        .await
-        .map(drop)
 }

@@ -1,10 +1,10 @@
 //! Errors in the spec of a hosted control plane: a condition and an event name the cause, the control plane recovers
 //! when the spec is corrected, and it can be deleted in any state.
 
-use anyhow::Result;
+use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 
-use crate::support::{CLUSTER, SERVICE, TestRun, WITHOUT_NODES};
+use crate::support::{CLUSTER, PlugIn, SERVICE, TestRun, WITHOUT_NODES};
 
 /// A registry that does not exist, so images that are not on the node cannot be pulled. Its address is on this
 /// computer, so no packet leaves it.
@@ -47,6 +47,12 @@ async fn a_taken_node_port(run: &TestRun) -> Result<()> {
     let message =
         run.until_condition(CLUSTER, "port", "ControlPlaneExposed", "NodePortTaken", &parts).await?;
     run.until_event(CLUSTER, "port", "NodePortTaken", &parts).await?;
+    // This role has no right on pods.
+    let shown = PlugIn::with_role(run, "k0smotron-view")
+        .await?
+        .explains("port", "Service occupant", "free this one")
+        .await?;
+    ensure!(shown.contains("Not shown: cannot list pods"), "the missing right is not named");
     can_be_deleted(run, "port", &spec, "ControlPlaneExposed", "NodePortTaken").await?;
     run.delete(SERVICE, "occupant").await?;
     run.until_true(CLUSTER, "port", "Available").await?;
@@ -81,14 +87,19 @@ async fn an_unknown_field(run: &TestRun) -> Result<()> {
     Ok(())
 }
 
-/// A version whose image does not exist (H-25). The message contains the error of the kubelet.
+/// A pod that fits no node, and then a version whose image does not exist (H-25). The message contains the error of the kubelet.
 async fn a_version_without_an_image(run: &TestRun) -> Result<()> {
     let version = |version: &str| json!({"version": version, "image": REGISTRY, "storage": {"type": "kine"}});
     let tagged = format!("{REGISTRY}:{}", run.version().replace("+k0s", "-k0s"));
     run.bed.cluster.tag(&e2e::images::k0s_name(run.version()), &tagged)?;
     let wrong = version("v1.36.99+k0s.0");
     let missing = format!("{REGISTRY}:v1.36.99-k0s.0");
+    let (plug_in, mut too_large) = (PlugIn::of_administrator(run), wrong.clone());
+    too_large["resources"] = json!({"requests": {"memory": "1Pi"}});
+    run.apply(&[hosted("version", &too_large)]).await?;
+    plug_in.explains("version", "Insufficient memory", "lower the requests").await?;
     run.apply(&[hosted("version", &wrong)]).await?;
+    plug_in.explains("version", &missing, "spec.version").await?;
     let parts = [&*missing, "pull"];
     let message =
         run.until_condition(CLUSTER, "version", "ControlPlaneFunctional", "NoReadyReplicas", &parts).await?;

@@ -359,6 +359,22 @@ reasons! {
             next: "There is nothing to do.",
             remedy: "",
         }
+        TIME_IS_OVER "TimeIsOver" {
+            meaning: "The time in the annotation k0smotron.io/delete-after is over. A Cluster of Cluster API has \
+                      this event and the next two as well.",
+            next: "The cluster is deleted.",
+            remedy: "",
+        }
+        INVALID_DELETE_AFTER "InvalidDeleteAfter" {
+            meaning: "The annotation k0smotron.io/delete-after is not a duration.",
+            next: "The cluster is not deleted until that is corrected.",
+            remedy: "Correct the annotation; the duration counts from the creation of the cluster.",
+        }
+        DELETE_AFTER_IGNORED "DeleteAfterIgnored" {
+            meaning: "The annotation k0smotron.io/delete-after is on an object that k0smotron does not delete.",
+            next: "The cluster is not deleted.",
+            remedy: "Remove the annotation, and do what the message says.",
+        }
         VOLUMES_KEPT "VolumesKept" {
             meaning: "The cluster is deleted, but its PVCs stay, as the spec asks for.",
             next: "Another cluster of the same name does not start before the PVCs are deleted or used \

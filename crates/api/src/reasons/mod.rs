@@ -77,6 +77,7 @@ pub mod controller_config;
 pub mod join_token_request;
 pub mod k0s_control_plane;
 pub mod machine;
+pub mod pod;
 pub mod pooled_remote_machine;
 pub mod remote_cluster;
 pub mod remote_machine;
@@ -96,7 +97,39 @@ pub const ALL: &[KindReasons] = &[
     remote_machine::KIND,
     pooled_remote_machine::KIND,
     remote_cluster::KIND,
+    pod::KIND,
 ];
+
+/// The types of conditions, of ours and of Cluster API, that are False while all is well.
+pub const FALSE_WHEN_WELL: [&str; 10] = [
+    conditions::PAUSED,
+    conditions::DELETING,
+    cluster::control_plane_scaling::TYPE,
+    k0s_control_plane::scaling_up::TYPE,
+    k0s_control_plane::scaling_down::TYPE,
+    k0s_control_plane::rolling_out::TYPE,
+    k0s_control_plane::in_place_update::TYPE,
+    k0s_control_plane::remediating::TYPE,
+    join_token_request::expired::TYPE,
+    "Updating",
+];
+
+/// The entry for a reason in a condition of this type. `kind` is one of [`ALL`].
+pub fn find(kind: &str, type_: &str, reason: &str) -> Option<Reason> {
+    let of_kind = |kind| ALL.iter().filter(move |it| it.kind == kind).flat_map(|it| it.conditions);
+    // Some conditions repeat the reason of another one, and a K0smotronControlPlane those of its `k0smotron.io` Cluster.
+    let repeated = if kind == control_plane::KIND.kind { cluster::KIND.kind } else { kind };
+    let all = || of_kind(kind).chain(of_kind(repeated)).chain(EVERY_KIND.conditions);
+    let same_type_first = all().filter(|it| it.name == type_).chain(all());
+    same_type_first.flat_map(|it| it.reasons).find(|it| it.name == reason).copied()
+}
+
+/// The entry for a reason in a condition of an object of Cluster API, if a controller of ours sets it.
+pub fn of_ours_in(kind: &str, type_: &str, reason: &str) -> Option<Reason> {
+    let conditions =
+        ALL.iter().filter(|it| it.kind == kind || it.kind.is_empty()).flat_map(|it| it.conditions);
+    conditions.filter(|it| it.name == type_).flat_map(|it| it.reasons).find(|it| it.name == reason).copied()
+}
 
 /// What the driver of all controllers says.
 const EVERY_KIND: KindReasons = KindReasons {
@@ -128,6 +161,15 @@ mod tests {
 
     fn is_sentence(text: &str) -> bool {
         text.starts_with(char::is_uppercase) && text.ends_with('.')
+    }
+
+    #[test]
+    fn a_reason_is_found_under_its_own_condition_first() {
+        let not_ours = find("Cluster", "CertificatesAvailable", "NotOurs");
+        assert_eq!(not_ours, Some(cluster::certificates_available::NOT_OURS));
+        let repeated = find("K0smotronControlPlane", "Available", "NodePortTaken");
+        assert_eq!(repeated, Some(cluster::control_plane_exposed::NODE_PORT_TAKEN));
+        assert_eq!(find("RemoteMachine", "Paused", "Paused"), Some(reason::PAUSED));
     }
 
     #[test]

@@ -2,14 +2,13 @@
 
 use std::collections::BTreeMap;
 
+pub use api::records::CLUSTER_UID;
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use kube::api::DynamicObject;
 use serde_json::{Map, Value, json};
 
 /// The prefix of all labels and annotations of k0smotron.
 pub const OURS: &str = "k0smotron.io/";
-/// Label: the uid of the cluster that an object was created for.
-pub const CLUSTER_UID: &str = "k0smotron.io/cluster-uid";
 /// Label: what an object is for.
 pub const COMPONENT: &str = "app.kubernetes.io/component";
 /// Selects every object of hosted control planes. Users cannot override this label.

@@ -12,6 +12,7 @@ const PATCH: &[&str] = &["patch"];
 const UPDATE: &[&str] = &["update"];
 /// For our own kinds. The driver reads an object again before a disruptive step.
 const READ_PATCH: &[&str] = &["get", "list", "watch", "patch"];
+const READ_PATCH_DELETE: &[&str] = &["get", "list", "watch", "patch", "delete"];
 /// Most other kinds are only read through a watch.
 const WATCH: &[&str] = &["list", "watch"];
 /// For objects that the manager creates, maintains and deletes. It writes by server-side apply (patch) and creation,
@@ -54,8 +55,8 @@ const STANDALONE: &[Rule] = &[
     ("", &["nodes"], WATCH),
     ("", &["pods"], &["list", "watch", "delete"]),
     ("apps", &["statefulsets"], OWN),
-    ("k0smotron.io", &["clusters"], READ_PATCH),
-    ("k0smotron.io", &["jointokenrequests"], &["get", "list", "watch", "patch", "delete"]),
+    // A Cluster is deleted when its time to live is over, or together with its K0smotronControlPlane.
+    ("k0smotron.io", &["clusters", "jointokenrequests"], READ_PATCH_DELETE),
     ("k0smotron.io", &["clusters/status", "jointokenrequests/status"], PATCH),
     // Generated objects have owner references with `blockOwnerDeletion`. With the admission plugin
     // OwnerReferencesPermissionEnforcement only those may set it who may update the finalizers of the owner.
@@ -63,7 +64,8 @@ const STANDALONE: &[Rule] = &[
 ];
 
 const CONTROL_PLANE: &[Rule] = &[
-    ("cluster.x-k8s.io", &["clusters"], READ_PATCH),
+    // A Cluster is deleted when its time to live is over.
+    ("cluster.x-k8s.io", &["clusters"], READ_PATCH_DELETE),
     ("cluster.x-k8s.io", &["machinepools"], WATCH),
     ("cluster.x-k8s.io", &["machines"], &["list", "watch", "create", "patch", "delete"]),
     ("cluster.x-k8s.io", &["machines/status"], PATCH),
@@ -73,7 +75,7 @@ const CONTROL_PLANE: &[Rule] = &[
     // The server of a tunnel.
     ("apps", &["deployments"], OWN),
     // The k0smotron.io Cluster of a K0smotronControlPlane.
-    ("k0smotron.io", &["clusters"], &["create", "delete"]),
+    ("k0smotron.io", &["clusters"], CREATE),
     // The endpoint is written to the infrastructure object of any provider, and its machines are made from templates.
     ("infrastructure.cluster.x-k8s.io", &["*"], OWN),
 ];

@@ -12,4 +12,5 @@ mod late_core;
 mod leadership;
 mod shutdown;
 mod standalone;
+mod time_to_live;
 mod versions;

@@ -7,7 +7,9 @@ use testbed::machine::Machine;
 
 use super::state::JOINED_AT;
 use super::{NAME, OnMachines};
-use crate::support::{CONTROL_PLANE, REMOTE_MACHINE, TestRun, answer, condition, kubectl, name};
+use crate::support::{
+    CAPI_CLUSTER, CONTROL_PLANE, REMOTE_MACHINE, TestRun, answer, condition, kubectl, name,
+};
 
 const LONGEST_DELETION: Duration = Duration::from_mins(3);
 const KINDS: &str = "clusters.cluster.x-k8s.io,k0scontrolplane,machinedeployment,machineset,machine,k0scontrollerconfig,\
@@ -39,8 +41,9 @@ impl OnMachines<'_> {
             "the join was over before the cut-off"
         );
         unreachable.unplug().await?;
-        let began = self.start_deletion().await?;
-        self.log("the Cluster is being deleted while a controller joins and the API is cut off");
+        let began = Instant::now();
+        self.run.annotate(CAPI_CLUSTER, NAME, api::time_to_live::DELETE_AFTER, "1s").await?;
+        self.log("the time to live of the Cluster ends while a controller joins and the API is cut off");
 
         let parts = [&unreachable.address().to_string(), "k0smotron.io/skip-clean-up"];
         let message = self

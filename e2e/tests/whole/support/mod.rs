@@ -6,6 +6,7 @@ mod fleet;
 mod hosted;
 mod managers;
 mod objects;
+mod plug_in;
 mod traffic;
 mod workload;
 
@@ -29,6 +30,7 @@ pub use objects::{
     CAPI_CLUSTER, CLUSTER, CONTROL_PLANE, CONTROLLER_CONFIG, HOSTED_CONTROL_PLANE, MACHINE, POD, POOLED,
     REMOTE_MACHINE, REQUEST, SECRET, SERVICE, condition, differences, name, objects_of, written,
 };
+pub use plug_in::PlugIn;
 pub use traffic::{Traffic, settle};
 pub use workload::{workload_client, workload_config};
 

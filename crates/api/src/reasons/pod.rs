@@ -1,0 +1,51 @@
+//! Pods of hosted control planes. Kubernetes reports their problems under many names, which `kubectl k0smotron` sorts
+//! into these.
+
+reasons! {
+    "Pod"
+
+    condition ready "Ready" {
+        tells: "Whether a pod of a hosted control plane or of its etcd serves.",
+
+        UNSCHEDULABLE "Unschedulable" {
+            meaning: "No node of the management cluster can take the pod.",
+            next: "The pod starts by itself as soon as a node fits.",
+            remedy: "Add a node, or lower the requests in spec.resources (for etcd: spec.storage.etcd.resources). \
+                     If a volume is missing, provide a default StorageClass or name one in the spec.",
+        }
+        IMAGE_NOT_PULLED "ImageNotPulled" {
+            meaning: "The node cannot pull the image.",
+            next: "The node tries again, less and less often, up to every five minutes.",
+            remedy: "Set spec.version to a version that k0s has released, or spec.image to an image that the \
+                     nodes can pull.",
+        }
+        INPUT_MISSING "InputMissing" {
+            meaning: "A Secret, a ConfigMap or a volume that the pod needs cannot be had.",
+            next: "The node tries again, at least every two minutes.",
+            remedy: "Create what the message names, or remove the reference to it from the spec.",
+        }
+        NO_SANDBOX "NoSandbox" {
+            meaning: "The node cannot set up the pod, for example its network.",
+            next: "The node tries again.",
+            remedy: "Repair the node or its network plug-in, or drain the node.",
+        }
+        CRASHING "Crashing" {
+            meaning: "A container has ended with an error.",
+            next: "The node restarts it, less and less often, up to every five minutes.",
+            remedy: "Read its log with `kubectl logs --previous`; after OOMKilled, raise the memory limit.",
+        }
+        STARTING "Starting" {
+            meaning: "The node pulls the image, or the container runs and is not Ready yet.",
+            next: "The pod becomes Ready when its API or its member of etcd answers.",
+            remedy: "",
+        }
+        NOT_CREATED "NotCreated" {
+            meaning: "The API server refuses to create the pod.",
+            next: "Kubernetes tries again, less and less often.",
+            remedy: "Remove the cause that the message names, such as an exceeded quota or a policy of the \
+                     namespace.",
+        }
+    }
+
+    events {}
+}

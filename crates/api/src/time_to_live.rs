@@ -1,0 +1,78 @@
+//! When a cluster is deleted by itself (H-67). The annotation has a duration and not a time, so that it suits manifests in
+//! git, and does not depend on the clock of whoever writes it.
+
+use std::time::Duration;
+
+use cluster_api::{Reason, shortened};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use k8s_openapi::jiff::Timestamp;
+
+use crate::reasons::cluster::events::{DELETE_AFTER_IGNORED, INVALID_DELETE_AFTER};
+
+/// On a `k0smotron.io` Cluster or a Cluster of Cluster API: how long after its creation it is deleted.
+pub const DELETE_AFTER: &str = "k0smotron.io/delete-after";
+
+/// What follows from the annotation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum TimeToLive {
+    /// The cluster stays.
+    Unlimited,
+    /// It is deleted at this time.
+    Until(Timestamp),
+    /// It stays although it has the annotation, for this reason.
+    Refused(Reason, String),
+}
+
+/// Parses a value of the annotation. The error is the remedy.
+pub fn parse(text: &str) -> Result<Duration, &'static str> {
+    let parsed = crate::duration::parse(text).filter(|_| !text.is_empty());
+    parsed.ok_or("write a duration in the units h, m and s, such as 90m or 48h")
+}
+
+impl TimeToLive {
+    /// Of a `k0smotron.io` Cluster.
+    pub fn of_hosted(meta: &ObjectMeta) -> Self {
+        let Some(text) = meta.annotations.as_ref().and_then(|all| all.get(DELETE_AFTER)) else {
+            return Self::Unlimited;
+        };
+        let time = match parse(text) {
+            Ok(Duration::ZERO) => return Self::Unlimited,
+            Ok(time) => time,
+            Err(remedy) => {
+                let message = format!("annotation {DELETE_AFTER}: {:?}: {remedy}", shortened(text, 64));
+                return Self::Refused(INVALID_DELETE_AFTER, message);
+            }
+        };
+        let mut owners = meta.owner_references.iter().flatten();
+        if let Some(owner) =
+            owners.find(|it| it.controller == Some(true) || it.kind == "K0smotronControlPlane")
+        {
+            let remedy = match &*owner.kind {
+                "K0smotronControlPlane" => "put it on the Cluster of Cluster API",
+                _ => "delete that object",
+            };
+            return ignored(&format!(
+                "{} {} would create this object again; {remedy}",
+                owner.kind, owner.name
+            ));
+        }
+        let end = meta.creation_timestamp.as_ref().and_then(|created| created.0.checked_add(time).ok());
+        end.map_or(Self::Unlimited, Self::Until)
+    }
+
+    /// Of a Cluster of Cluster API.
+    pub fn of_cluster(cluster: &cluster_api::Cluster) -> Self {
+        match (Self::of_hosted(&cluster.metadata), &cluster.spec.control_plane_ref) {
+            // Cluster API is about to create the control plane, and it may be that of another provider.
+            (Self::Until(_), None) if cluster.has_topology() => Self::Unlimited,
+            (Self::Until(_), _) if !crate::has_our_control_plane(cluster) => ignored(
+                "the control plane of this Cluster is not one of k0smotron; delete the Cluster yourself",
+            ),
+            (other, _) => other,
+        }
+    }
+}
+
+fn ignored(why: &str) -> TimeToLive {
+    TimeToLive::Refused(DELETE_AFTER_IGNORED, format!("annotation {DELETE_AFTER} is ignored, because {why}"))
+}

@@ -1,0 +1,86 @@
+//! All reads of `describe`: at most thirteen requests in two rounds, however large the cluster is. None goes to the
+//! workload cluster.
+
+use anyhow::Result;
+use api::kinds::Kind;
+use cluster_api::{Machine, MachineDeployment, MachinePool};
+use futures::future::{BoxFuture, FutureExt as _, join_all};
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::{Event, Pod};
+use kube::api::{ApiResource, ListParams};
+use serde_json::Value;
+
+use crate::find::{Target, find};
+use crate::management::{Management, kind, our_kind};
+use crate::object::{members_of, parts_of, text};
+use crate::output;
+
+/// What exists of a cluster.
+#[derive(Default)]
+pub struct Gathered {
+    /// The Cluster of Cluster API.
+    pub cluster: Option<Value>,
+    /// The `k0smotron.io` Cluster.
+    pub hosted: Option<Value>,
+    /// Everything else.
+    pub others: Vec<Value>,
+    /// Why some of it could not be read.
+    pub unreadable: Vec<String>,
+}
+
+impl Gathered {
+    pub fn of_kind(&self, kind: &'static str) -> impl Iterator<Item = &Value> {
+        self.others.iter().filter(move |it| it["kind"] == kind)
+    }
+
+    /// The object that a reference names.
+    pub fn referred(&self, reference: &Value) -> Option<&Value> {
+        self.others
+            .iter()
+            .find(|it| it["kind"] == reference["kind"] && it["metadata"]["name"] == reference["name"])
+    }
+}
+
+pub async fn gather(management: &Management, target: &Target) -> Result<Gathered> {
+    let found = find(management, target).await?;
+    let list =
+        |kind: ApiResource, which: ListParams| async move { management.select(&kind, &which).await }.boxed();
+    let labelled = |labels: String| ListParams::default().labels(&labels);
+    let mut reads: Vec<BoxFuture<Result<Vec<Value>>>> = Vec::new();
+    if found.hosted.is_some() {
+        reads.extend(
+            [kind::<Pod>(), kind::<StatefulSet>()].map(|it| list(it, labelled(parts_of(&target.name)))),
+        );
+        reads.push(list(kind::<Event>(), ListParams::default().fields("type=Warning")));
+    }
+    if let Some(cluster) = &found.cluster {
+        // Cluster API repeats the conditions of other providers in its own objects.
+        for reference in
+            ["/spec/controlPlaneRef", "/spec/infrastructureRef"].iter().filter_map(|it| cluster.pointer(it))
+        {
+            let Some(kind) = Kind::named(text(reference, "/kind")).map(our_kind) else { continue };
+            reads.push(
+                async move { Ok(Vec::from_iter(management.get(&kind, text(reference, "/name")).await?)) }
+                    .boxed(),
+            );
+        }
+        let members = [
+            kind::<MachineDeployment>(),
+            kind::<MachinePool>(),
+            kind::<Machine>(),
+            kind::<api::RemoteMachine>(),
+            kind::<api::K0sWorkerConfig>(),
+            kind::<api::K0sControllerConfig>(),
+        ];
+        reads.extend(members.map(|it| list(it, labelled(members_of(&target.name)))));
+    }
+    let mut gathered =
+        Gathered { unreadable: found.unreadable.iter().map(output::cause).collect(), ..Gathered::default() };
+    for read in join_all(reads).await {
+        match read {
+            Ok(objects) => gathered.others.extend(objects),
+            Err(error) => gathered.unreadable.push(output::cause(&error)),
+        }
+    }
+    Ok(Gathered { cluster: found.cluster, hosted: found.hosted, ..gathered })
+}

@@ -1,0 +1,104 @@
+//! The pods of a hosted control plane. They have no conditions that explain them, so this looks at containers and events.
+
+use api::reasons::pod::ready as reasons;
+use serde_json::Value;
+
+use super::gather::Gathered;
+use super::tree::Part;
+use super::why::Finding;
+use crate::object::{condition, is_deleting, is_true, items, text};
+
+pub fn parts(gathered: &Gathered) -> impl Iterator<Item = Part> {
+    let pods = gathered.of_kind("Pod").map(|pod| {
+        let state = match (is_deleting(pod), is_true(pod, "Ready")) {
+            (true, _) => "Terminating",
+            (false, true) => "Ready",
+            (false, false) if pod["status"]["phase"] == "Running" => "not Ready",
+            (false, false) => text(pod, "/status/phase"),
+        };
+        let node = Some(text(pod, "/spec/nodeName")).filter(|it| !it.is_empty());
+        let state = node.map_or(state.to_owned(), |node| format!("{state}, on {node}"));
+        Part::leaf(
+            pod,
+            state,
+            (!is_deleting(pod) && !is_true(pod, "Ready")).then(|| not_ready(gathered, pod)),
+        )
+    });
+    let without_pods = gathered.of_kind("StatefulSet").filter_map(|set| {
+        let count = |part: &str| set[part]["replicas"].as_i64().unwrap_or(0);
+        let refusal =
+            last_event(gathered, set, &["FailedCreate"]).filter(|_| count("status") < count("spec"))?;
+        let finding =
+            Finding::new(reasons::NOT_CREATED, text(refusal, "/message"), &refusal["firstTimestamp"]);
+        Some(Part::leaf(set, format!("{} of {} pods", count("status"), count("spec")), Some(finding)))
+    });
+    pods.chain(without_pods)
+}
+
+fn not_ready(gathered: &Gathered, pod: &Value) -> Finding {
+    let scheduled = condition(pod, "PodScheduled");
+    if scheduled["status"] == "False" {
+        return Finding::new(
+            reasons::UNSCHEDULABLE,
+            text(scheduled, "/message"),
+            &scheduled["lastTransitionTime"],
+        );
+    }
+    let since = &condition(pod, "Ready")["lastTransitionTime"];
+    let containers = || {
+        ["/status/initContainerStatuses", "/status/containerStatuses"]
+            .into_iter()
+            .flat_map(|it| items(pod, it))
+    };
+    for container in containers() {
+        let waiting = &container["state"]["waiting"];
+        let reason = match text(waiting, "/reason") {
+            "ErrImagePull" | "ImagePullBackOff" | "InvalidImageName" | "ErrImageNeverPull" => {
+                reasons::IMAGE_NOT_PULLED
+            }
+            "CreateContainerConfigError" => reasons::INPUT_MISSING,
+            _ => match crash(container, since) {
+                Some(why) => return Finding::new(reasons::CRASHING, &why, since),
+                None => continue,
+            },
+        };
+        return Finding::new(reason, text(waiting, "/message"), since);
+    }
+    let has_begun = containers().any(|it| it["state"]["running"].is_object());
+    let obstacles = ["FailedMount", "FailedAttachVolume", "FailedCreatePodSandBox"];
+    let (reason, why) = match last_event(gathered, pod, if has_begun { &["Unhealthy"] } else { &obstacles }) {
+        Some(event) if has_begun => (reasons::STARTING, text(event, "/message").to_owned()),
+        Some(event) if event["reason"] == "FailedCreatePodSandBox" => {
+            (reasons::NO_SANDBOX, text(event, "/message").to_owned())
+        }
+        Some(event) => (reasons::INPUT_MISSING, text(event, "/message").to_owned()),
+        None if has_begun => (reasons::STARTING, "it runs, and is not Ready".to_owned()),
+        None => (
+            reasons::STARTING,
+            format!("the node prepares it, and pulls {} if necessary", text(pod, "/spec/containers/0/image")),
+        ),
+    };
+    Finding::new(reason, &why, since)
+}
+
+/// An end before the pod was last Ready is not the cause.
+fn crash(container: &Value, not_ready_since: &Value) -> Option<String> {
+    let ended = ["/state/terminated", "/lastState/terminated"].iter().find_map(|it| container.pointer(it))?;
+    let why = format!(
+        "container {} has ended with {} (exit code {}) {}",
+        text(container, "/name"),
+        text(ended, "/reason"),
+        ended["exitCode"],
+        text(ended, "/message")
+    );
+    let is_past =
+        container["state"]["running"].is_object() && ended["finishedAt"].as_str() < not_ready_since.as_str();
+    (ended["exitCode"] != 0 && container["ready"] != true && !is_past).then_some(why)
+}
+
+fn last_event<'a>(gathered: &'a Gathered, about: &Value, reasons: &[&str]) -> Option<&'a Value> {
+    let is_about = |event: &&Value| event["involvedObject"]["uid"] == about["metadata"]["uid"];
+    let events =
+        gathered.of_kind("Event").filter(is_about).filter(|it| reasons.contains(&text(it, "/reason")));
+    events.max_by_key(|it| text(it, "/lastTimestamp"))
+}

@@ -1,0 +1,166 @@
+//! What `describe` says about objects.
+
+use serde_json::{Value, json};
+
+use super::gather::Gathered;
+use super::{text, tree};
+
+const NO_ROOM: &str = "0/3 nodes are available: 3 Insufficient memory.";
+
+/// A condition is `type status reason message`.
+fn object(api_version: &str, kind: &str, name: &str, conditions: &[&str], more: Value) -> Value {
+    let conditions = conditions.iter().map(|text| {
+        let words: Vec<_> = text.splitn(4, ' ').collect();
+        json!({
+            "type": words[0], "status": words[1], "reason": words[2], "message": words.get(3).unwrap_or(&""),
+            "lastTransitionTime": "2026-01-01T00:00:00Z", "observedGeneration": 1,
+        })
+    });
+    let mut object = json!({
+        "apiVersion": api_version, "kind": kind, "metadata": {"name": name, "uid": name, "generation": 1},
+        "status": {"conditions": conditions.collect::<Value>()},
+    });
+    k0s::merge(&mut object, more);
+    object
+}
+
+fn hosted(conditions: &[&str]) -> Value {
+    object("k0smotron.io/v1beta2", "Cluster", "shop", conditions, json!({"spec": {"replicas": 1}}))
+}
+
+fn core(kind: &str, name: &str, conditions: &[&str], more: Value) -> Value {
+    object("cluster.x-k8s.io/v1beta2", kind, name, conditions, more)
+}
+
+fn shown(gathered: &Gathered) -> String {
+    text::of(&tree::of(gathered), "2026-01-01T00:03:00Z".parse().ok())
+}
+
+fn without_room() -> Gathered {
+    let [available, functional] = ["Available", "ControlPlaneFunctional"]
+        .map(|it| format!("{it} False NoReadyReplicas kmc-shop-0: {NO_ROOM}"));
+    let hosted = hosted(&[
+        &available,
+        &functional,
+        "KubeconfigSecretAvailable False NoReadyReplicas it is written when the first replica is Ready",
+        "ControlPlaneScaling False ControlPlaneWithDesiredReplicas",
+    ]);
+    let pending = json!({"status": {"phase": "Pending"}});
+    let pod =
+        object("v1", "Pod", "kmc-shop-0", &[&format!("PodScheduled False Unschedulable {NO_ROOM}")], pending);
+    Gathered { hosted: Some(hosted), others: vec![pod], ..Gathered::default() }
+}
+
+#[test]
+fn a_cause_is_told_once_with_its_age_the_next_step_and_the_remedy() {
+    let pod = api::reasons::pod::ready::UNSCHEDULABLE;
+    let expected = format!(
+        "\
+Cluster.k0smotron.io shop   not Available, 0 of 1 Ready
+└─Pod kmc-shop-0            Pending
+    Unschedulable for 3 min
+      why:  {NO_ROOM}
+      next: {}
+      you:  {}
+",
+        pod.next, pod.remedy
+    );
+    assert_eq!(shown(&without_room()), expected);
+}
+
+#[test]
+fn without_the_pods_the_cause_is_told_in_the_words_of_the_manager() {
+    let gathered =
+        Gathered { others: Vec::new(), unreadable: vec!["cannot list pods".into()], ..without_room() };
+    let text = shown(&gathered);
+    assert_eq!(text.matches(NO_ROOM).count(), 1, "{text}");
+    assert!(text.contains("you:  ") && text.ends_with("Not shown: cannot list pods\n"), "{text}");
+}
+
+#[test]
+fn a_cluster_that_no_manager_has_seen_says_so() {
+    assert!(shown(&Gathered { hosted: Some(hosted(&[])), ..Gathered::default() }).contains("NotReconciled"));
+}
+
+#[test]
+fn a_pod_that_a_quota_forbids_is_explained_by_the_event_of_its_stateful_set() {
+    let set = object("apps/v1", "StatefulSet", "kmc-shop", &[], json!({"spec": {"replicas": 1}}));
+    let event = |uid, message| json!({"kind": "Event", "involvedObject": {"uid": uid}, "reason": "FailedCreate", "message": message});
+    let others = vec![set, event("kmc-shop", "exceeded quota"), event("former", "outdated")];
+    let text = shown(&Gathered { others, ..without_room() });
+    assert!(text.contains("why:  exceeded quota") && !text.contains("outdated"), "{text}");
+}
+
+#[test]
+fn of_many_machines_the_broken_one_is_shown_with_its_host_and_without_control_characters() {
+    let of_set = |name: &str| {
+        json!({
+            "metadata": {"labels": {"cluster.x-k8s.io/deployment-name": "workers"}},
+            "spec": {"infrastructureRef": {"kind": "RemoteMachine", "name": name}},
+        })
+    };
+    let mut others: Vec<_> = (0..30)
+        .map(|n| core("Machine", &format!("m{n}"), &["Available True Available"], of_set("")))
+        .collect();
+    let host = [
+        "Ready False IssuesReported summed up",
+        "BootstrapExecSucceeded False HostKeyMismatch other \u{1b}[2Jkey",
+    ];
+    others.extend([
+        core(
+            "Machine",
+            "bad",
+            &["Available False NotReady summed up", "InfrastructureReady False X summed up"],
+            of_set("bad"),
+        ),
+        object("infrastructure.cluster.x-k8s.io/v1beta2", "RemoteMachine", "bad", &host, json!({})),
+        core("MachineDeployment", "workers", &["Available False NotAvailable summed up"], json!({})),
+    ]);
+    let cluster = core("Cluster", "shop", &["Available False NotAvailable summed up"], json!({}));
+    let text = shown(&Gathered { cluster: Some(cluster), others, ..Gathered::default() });
+    for part in ["RemoteMachine bad", "accept-new-host-key", "and 20 more Machines"] {
+        assert!(text.contains(part), "{part}: {text}");
+    }
+    assert!(!text.contains("summed up") && !text.contains('\u{1b}'), "{text}");
+}
+
+fn with_machine(conditions: &[&str], provider: &str) -> String {
+    let of_host = json!({"spec": {"infrastructureRef": {"kind": provider, "name": "m"}}});
+    let host = ["HostKeyVerified False Insecure any key is accepted"];
+    let others = vec![
+        core("Machine", "m", conditions, of_host),
+        object("infrastructure.cluster.x-k8s.io/v1beta2", "RemoteMachine", "m", &host, json!({})),
+    ];
+    shown(&Gathered { cluster: Some(core("Cluster", "shop", &[], json!({}))), others, ..Gathered::default() })
+}
+
+#[test]
+fn causes_that_only_cluster_api_knows_are_not_hidden_by_remarks() {
+    for (cause, provider) in [
+        ("Ready False NotReady the cause", "RemoteMachine"),
+        ("Deleting True DrainingNode the cause", "RemoteMachine"),
+        ("InfrastructureReady False NoQuota the cause", "AWSMachine"),
+    ] {
+        let text =
+            with_machine(&["Available False NotReady", "UpToDate False NotUpToDate old", cause], provider);
+        assert!(text.contains("why:  the cause"), "{text}");
+    }
+}
+
+#[test]
+fn a_healthy_controller_without_a_node_has_no_finding() {
+    let text = with_machine(&["Available False NotReady", "APIServerHealthy True Healthy"], "AWSMachine");
+    assert!(text.contains("healthy, without a Node") && !text.contains("why:"), "{text}");
+}
+
+#[test]
+fn the_time_to_live_is_shown_or_why_it_does_not_count() {
+    let with = |time: &str| {
+        let mut hosted = hosted(&["Available True Available"]);
+        hosted["metadata"]["creationTimestamp"] = json!("2026-01-01T00:00:00Z");
+        hosted["metadata"]["annotations"] = json!({"k0smotron.io/delete-after": time});
+        shown(&Gathered { hosted: Some(hosted), ..Gathered::default() })
+    };
+    assert!(with("1h").ends_with("Its time to live ends in 57 min.\n"));
+    assert!(with("1d").contains("InvalidDeleteAfter"));
+}

@@ -1,0 +1,69 @@
+//! A report as text.
+
+use jiff::Timestamp;
+
+use super::tree::{Part, Report};
+use super::why::Finding;
+use crate::output::{printable, roughly};
+
+/// Of more parts without findings, only these are listed.
+const MOST_HEALTHY: usize = 10;
+
+/// A heading and its state, or a line that has no second column.
+type Line = (String, Option<String>);
+
+/// Without `now` it has no times.
+pub fn of(report: &Report, now: Option<Timestamp>) -> String {
+    let mut lines = Vec::new();
+    part(&report.cluster, ("", ""), now, &mut lines);
+    if let Some((end, now)) = report.deleted_at.zip(now) {
+        let when =
+            if end > now { format!("in {}", roughly(end.duration_since(now))) } else { "now".to_owned() };
+        lines.push((format!("Its time to live ends {when}."), None));
+    }
+    lines.extend(report.unreadable.iter().map(|why| (format!("Not shown: {why}"), None)));
+    let headings = lines.iter().filter(|(_, state)| state.is_some());
+    let width = headings.map(|(heading, _)| heading.chars().count()).max().unwrap_or(0);
+    let text = |(heading, state): &Line| {
+        format!("{heading:width$}   {}", state.as_deref().unwrap_or_default()).trim_end().to_owned() + "\n"
+    };
+    printable(&lines.iter().map(text).collect::<String>())
+}
+
+/// `first` begins the line of the part itself, and `further` all others.
+fn part(this: &Part, (first, further): (&str, &str), now: Option<Timestamp>, lines: &mut Vec<Line>) {
+    let is_hosted = this.kind == "Cluster" && this.api_version.starts_with("k0smotron.io/");
+    let kind = if is_hosted { "Cluster.k0smotron.io" } else { &this.kind };
+    lines.push((format!("{first}{kind} {}", this.name), Some(this.state.clone())));
+    let indent = format!("{further}{}", if this.parts.is_empty() { "  " } else { "│ " });
+    for one in &this.findings {
+        finding(one, &indent, now, lines);
+    }
+    let mut healthy = 0;
+    let is_shown = |part: &&Part| {
+        let is_healthy = part.kind == "Machine" && part.all_findings().is_empty();
+        healthy += usize::from(is_healthy);
+        !is_healthy || healthy <= MOST_HEALTHY
+    };
+    let shown: Vec<_> = this.parts.iter().filter(is_shown).collect();
+    let left_out = this.parts.len() - shown.len();
+    for (index, one) in shown.iter().enumerate() {
+        let (branch, below) =
+            if index + 1 == this.parts.len() { ("└─", "  ") } else { ("├─", "│ ") };
+        part(one, (&format!("{further}{branch}"), &format!("{further}{below}")), now, lines);
+    }
+    if left_out > 0 {
+        lines.push((format!("{further}└─and {left_out} more Machines that are as wanted"), None));
+    }
+}
+
+fn finding(this: &Finding, indent: &str, now: Option<Timestamp>, lines: &mut Vec<Line>) {
+    let since =
+        this.since.zip(now).map(|(since, now)| format!(" for {}", roughly(now.duration_since(since))));
+    lines.push((format!("{indent}{}{}", this.reason, since.unwrap_or_default()), None));
+    for (label, text) in [("why:", &*this.why), ("next:", this.next), ("you:", this.remedy)] {
+        for (index, line) in text.lines().enumerate() {
+            lines.push((format!("{indent}  {:6}{line}", if index == 0 { label } else { "" }), None));
+        }
+    }
+}

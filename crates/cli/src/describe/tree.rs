@@ -1,0 +1,147 @@
+//! The parts of a cluster, each below the one that it belongs to.
+
+use api::time_to_live::TimeToLive;
+use cluster_api::names::{LABEL_CONTROL_PLANE, LABEL_DEPLOYMENT_NAME, LABEL_POOL_NAME};
+use jiff::Timestamp;
+use serde::Serialize;
+use serde_json::{Value, from_value};
+
+use super::gather::Gathered;
+use super::pods;
+use super::why::{self, Finding};
+use crate::object::{condition, is_deleting, label, name, text};
+
+/// All that `describe` says.
+#[derive(Debug, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Report {
+    pub cluster: Part,
+    /// The end of its time to live.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub deleted_at: Option<Timestamp>,
+    /// Why parts may be missing.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unreadable: Vec<String>,
+}
+
+/// One object.
+#[derive(Debug, Default, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+pub struct Part {
+    pub api_version: String,
+    pub kind: String,
+    pub name: String,
+    pub state: String,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub findings: Vec<Finding>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub parts: Vec<Part>,
+}
+
+impl Part {
+    pub fn leaf(object: &Value, state: String, findings: impl IntoIterator<Item = Finding>) -> Self {
+        Self {
+            api_version: text(object, "/apiVersion").to_owned(),
+            kind: text(object, "/kind").to_owned(),
+            name: name(object).to_owned(),
+            state,
+            findings: findings.into_iter().collect(),
+            parts: Vec::new(),
+        }
+    }
+
+    /// An object that has conditions.
+    fn new(object: &Value, parts: impl IntoIterator<Item = Self>) -> Self {
+        let parts: Vec<_> = parts.into_iter().collect();
+        let below: Vec<_> = parts.iter().flat_map(Self::all_findings).collect();
+        let own = Self::leaf(object, state(object), why::of(object, &below));
+        Self { parts, ..own }
+    }
+
+    /// Its own, and those of its parts.
+    pub fn all_findings(&self) -> Vec<&Finding> {
+        self.findings.iter().chain(self.parts.iter().flat_map(Self::all_findings)).collect()
+    }
+}
+
+pub fn of(gathered: &Gathered) -> Report {
+    let mut deleted_at = None;
+    let mut with_time_to_live = |mut part: Part, time_to_live| {
+        match time_to_live {
+            Ok(TimeToLive::Until(end)) => deleted_at = Some(end),
+            Ok(TimeToLive::Refused(reason, why)) => {
+                part.findings.push(Finding::new(reason, &why, &Value::Null));
+            }
+            Ok(TimeToLive::Unlimited) | Err(_) => {}
+        }
+        part
+    };
+    let hosted = gathered.hosted.as_ref().map(|it| {
+        let time_to_live = from_value(it["metadata"].clone()).map(|meta| TimeToLive::of_hosted(&meta));
+        with_time_to_live(Part::new(it, pods::parts(gathered)), time_to_live)
+    });
+    let cluster = match &gathered.cluster {
+        Some(it) => {
+            let time_to_live = from_value(it.clone()).map(|cluster| TimeToLive::of_cluster(&cluster));
+            with_time_to_live(cluster(gathered, it, hosted), time_to_live)
+        }
+        None => hosted.unwrap_or_default(),
+    };
+    Report { cluster, deleted_at, unreadable: gathered.unreadable.clone() }
+}
+
+fn cluster(gathered: &Gathered, cluster: &Value, hosted: Option<Part>) -> Part {
+    let mut machines: Vec<_> = gathered.of_kind("Machine").collect();
+    let mut take = |belongs: &dyn Fn(&Value) -> bool| {
+        machines.extract_if(.., |it| belongs(it)).map(|it| machine(gathered, it)).collect::<Vec<_>>()
+    };
+    let mut parts = Vec::new();
+    match gathered.referred(&cluster["spec"]["controlPlaneRef"]) {
+        Some(it) => {
+            let controllers = take(&|machine| label(machine, LABEL_CONTROL_PLANE).is_some());
+            parts.push(Part::new(it, hosted.into_iter().chain(controllers)));
+        }
+        None => parts.extend(hosted),
+    }
+    parts.extend(gathered.referred(&cluster["spec"]["infrastructureRef"]).map(|it| Part::new(it, [])));
+    for (kind, key) in [("MachineDeployment", LABEL_DEPLOYMENT_NAME), ("MachinePool", LABEL_POOL_NAME)] {
+        for set in gathered.of_kind(kind) {
+            parts.push(Part::new(set, take(&|machine| label(machine, key) == Some(name(set)))));
+        }
+    }
+    parts.extend(take(&|_| true));
+    Part::new(cluster, parts)
+}
+
+/// Its config and its host are shown only if they have something to say.
+fn machine(gathered: &Gathered, machine: &Value) -> Part {
+    let references = [&machine["spec"]["bootstrap"]["configRef"], &machine["spec"]["infrastructureRef"]];
+    let parts = references.into_iter().filter_map(|it| gathered.referred(it)).map(|it| Part::new(it, []));
+    Part::new(machine, parts.filter(|it| !it.findings.is_empty()))
+}
+
+fn state(object: &Value) -> String {
+    let (spec, status) = (&object["spec"], &object["status"]);
+    let summary =
+        ["Available", "Ready"].into_iter().find_map(|type_| {
+            match condition(object, type_)["status"].as_str()? {
+                "True" => Some(type_.to_owned()),
+                _ => Some(format!("not {type_}")),
+            }
+        });
+    let summary = match summary {
+        _ if is_deleting(object) => Some("being deleted".to_owned()),
+        _ if why::is_controller_without_node(object) => Some("healthy, without a Node".to_owned()),
+        other => other,
+    };
+    let replicas = spec["replicas"]
+        .as_i64()
+        .map(|wanted| format!("{} of {wanted} Ready", status["readyReplicas"].as_i64().unwrap_or(0)));
+    let version = [&status["version"], &spec["version"]]
+        .into_iter()
+        .filter_map(Value::as_str)
+        .find(|it| !it.is_empty());
+    let address = status["addresses"][0]["address"].as_str().or(spec["address"].as_str());
+    let all = [summary.as_deref(), replicas.as_deref(), version, address];
+    all.into_iter().flatten().collect::<Vec<_>>().join(", ")
+}

@@ -1,0 +1,154 @@
+//! What is not as wanted in one object. A cause shows in many conditions of many objects; it is told once, at the part that is
+//! closest to it.
+
+use api::reasons::machine::{api_server_healthy, up_to_date};
+use api::reasons::remote_machine::host_key_verified;
+use api::reasons::{self, FALSE_WHEN_WELL};
+use cluster_api::Reason;
+use jiff::Timestamp;
+use serde::Serialize;
+use serde_json::Value;
+
+use crate::object::{is_true, items, text};
+
+/// Conditions that only sum up others.
+const SUMMARIES: [&str; 3] = ["Available", "Ready", "MachinesReady"];
+/// Conditions of Cluster API that have a cause of their own.
+const OF_CLUSTER_API: [&str; 4] = ["Paused", "Deleting", "TopologyReconciled", "HealthCheckSucceeded"];
+/// Reasons that are worth knowing, but explain no failure.
+const REMARKS: [&str; 2] = [host_key_verified::INSECURE.name, up_to_date::NOT_UP_TO_DATE.name];
+/// What happens next after a reason that is not ours.
+const BY_CLUSTER_API: &str = "Its controller goes on when the cause is gone.";
+
+/// The status of an object of ours lags behind its spec.
+const NOT_RECONCILED: Reason = Reason::new(
+    "NotReconciled",
+    "No manager has reported on the present spec.",
+    "A manager that runs does so within seconds.",
+    "If this lasts, check the pods in namespace k0smotron, and that the provider for this kind is installed.",
+);
+
+/// One thing that is not as wanted.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct Finding {
+    pub reason: String,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub since: Option<Timestamp>,
+    /// The words of the controller.
+    pub why: String,
+    /// What happens next by itself.
+    pub next: &'static str,
+    /// What the user can do.
+    #[serde(skip_serializing_if = "str::is_empty")]
+    pub remedy: &'static str,
+}
+
+impl Finding {
+    pub fn new(reason: Reason, why: &str, since: &Value) -> Self {
+        Self {
+            reason: reason.name.to_owned(),
+            since: since.as_str().and_then(|it| it.parse().ok()).filter(|it| *it > Timestamp::UNIX_EPOCH),
+            why: if why.trim().is_empty() { reason.meaning } else { why.trim() }.to_owned(),
+            next: reason.next,
+            remedy: reason.remedy,
+        }
+    }
+
+    fn is_cause(&self) -> bool {
+        !REMARKS.contains(&&*self.reason)
+    }
+
+    fn repeats(&self, other: &Self) -> bool {
+        self.why.ends_with(&other.why)
+    }
+}
+
+/// `below` has the findings of the parts of this object.
+pub fn of(object: &Value, below: &[&Finding]) -> Vec<Finding> {
+    let below: Vec<_> = below.iter().copied().filter(|it| it.is_cause()).collect();
+    let (mut own, summaries) = of_conditions(object);
+    // Of findings with the same message, one with a remedy stays.
+    own.sort_by_key(|it| it.remedy.is_empty());
+    let mut findings: Vec<Finding> = Vec::new();
+    for finding in own {
+        if !findings.iter().chain(below.iter().copied()).any(|other| finding.repeats(other)) {
+            findings.push(finding);
+        }
+    }
+    // While something needs the user, what goes on by itself is a consequence of it.
+    if findings.iter().chain(below.iter().copied()).any(|it| it.is_cause() && !it.remedy.is_empty()) {
+        findings.retain(|it| !it.remedy.is_empty() || it.next == BY_CLUSTER_API);
+    }
+    if is_ours(object) && is_behind(object) && !is_true(object, "Paused") {
+        findings.insert(0, Finding::new(NOT_RECONCILED, "", &Value::Null));
+    }
+    if below.is_empty() && !findings.iter().any(Finding::is_cause) && !is_controller_without_node(object) {
+        // Cluster API gives `Available` of a Machine no message.
+        findings.extend(summaries.into_iter().min_by_key(|it| it.why == it.reason));
+    }
+    findings
+}
+
+/// The conditions that are not as wanted: those with a cause of their own, and the summaries.
+fn of_conditions(object: &Value) -> (Vec<Finding>, Vec<Finding>) {
+    let (mut causes, mut summaries, kind) = (Vec::new(), Vec::new(), text(object, "/kind"));
+    for condition in items(object, "/status/conditions").iter().filter(|it| !is_well(it)) {
+        let (type_, reason) = (text(condition, "/type"), text(condition, "/reason"));
+        let (known, is_cause) = if is_ours(object) {
+            (reasons::find(kind, type_, reason), !is_consequence(condition))
+        } else {
+            // The kind `Cluster` in the table is ours.
+            let known = reasons::of_ours_in(if kind == "Cluster" { "" } else { kind }, type_, reason);
+            // The objects of other providers are not read, but Cluster API repeats what they say.
+            let is_of_other_provider = type_ == "InfrastructureReady"
+                && api::kinds::Kind::named(text(object, "/spec/infrastructureRef/kind")).is_none();
+            (known, known.is_some() || OF_CLUSTER_API.contains(&type_) || is_of_other_provider)
+        };
+        if SUMMARIES.contains(&type_) {
+            summaries.push(finding(condition, known));
+        } else if is_cause {
+            causes.push(finding(condition, known));
+        }
+    }
+    (causes, summaries)
+}
+
+fn is_ours(object: &Value) -> bool {
+    !text(object, "/apiVersion").starts_with("cluster.x-k8s.io/")
+}
+
+/// Cluster API never calls such a Machine Ready. If it should have a Node, its control plane says so.
+pub fn is_controller_without_node(machine: &Value) -> bool {
+    is_true(machine, api_server_healthy::TYPE) && machine["status"]["nodeRef"].is_null()
+}
+
+fn finding(condition: &Value, known: Option<Reason>) -> Finding {
+    let (reason, message) = (text(condition, "/reason"), text(condition, "/message"));
+    let why = if message.is_empty() && known.is_none() { reason } else { message };
+    let known = known.unwrap_or(Reason::new("", "", BY_CLUSTER_API, ""));
+    Finding { reason: reason.to_owned(), ..Finding::new(known, why, &condition["lastTransitionTime"]) }
+}
+
+fn is_well(condition: &Value) -> bool {
+    if FALSE_WHEN_WELL.contains(&text(condition, "/type")) {
+        condition["status"] != "True"
+    } else {
+        condition["status"] == "True"
+    }
+}
+
+/// Whether it only says that the cause is elsewhere.
+fn is_consequence(condition: &Value) -> bool {
+    let reason = text(condition, "/reason");
+    reason == reasons::cluster::control_plane_functional::NOT_FOUND.name
+        || (reason.ends_with("Unknown") && reason.starts_with(text(condition, "/type")))
+}
+
+fn is_behind(object: &Value) -> bool {
+    let seen = items(object, "/status/conditions")
+        .iter()
+        .map(|it| it["observedGeneration"].as_i64())
+        .max()
+        .flatten();
+    seen < object["metadata"]["generation"].as_i64()
+}

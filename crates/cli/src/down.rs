@@ -1,0 +1,118 @@
+//! The command `down`.
+
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, bail, ensure};
+use api::HostedCluster;
+use futures::future::{join_all, try_join_all};
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use kube::api::ApiResource;
+use serde_json::Value;
+
+use crate::find::{Found, Target, find};
+use crate::management::{Management, kind};
+use crate::object::{condition, is_deleting, items, name, owner, text, uid};
+use crate::output::{self, Progress};
+
+#[derive(clap::Args)]
+pub struct Options {
+    /// The clusters
+    #[arg(required = true)]
+    names: Vec<Target>,
+    /// How long to wait until they are gone; with 0, the deletion is only begun
+    #[arg(long, default_value = "10m", value_parser = api::time_to_live::parse)]
+    timeout: Duration,
+}
+
+pub async fn run(management: &Management, options: &Options) -> Result<()> {
+    // A mistake in one name deletes nothing.
+    let found = try_join_all(options.names.iter().map(|target| find(management, target))).await?;
+    let chosen = found.iter().map(to_delete).collect::<Result<Vec<_>>>()?;
+    let each = found.iter().zip(chosen).map(async |(found, (kind, object))| {
+        management.delete(&kind, object).await?;
+        if let Some(path) = found.hosted.as_ref().and_then(|it| crate::access::lasting_path(it).ok()) {
+            // There is none unless `up` has run on this computer.
+            let _ = std::fs::remove_file(path);
+        }
+        if options.timeout.is_zero() {
+            output::note(&format!("Cluster {} is being deleted.", name(object)));
+            return Ok(());
+        }
+        until_gone(management, &kind, object, options.timeout).await?;
+        if let Some(hosted) = &found.hosted {
+            report_volumes(management, hosted).await;
+        }
+        anyhow::Ok(())
+    });
+    let failures: Vec<_> =
+        join_all(each).await.iter().filter_map(|it| it.as_ref().err()).map(output::cause).collect();
+    ensure!(failures.is_empty(), "{}", failures.join("\n"));
+    Ok(())
+}
+
+/// The object with which everything else is deleted.
+fn to_delete(found: &Found) -> Result<(ApiResource, &Value)> {
+    if let Some(cluster) = &found.cluster {
+        let decoded: cluster_api::Cluster = serde_json::from_value(cluster.clone())?;
+        ensure!(
+            api::has_our_control_plane(&decoded),
+            "Cluster {} has no control plane of k0smotron; delete it with kubectl",
+            name(cluster)
+        );
+        return Ok((kind::<cluster_api::Cluster>(), cluster));
+    }
+    let hosted = found.hosted.as_ref().context("there is no such cluster")?;
+    if let Some(owner) = owner(hosted, "K0smotronControlPlane") {
+        bail!(
+            "K0smotronControlPlane {owner} would create this cluster again; delete the Cluster {} of Cluster API, or ask \
+             somebody who may",
+            name(hosted)
+        );
+    }
+    Ok((kind::<HostedCluster>(), hosted))
+}
+
+/// Waits for the end of a deletion, and shows its steps.
+pub async fn until_gone(
+    management: &Management,
+    kind: &ApiResource,
+    object: &Value,
+    limit: Duration,
+) -> Result<()> {
+    let (name, mut progress) = (name(object), Progress::default());
+    let gone = management.watch(kind, object, |state| {
+        let Some(state) = state else { return Ok(Some(())) };
+        let step = ["Paused", "Deleting"]
+            .map(|it| condition(&state, it))
+            .into_iter()
+            .find(|it| it["status"] == "True");
+        if let Some(message) = step.map(|it| text(it, "/message")).filter(|it| !it.is_empty()) {
+            progress.show(&format!("Deleting cluster {name}: {message}"));
+        }
+        Ok(None)
+    });
+    tokio::time::timeout(limit, gone).await.ok().with_context(|| {
+        format!("cluster {name} is still being deleted; `{}` shows why", management.command("describe", name))
+    })??;
+    output::note(&format!("Cluster {name} is deleted."));
+    Ok(())
+}
+
+async fn report_volumes(management: &Management, hosted: &Value) {
+    // Another cluster may have taken the name by now.
+    let own = format!("{}={}", api::records::CLUSTER_UID, uid(hosted));
+    let claims = match management.list(&kind::<PersistentVolumeClaim>(), &own).await {
+        Ok(claims) => claims,
+        Err(error) => return output::note(&format!("Volumes may be left: {}", output::cause(&error))),
+    };
+    // Those with an owner are about to be collected.
+    let kept =
+        claims.iter().filter(|it| !is_deleting(it) && items(it, "/metadata/ownerReferences").is_empty());
+    let kept = kept.map(name).collect::<Vec<_>>().join(" ");
+    if !kept.is_empty() {
+        let namespace = &management.namespace;
+        output::note(&format!(
+            "Its data is kept. To delete that too: kubectl delete pvc -n {namespace} {kept}"
+        ));
+    }
+}

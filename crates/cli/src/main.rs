@@ -1,0 +1,93 @@
+//! The plug-in `kubectl k0smotron`: creates, explains, opens and deletes clusters.
+//!
+//! Promises: it acts with the rights of its user, and the role `edit` in a namespace is enough for hosted control planes.
+//! Standard output has only the result, so that scripts can use it; progress goes to standard error. Nothing that it reads
+//! from a cluster is run on this computer.
+//!
+//! Does not know how controllers decide. It reads conditions, and explains them with `api::reasons`.
+
+mod access;
+mod command;
+mod connect;
+mod convert;
+mod describe;
+mod down;
+mod find;
+mod forward;
+mod management;
+mod object;
+mod output;
+mod signals;
+mod support;
+mod token;
+mod up;
+
+use std::process::ExitCode;
+
+use clap::{Parser, Subcommand};
+
+use management::Management;
+
+/// Creates, explains, opens and deletes k0s clusters.
+#[derive(Parser)]
+#[command(name = "kubectl k0smotron", bin_name = "kubectl k0smotron", version)]
+struct Arguments {
+    #[command(flatten)]
+    management: management::Options,
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Subcommand)]
+enum Command {
+    /// Creates a cluster and prints the path of its kubeconfig, or runs a command in it and then deletes it
+    Up(up::Options),
+    /// Starts a shell or a command with a kubeconfig that works from here
+    Connect(connect::Options),
+    /// Deletes clusters, and says what is left of them
+    Down(down::Options),
+    /// Shows the parts of a cluster, what they wait for, and what you can do
+    Describe(describe::Options),
+    /// Prints the kubeconfig of a cluster
+    Kubeconfig {
+        /// The cluster
+        name: find::Target,
+    },
+    /// Prints a token with which a host joins a cluster as a worker
+    Token(token::Options),
+    /// Writes objects, events and logs to an archive, without passwords
+    SupportBundle(support::Options),
+    /// Converts manifests from v1beta1 to v1beta2
+    Convert(convert::Options),
+}
+
+#[tokio::main(flavor = "current_thread")]
+async fn main() -> ExitCode {
+    match Box::pin(run(Arguments::parse())).await {
+        Ok(code) => code,
+        Err(error) => {
+            output::note(&format!("Error: {}", output::cause(&error)));
+            ExitCode::FAILURE
+        }
+    }
+}
+
+async fn run(Arguments { management, command }: Arguments) -> anyhow::Result<ExitCode> {
+    let connect = || Management::connect(&management);
+    match command {
+        Command::Up(options) => return up::run(&connect().await?, &options).await,
+        Command::Connect(options) => return connect::run(&connect().await?, &options).await,
+        Command::Down(options) => down::run(&connect().await?, &options).await?,
+        Command::Describe(options) => describe::run(&connect().await?, &options).await?,
+        Command::Kubeconfig { name } => access::print(&connect().await?, &name).await?,
+        Command::Token(options) => token::run(&connect().await?, &options).await?,
+        Command::SupportBundle(options) => support::run(&connect().await?, &options).await?,
+        Command::Convert(options) => convert::run(&options)?,
+    }
+    Ok(ExitCode::SUCCESS)
+}
+
+#[test]
+fn the_arguments_are_consistent() {
+    <Arguments as clap::CommandFactory>::command().debug_assert();
+}

@@ -1,0 +1,61 @@
+//! What the user reads.
+
+use std::io::{ErrorKind, Write as _};
+
+/// Writes to standard output. A reader that has seen enough, such as `head`, is no error.
+pub fn result(text: &str) -> anyhow::Result<()> {
+    let mut out = std::io::stdout().lock();
+    match out.write_all(text.as_bytes()).and_then(|()| out.flush()) {
+        Err(error) if error.kind() != ErrorKind::BrokenPipe => Err(error.into()),
+        _ => Ok(()),
+    }
+}
+
+/// Writes a line to standard error. It cannot fail, because a cluster must be deleted even if the terminal is gone.
+pub fn note(text: &str) {
+    let _ = writeln!(std::io::stderr(), "{}", printable(text.trim_end()));
+}
+
+/// Messages quote the output of hosts, whose control characters would be commands for the terminal.
+pub fn printable(text: &str) -> String {
+    text.replace(|letter: char| letter.is_control() && letter != '\n', " ")
+}
+
+/// An error with its causes. Of a refusal by the API server only the message is shown.
+pub fn cause(error: &anyhow::Error) -> String {
+    let mut parts: Vec<String> = Vec::new();
+    for one in error.chain() {
+        if let Some(kube::Error::Api(status)) = one.downcast_ref() {
+            parts.push(status.message.clone());
+            break;
+        }
+        let text = one.to_string();
+        if !parts.last().is_some_and(|former| former.contains(&text)) {
+            parts.push(text);
+        }
+    }
+    parts.join(": ")
+}
+
+/// A duration in its largest unit that leaves at least two of it.
+pub fn roughly(time: jiff::SignedDuration) -> String {
+    match time.as_secs().max(0) {
+        seconds @ ..120 => format!("{seconds} s"),
+        seconds @ ..7_200 => format!("{} min", seconds / 60),
+        seconds @ ..172_800 => format!("{} h", seconds / 3_600),
+        seconds => format!("{} days", seconds / 86_400),
+    }
+}
+
+/// Prints progress, but only when it has changed.
+#[derive(Default)]
+pub struct Progress(String);
+
+impl Progress {
+    pub fn show(&mut self, text: &str) {
+        if !text.is_empty() && self.0 != text {
+            note(text);
+            text.clone_into(&mut self.0);
+        }
+    }
+}

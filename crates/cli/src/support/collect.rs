@@ -1,0 +1,131 @@
+//! All reads of a support bundle.
+
+use std::collections::HashSet;
+
+use anyhow::{Context as _, Result};
+use cluster_api::names::LABEL_CLUSTER_NAME;
+use futures::{StreamExt as _, future, stream};
+use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
+use k8s_openapi::api::core::v1::{Event, PersistentVolumeClaim, Pod, Secret, Service};
+use kube::Api;
+use kube::api::{ApiResource, LogParams};
+use serde_json::Value;
+
+use crate::management::{Management, kind, our_kind};
+use crate::object::{items, label, name, text, uid};
+use crate::output;
+
+const LINES_OF_A_LOG: i64 = 10_000;
+const LOGS_AT_ONCE: usize = 8;
+
+#[derive(Default)]
+pub struct Collected {
+    /// What goes into the bundle.
+    pub objects: Vec<Value>,
+    /// The other objects of the namespace. Their passwords must not be in the logs either.
+    pub of_others: Vec<Value>,
+    /// Name and text.
+    pub logs: Vec<(String, String)>,
+    /// Why something is missing.
+    pub unreadable: Vec<String>,
+}
+
+pub async fn collect(management: &Management, cluster: Option<&str>, manager_namespace: &str) -> Collected {
+    let mut unreadable = Vec::new();
+    let mut or_note =
+        |read: Result<Vec<Value>>| read.map_err(|it| unreadable.push(output::cause(&it))).unwrap_or_default();
+    let foreign = [
+        kind::<cluster_api::Cluster>(),
+        kind::<cluster_api::MachineDeployment>(),
+        kind::<cluster_api::MachineSet>(),
+        kind::<cluster_api::MachinePool>(),
+        kind::<cluster_api::Machine>(),
+        kind::<StatefulSet>(),
+        kind::<Deployment>(),
+        kind::<Pod>(),
+        kind::<Service>(),
+        kind::<PersistentVolumeClaim>(),
+        kind::<Secret>(),
+        kind::<Event>(),
+    ];
+    let kinds: Vec<_> = api::kinds::KINDS.iter().map(our_kind).chain(foreign).collect();
+    let lists = future::join_all(kinds.iter().map(|kind| management.list(kind, ""))).await;
+    let has_passwords = |kind: &ApiResource| {
+        kind.kind == "Secret" || api::kinds::KINDS.iter().any(|it| it.group == kind.group)
+    };
+    let knows_passwords = kinds.iter().zip(&lists).all(|(kind, list)| list.is_ok() || !has_passwords(kind));
+    let (mut objects, mut of_others): (Vec<_>, Vec<_>) =
+        lists.into_iter().flat_map(&mut or_note).partition(|it| belongs(it, cluster));
+    if !knows_passwords {
+        let conditions =
+            objects.iter_mut().filter_map(|it| it.pointer_mut("/status/conditions")?.as_array_mut());
+        conditions.flatten().for_each(|it| it["message"] = Value::Null);
+        unreadable.push(
+            "messages of conditions, events and logs, because passwords that are not known cannot be removed from them".to_owned(),
+        );
+        return Collected { objects, of_others, logs: Vec::new(), unreadable };
+    }
+    let uids: HashSet<_> = objects.iter().map(|it| uid(it).to_owned()).collect();
+    objects.extend(
+        of_others
+            .extract_if(.., |it| it["kind"] == "Event" && uids.contains(text(it, "/involvedObject/uid"))),
+    );
+
+    let of_managers = Management { namespace: manager_namespace.to_owned(), ..management.clone() };
+    objects.extend(or_note(of_managers.list(&kind::<Pod>(), "control-plane=controller-manager").await));
+    let pods = objects.iter().filter(|it| it["kind"] == "Pod");
+    let reads = pods.flat_map(|pod| {
+        runs(pod).map(move |(container, previous)| log(management, pod, container, previous))
+    });
+    let mut logs = Vec::new();
+    for read in stream::iter(reads).buffered(LOGS_AT_ONCE).collect::<Vec<_>>().await {
+        match read {
+            Ok(log) => logs.push(log),
+            Err(error) => unreadable.push(output::cause(&error)),
+        }
+    }
+    Collected { objects, of_others, logs, unreadable }
+}
+
+/// Whether an object is a part of this cluster, or of any. Other workloads of the namespace are none of our business.
+fn belongs(object: &Value, cluster: Option<&str>) -> bool {
+    let is_of_a_provider =
+        ["k0smotron.io/", "cluster.x-k8s.io/"].iter().any(|it| text(object, "/apiVersion").contains(it));
+    let of = label(object, LABEL_CLUSTER_NAME)
+        .or(label(object, "cluster").filter(|_| label(object, "app") == Some("k0smotron")))
+        .or(object["spec"]["clusterName"].as_str())
+        .or((object["kind"] == "Cluster").then(|| name(object)));
+    // Templates and the hosts of pools may serve any cluster.
+    of.map_or(is_of_a_provider, |of| cluster.is_none_or(|cluster| cluster == of))
+}
+
+/// The containers that have a log, and whether it is that of their former run.
+fn runs(pod: &Value) -> impl Iterator<Item = (&str, bool)> {
+    let all = ["/status/initContainerStatuses", "/status/containerStatuses"]
+        .into_iter()
+        .flat_map(|it| items(pod, it));
+    all.flat_map(|container| {
+        let now = container["state"]["waiting"].is_null().then_some(false);
+        let former = container["lastState"]["terminated"].is_object().then_some(true);
+        now.into_iter().chain(former).map(|previous| (text(container, "/name"), previous))
+    })
+}
+
+async fn log(
+    management: &Management,
+    pod: &Value,
+    container: &str,
+    previous: bool,
+) -> Result<(String, String)> {
+    let pods = Api::<Pod>::namespaced(management.client.clone(), text(pod, "/metadata/namespace"));
+    let which = LogParams {
+        container: Some(container.to_owned()),
+        previous,
+        tail_lines: Some(LINES_OF_A_LOG),
+        timestamps: true,
+        ..LogParams::default()
+    };
+    let file = format!("{}/{container}{}", name(pod), if previous { ".previous" } else { "" });
+    let text = pods.logs(name(pod), &which).await.with_context(|| format!("cannot read the log {file}"))?;
+    Ok((file, text))
+}

@@ -1,0 +1,78 @@
+//! What a support bundle contains.
+
+use api::kinds::{KINDS, Version};
+use base64::Engine as _;
+use serde_json::{Value, json};
+
+use super::collect::Collected;
+use super::files;
+
+const PASSWORD: &str = "Hunter";
+
+/// A value with all fields of a schema. Each text is another password.
+fn filled(schema: &Value, planted: &mut Vec<String>) -> Value {
+    let mut password = || {
+        planted.push(format!("{PASSWORD}{}x", planted.len()));
+        planted[planted.len() - 1].clone()
+    };
+    match (schema["type"].as_str(), schema["properties"].as_object()) {
+        (_, Some(fields)) => fields.iter().map(|(key, it)| (key.clone(), filled(it, planted))).collect(),
+        (Some("array"), _) => json!([filled(&schema["items"], planted)]),
+        (Some("integer" | "number"), _) => json!(7),
+        (Some("boolean"), _) => json!(true),
+        (Some("object"), _) => json!({format!("{PASSWORD}Key"): password()}),
+        _ => json!(password()),
+    }
+}
+
+fn all_text(collected: &Collected) -> String {
+    files(collected).unwrap().into_iter().flat_map(|(path, text)| [path, text]).collect()
+}
+
+#[test]
+fn a_password_in_any_text_field_of_any_kind_is_in_no_bundle() {
+    let mut collected = Collected::default();
+    for kind in KINDS {
+        let mut planted = Vec::new();
+        let spec = filled(&api::crd::schema(kind, Version::V1Beta2)["properties"]["spec"], &mut planted);
+        let (uid, quoted) = (kind.plural, format!("these are invalid: {planted:?}"));
+        collected.objects.extend([
+            json!({
+                "apiVersion": kind.api_version(Version::V1Beta2), "kind": kind.kind, "spec": spec,
+                "metadata": {
+                    "name": "one", "uid": uid, "managedFields": [{"fieldsV1": spec}],
+                    "annotations": {"kubectl.kubernetes.io/last-applied-configuration": spec.to_string(), "own": PASSWORD},
+                },
+                "status": {"conditions": [{"type": "Reconciled", "message": quoted}]},
+            }),
+            json!({"apiVersion": "v1", "kind": "Event", "involvedObject": {"uid": uid}, "message": quoted}),
+            json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": uid}, "spec": {"containers": [{"args": planted}]}}),
+        ]);
+        collected.logs.push((uid.to_owned(), planted.join("\n")));
+        assert!(!planted.is_empty(), "{}", kind.kind);
+    }
+    let text = all_text(&collected);
+    assert_eq!(text.lines().find(|line| line.contains(PASSWORD)), None);
+    assert!(text.contains("these are invalid") && text.contains("replicas: 7"));
+}
+
+#[test]
+fn passwords_in_secrets_commands_and_urls_are_removed_from_logs_and_the_rest_stays_readable() {
+    let url = base64::engine::general_purpose::STANDARD.encode("postgres://kine:swordfish@db/kine");
+    let spec = json!({"version": "v1.36.3+k0s.0", "preK0sCommands": ["login --key=S3c@r3t -p horse-battery"], "args": ["shop-w"]});
+    let log = "bad password swordfish for shop-worker; S3c@r3t or horse-battery is wrong; mysql://a:p@ss/w@tcp(db) login";
+    let collected = Collected {
+        objects: vec![json!({
+            "apiVersion": "bootstrap.cluster.x-k8s.io/v1beta2", "kind": "K0sWorkerConfig",
+            "metadata": {"name": "shop-worker"}, "spec": spec,
+        })],
+        of_others: vec![json!({"kind": "Secret", "metadata": {"name": "database"}, "data": {"url": url}})],
+        logs: vec![("pod".into(), log.into())],
+        unreadable: Vec::new(),
+    };
+    let files = files(&collected).unwrap();
+    let expected = "bad password <removed> for shop-worker; <removed> or <removed> is wrong; mysql://<removed>@tcp(db) login";
+    assert_eq!(files["logs/pod.log"], expected);
+    let text = all_text(&collected);
+    assert!(text.contains("v1.36.3+k0s.0") && !text.contains("database"), "{text}");
+}

@@ -1,0 +1,108 @@
+//! The cluster that `up` creates.
+
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+use api::HostedCluster;
+use api::time_to_live::DELETE_AFTER;
+use cluster_api::{Validate as _, ValidationError};
+use serde_json::{Value, json};
+
+use super::Options;
+
+/// How long a cluster outlives a CI job that is killed.
+const WITH_A_COMMAND: Duration = Duration::from_mins(10);
+
+impl Options {
+    pub(super) fn time_to_live(&self) -> Option<Duration> {
+        self.ttl.or((!self.command.is_empty()).then_some(WITH_A_COMMAND)).filter(|time| !time.is_zero())
+    }
+}
+
+/// A duration as annotations and specs want it, rounded up.
+pub fn in_seconds(time: Duration) -> String {
+    format!("{}s", time.as_millis().div_ceil(1000))
+}
+
+/// Parses the argument.
+pub(super) fn name(text: &str) -> Result<String, &'static str> {
+    let is_allowed = |it: char| it.is_ascii_lowercase() || it.is_ascii_digit() || it == '-';
+    if text.len() > 63 {
+        Err("use at most 63 characters, because Services are named after the cluster")
+    } else if text.is_empty() || !text.chars().all(is_allowed) || text.trim_matches('-') != text {
+        Err("use lower-case letters, digits and hyphens, and no hyphen at the beginning or the end")
+    } else {
+        Ok(text.to_owned())
+    }
+}
+
+pub(super) fn of(options: &Options, namespace: &str, seed: u64) -> Result<Value> {
+    let name = options.name.clone().unwrap_or_else(|| format!("k0s-{:08x}", seed >> 32));
+    let mut metadata = json!({"name": name, "namespace": namespace});
+    // sqlite starts fastest and costs least, but a cluster that stays has to survive the drain of its node.
+    let storage = if let Some(time) = options.time_to_live() {
+        metadata["annotations"] = json!({DELETE_AFTER: in_seconds(time)});
+        json!({"type": "kine"})
+    } else {
+        json!({"type": "etcd", "etcd": {"autoDeletePVCs": true}})
+    };
+    let mut spec = json!({"storage": storage, "service": {"type": options.expose}});
+    if options.expose == "NodePort" {
+        spec["service"]["portAllocation"] = json!("Auto");
+    }
+    for (field, value) in [("version", &options.version), ("image", &options.image)] {
+        if let Some(value) = value {
+            spec[field] = json!(value);
+        }
+    }
+    let manifest =
+        json!({"apiVersion": "k0smotron.io/v1beta2", "kind": "Cluster", "metadata": metadata, "spec": spec});
+    let errors = serde_json::from_value::<HostedCluster>(manifest.clone())?.errors();
+    ensure!(errors.is_empty(), "{}", ValidationError::join(&errors).replace("spec.", "--"));
+    Ok(manifest)
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::Parser as _;
+
+    use super::*;
+
+    fn manifest(arguments: &str) -> Result<Value> {
+        let parsed = crate::Arguments::try_parse_from(format!("plug-in up {arguments}").split_whitespace())?;
+        let crate::Command::Up(options) = parsed.command else { unreachable!() };
+        of(&options, "n", 1)
+    }
+
+    #[test]
+    fn only_a_cluster_that_stays_gets_a_volume() {
+        for (arguments, time, storage) in [
+            ("a", json!(null), "etcd"),
+            ("--ttl 0", json!(null), "etcd"),
+            ("--ttl 1h", json!("3600s"), "kine"),
+            ("-- make e2e", json!("600s"), "kine"),
+        ] {
+            let manifest = manifest(arguments).unwrap();
+            assert_eq!(manifest["metadata"]["annotations"][DELETE_AFTER], time, "{arguments}");
+            assert_eq!(manifest["spec"]["storage"]["type"], storage, "{arguments}");
+        }
+    }
+
+    #[test]
+    fn node_ports_are_chosen_by_kubernetes_so_that_clusters_do_not_collide() {
+        assert_eq!(manifest("--expose NodePort").unwrap()["spec"]["service"]["portAllocation"], "Auto");
+    }
+
+    #[test]
+    fn bad_input_is_refused_with_its_remedy() {
+        for (arguments, remedy) in [
+            (&*"a".repeat(64), "at most 63"),
+            ("My.Cluster", "lower-case"),
+            ("--ttl 2d", "48h"),
+            ("--version latest", "--version"),
+        ] {
+            let error = manifest(arguments).unwrap_err().to_string();
+            assert!(error.contains(remedy), "{error}");
+        }
+    }
+}

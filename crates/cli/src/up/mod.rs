@@ -1,0 +1,193 @@
+//! The command `up`.
+
+mod extend;
+mod manifest;
+mod wait;
+
+use std::ffi::OsString;
+use std::process::ExitCode;
+use std::time::Duration;
+
+use anyhow::{Context as _, Result, anyhow, ensure};
+use api::HostedCluster;
+use k8s_openapi::api::core::v1::Secret;
+use kube::api::PostParams;
+use pki::Kubeconfig;
+use serde_json::{Value, from_value, json};
+
+use crate::management::{Management, kind, refusal};
+use crate::object::{name, text};
+use crate::signals::{Signal, Signals};
+use crate::{access, command, connect, down, output};
+pub use manifest::in_seconds;
+
+/// A control plane may take 20 s to end. After this time the manager is left to finish the deletion.
+const DELETION: Duration = Duration::from_mins(2);
+
+#[derive(clap::Args)]
+pub struct Options {
+    /// The name of the cluster; without one, a random name is chosen
+    #[arg(value_parser = manifest::name)]
+    name: Option<String>,
+    /// The time after which the cluster is deleted. With a command it is extended while that runs, and the default is 10m
+    #[arg(long, value_parser = api::time_to_live::parse)]
+    ttl: Option<Duration>,
+    /// The version of k0s, such as v1.36.3+k0s.0; without one, the manager chooses
+    #[arg(long, env = "K0SMOTRON_K0S_VERSION")]
+    version: Option<String>,
+    /// The image of k0s, without a tag
+    #[arg(long, env = "K0SMOTRON_K0S_IMAGE")]
+    image: Option<String>,
+    /// The type of the Service of the API
+    #[arg(long, default_value = "ClusterIP", value_parser = ["ClusterIP", "NodePort", "LoadBalancer"])]
+    expose: String,
+    /// How long to wait until the cluster is Available; after that it is deleted
+    #[arg(long, default_value = "10m", value_parser = api::time_to_live::parse)]
+    timeout: Duration,
+    /// Print the manifest instead of creating it
+    #[arg(long)]
+    dry_run: bool,
+    /// A command that runs with KUBECONFIG set. Its exit code is returned, and the cluster is deleted afterwards
+    #[arg(last = true)]
+    command: Vec<OsString>,
+}
+
+pub async fn run(management: &Management, options: &Options) -> Result<ExitCode> {
+    let manifest = manifest::of(options, &management.namespace, reconcile::clock::seed())?;
+    if options.dry_run {
+        output::result(&serde_saphyr::to_string(&manifest)?)?;
+        return Ok(ExitCode::SUCCESS);
+    }
+    ensure_no_other_ca(management, name(&manifest)).await?;
+    let mut signals = Signals::listen()?;
+    let age = extend::Age::begins();
+    let hosted = create(management, &manifest).await?;
+    let extension = async {
+        match options.time_to_live() {
+            Some(time) if !options.command.is_empty() => {
+                extend::for_ever(management, &hosted, age, time).await
+            }
+            _ => std::future::pending().await,
+        }
+    };
+    let outcome = tokio::select! {
+        outcome = Box::pin(use_cluster(management, options, &hosted, &mut signals)) => outcome,
+        never = extension => match never {},
+    };
+    let code = match outcome {
+        Ok(Outcome::Kept) => return Ok(ExitCode::SUCCESS),
+        Ok(Outcome::Ended(code)) => code,
+        Ok(Outcome::Interrupted(signal)) => signal.exit_code().into(),
+        Err(error) => {
+            output::note(&format!("Error: {}", output::cause(&error)));
+            ExitCode::FAILURE
+        }
+    };
+    // The exit code is that of the command in any case: its result holds, and the time to live removes the cluster.
+    if let Err(error) = delete(management, &hosted, &mut signals).await {
+        output::note(&format!("Warning: {}", output::cause(&error)));
+    }
+    Ok(code)
+}
+
+enum Outcome {
+    /// There is no command, and the user has the kubeconfig.
+    Kept,
+    Ended(ExitCode),
+    Interrupted(Signal),
+}
+
+/// The manager would take the CA of another cluster with this name for one that the user has brought.
+async fn ensure_no_other_ca(management: &Management, name: &str) -> Result<()> {
+    let ca = management.get(&kind::<Secret>(), &cluster_api::names::ca_secret(name, "ca")).await?;
+    ensure!(
+        ca.is_none_or(|ca| text(&ca, "/metadata/ownerReferences/0/apiVersion").starts_with("k0smotron.io/")),
+        "the name {name} is taken in namespace {}, because Secret {name}-ca exists; choose another name",
+        management.namespace
+    );
+    Ok(())
+}
+
+async fn create(management: &Management, manifest: &Value) -> Result<Value> {
+    let (name, namespace) = (name(manifest), &management.namespace);
+    let created = management
+        .api(&kind::<HostedCluster>())
+        .create(&PostParams::default(), &from_value(manifest.clone())?)
+        .await;
+    let hosted = created.map_err(anyhow::Error::from).map_err(|error| match refusal(&error) {
+        Some(409) => anyhow!(
+            "the name {name} is taken in namespace {namespace}; choose another one, or use that cluster with `{}`",
+            management.command("connect", name)
+        ),
+        Some(404) if !output::cause(&error).contains("namespaces") => {
+            anyhow!("this cluster does not serve clusters.k0smotron.io; install k0smotron, or see --context")
+        }
+        Some(..500) => error.context(format!("cannot create cluster {name}")),
+        _ => error.context(format!("cluster {name} may have been created, and `{}` deletes it", management.command("down", name))),
+    })?;
+    output::note(&format!("Cluster {name} is created in namespace {namespace}."));
+    Ok(json!(hosted))
+}
+
+async fn use_cluster(
+    management: &Management,
+    options: &Options,
+    hosted: &Value,
+    signals: &mut Signals,
+) -> Result<Outcome> {
+    let ready = async {
+        let hosted = wait::until_available(management, hosted, options.timeout).await?;
+        let kubeconfig = patiently(|| access::read(management, name(&hosted), Some(&hosted))).await?;
+        if options.command.is_empty() {
+            hand_over(management, &hosted, &kubeconfig).await?;
+            return Ok(None);
+        }
+        connect::from_here(management, &hosted, &kubeconfig).await.map(Some)
+    };
+    let kubeconfig = tokio::select! {
+        ready = ready => ready?,
+        signal = signals.next() => return Ok(Outcome::Interrupted(signal)),
+    };
+    match kubeconfig {
+        Some(kubeconfig) => command::run(&options.command, &kubeconfig, signals).await.map(Outcome::Ended),
+        None => Ok(Outcome::Kept),
+    }
+}
+
+async fn hand_over(management: &Management, hosted: &Value, kubeconfig: &Kubeconfig) -> Result<()> {
+    let direct = access::direct(kubeconfig, hosted).await;
+    let path =
+        access::keep(direct.as_ref().unwrap_or(kubeconfig), hosted).context("cannot write the kubeconfig")?;
+    output::note(&if direct.is_some() {
+        format!("Use it with: export KUBECONFIG={}", path.display())
+    } else {
+        let connect = management.command("connect", name(hosted));
+        format!("{} does not answer from here. Use the cluster with: {connect}", kubeconfig.server)
+    });
+    output::result(&format!("{}\n", path.display()))
+}
+
+async fn delete(management: &Management, hosted: &Value, signals: &mut Signals) -> Result<()> {
+    let clusters = kind::<HostedCluster>();
+    let deletion = async {
+        patiently(|| management.delete(&clusters, hosted)).await?;
+        down::until_gone(management, &clusters, hosted, DELETION).await
+    };
+    tokio::select! {
+        gone = deletion => gone,
+        _ = signals.next() => Err(anyhow!("cluster {} may still exist", name(hosted))),
+    }
+}
+
+/// Repeats a request a few times, because one lost answer should neither fail a job nor leave its cluster behind.
+async fn patiently<T, F: Future<Output = Result<T>>>(request: impl Fn() -> F) -> Result<T> {
+    for seconds in [1, 2, 4] {
+        match request().await {
+            Err(error) if !matches!(refusal(&error), Some(..500)) => {
+                tokio::time::sleep(Duration::from_secs(seconds)).await
+            }
+            other => return other,
+        }
+    }
+    request().await
+}
