@@ -78,6 +78,14 @@ fn without_the_pods_the_cause_is_told_in_the_words_of_the_manager() {
 }
 
 #[test]
+fn a_pod_that_starts_needs_nothing_from_the_user() {
+    let hosted = hosted(&["ControlPlaneFunctional False NoReadyReplicas no replica is Ready yet"]);
+    let others = vec![object("v1", "Pod", "kmc-shop-0", &[], json!({}))];
+    let text = shown(&Gathered { hosted: Some(hosted), others, ..Gathered::default() });
+    assert!(text.contains("Starting") && !text.contains("you:"), "{text}");
+}
+
+#[test]
 fn a_cluster_that_no_manager_has_seen_says_so() {
     assert!(shown(&Gathered { hosted: Some(hosted(&[])), ..Gathered::default() }).contains("NotReconciled"));
 }

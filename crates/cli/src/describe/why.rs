@@ -1,6 +1,7 @@
 //! What is not as wanted in one object. A cause shows in many conditions of many objects; it is told once, at the part that is
 //! closest to it.
 
+use api::reasons::cluster::control_plane_functional::{NO_READY_REPLICAS, NOT_FOUND};
 use api::reasons::machine::{api_server_healthy, up_to_date};
 use api::reasons::remote_machine::host_key_verified;
 use api::reasons::{self, FALSE_WHEN_WELL};
@@ -67,6 +68,8 @@ impl Finding {
 pub fn of(object: &Value, below: &[&Finding]) -> Vec<Finding> {
     let below: Vec<_> = below.iter().copied().filter(|it| it.is_cause()).collect();
     let (mut own, summaries) = of_conditions(object);
+    // The pods say better why none is Ready.
+    own.retain(|it| below.is_empty() || it.reason != NO_READY_REPLICAS);
     // Of findings with the same message, one with a remedy stays.
     own.sort_by_key(|it| it.remedy.is_empty());
     let mut findings: Vec<Finding> = Vec::new();
@@ -140,8 +143,7 @@ fn is_well(condition: &Value) -> bool {
 /// Whether it only says that the cause is elsewhere.
 fn is_consequence(condition: &Value) -> bool {
     let reason = text(condition, "/reason");
-    reason == reasons::cluster::control_plane_functional::NOT_FOUND.name
-        || (reason.ends_with("Unknown") && reason.starts_with(text(condition, "/type")))
+    reason == NOT_FOUND.name || (reason.ends_with("Unknown") && reason.starts_with(text(condition, "/type")))
 }
 
 fn is_behind(object: &Value) -> bool {

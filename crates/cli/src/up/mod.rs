@@ -184,7 +184,7 @@ async fn patiently<T, F: Future<Output = Result<T>>>(request: impl Fn() -> F) ->
     for seconds in [1, 2, 4] {
         match request().await {
             Err(error) if !matches!(refusal(&error), Some(..500)) => {
-                tokio::time::sleep(Duration::from_secs(seconds)).await
+                tokio::time::sleep(Duration::from_secs(seconds)).await;
             }
             other => return other,
         }
