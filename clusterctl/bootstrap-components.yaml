@@ -2587,7 +2587,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: manager
-        image: docker.io/k0s/k0smotron:latest
+        image: quay.io/k0sproject/k0smotron:v3.0.0
         imagePullPolicy: IfNotPresent
         command:
         - /manager

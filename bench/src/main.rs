@@ -4,6 +4,7 @@
 //! two times of the same run hardly does.
 
 mod bed_args;
+mod ci;
 mod convert;
 mod environment;
 mod http_get;
@@ -36,6 +37,8 @@ enum Command {
     Scale(scale::Args),
     /// Compares a hosted control plane with the same pods applied by hand, on real pods
     Ready(ready::Args),
+    /// Measures clusters of `kubectl k0smotron up`: their start alone and ten at once, idling, and their time to live
+    Ci(ci::Args),
     /// Compares a K0sControlPlane on hosts with the same joins by shell commands, and measures its requests and memory
     Machines(machines::Args),
     /// Compares a cluster from a ClusterClass with the same one from the plain template, and counts its writes when settled
@@ -54,6 +57,7 @@ async fn main() -> Result<()> {
         Command::Scale(args) => scale::run(args).await,
         Command::Convert(args) => Box::pin(convert::run(args)).await,
         Command::Ready(args) => ready::run(args).await,
+        Command::Ci(args) => Box::pin(ci::run(args)).await,
         Command::Machines(args) => Box::pin(machines::run(args)).await,
         Command::Topology(args) => Box::pin(topology::run(args)).await,
         Command::Unresponsive(args) => Box::pin(unresponsive::run(args)).await,

@@ -1,10 +1,10 @@
 //! Compares the start of hosted control planes with that of the same pods applied by hand, in turns, on a cluster
 //! with one node.
 
-mod bed;
-mod by_hand;
+pub mod bed;
+pub mod by_hand;
 mod hosted;
-mod moments;
+pub mod moments;
 mod probe;
 mod report;
 

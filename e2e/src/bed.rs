@@ -1,19 +1,17 @@
 //! The test bed: a management cluster with Cluster API and our providers, installed by `clusterctl init`.
 
 use std::fs;
-use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
+use release::install::Manager;
 use testbed::cluster::{Cluster, ClusterOptions};
 use testbed::cluster_api;
 
 use crate::k0s::K0s;
 use crate::progress::Progress;
-use crate::{images, repo, run};
+use crate::{images, repo};
 
-/// The version with which our providers are installed.
-pub const PROVIDER_VERSION: &str = concat!("v", env!("CARGO_PKG_VERSION"));
 /// The namespace of our managers.
 pub const NAMESPACE: &str = "k0smotron";
 
@@ -72,9 +70,8 @@ pub async fn install(cluster: &Cluster, manager: &Path, progress: &Progress) -> 
         cluster.import(&image)?;
     }
     progress.log("the images have been imported");
-    let components = bundles(cluster, manager)?;
     if !installed(cluster)? {
-        let providers = cluster_api::our_providers(&components, PROVIDER_VERSION);
+        let providers = cluster_api::our_providers(cluster, manager, release::TAG)?;
         cluster_api::install(cluster, &providers).await?;
     }
     cluster_api::available(cluster, NAMESPACE).await?;
@@ -84,40 +81,21 @@ pub async fn install(cluster: &Cluster, manager: &Path, progress: &Progress) -> 
 
 /// Upgrades our providers with clusterctl, to the same manager under the next version number.
 pub fn upgrade(cluster: &Cluster) -> Result<()> {
-    let (series, patch) = PROVIDER_VERSION.rsplit_once('.').context("no version")?;
+    let (series, patch) = release::TAG.rsplit_once('.').context("no version")?;
     let next = format!("{series}.{}", patch.parse::<u32>()? + 1);
-    cluster_api::upgrade(cluster, &cluster_api::our_providers(&bundles(cluster, &repo::manager()?)?, &next))
+    cluster_api::upgrade(cluster, &cluster_api::our_providers(cluster, &repo::manager()?, &next)?)
 }
 
 /// Writes the file of the standalone installation, and imports its image.
 pub fn standalone_file(cluster: &Cluster) -> Result<PathBuf> {
     let (manager, file) = (repo::manager()?, cluster.dir().join("standalone.yaml"));
     cluster.import(&images::manager(&manager)?)?;
-    fs::write(&file, bundle(&manager, "standalone")?)?;
+    fs::write(&file, Manager { program: &manager, image: images::MANAGER }.bundle("standalone")?)?;
     Ok(file)
-}
-
-fn bundle(manager: &Path, name: &str) -> Result<String> {
-    run::output(&manager.display().to_string(), &["bundle", name, "--image", images::MANAGER])
 }
 
 fn installed(cluster: &Cluster) -> Result<bool> {
     let names =
         cluster.kubectl(&["get", "deployments", "-n", NAMESPACE, "-o", "name", "--ignore-not-found"])?;
     Ok(names.contains("infrastructure"))
-}
-
-/// Writes the components files of `clusterctl/` with the image of the test bed.
-fn bundles(cluster: &Cluster, manager: &Path) -> Result<PathBuf> {
-    let folder = cluster.dir().join("components");
-    fs::create_dir_all(&folder).with_context(|| format!("cannot create {}", folder.display()))?;
-    for name in ["bootstrap", "control-plane", "infrastructure"] {
-        fs::write(folder.join(format!("{name}-components.yaml")), bundle(manager, name)?)?;
-    }
-    fs::copy(repo::root().join("metadata.yaml"), folder.join("metadata.yaml"))
-        .context("cannot copy metadata.yaml")?;
-    let templates = folder.join("templates");
-    let _ = fs::remove_file(&templates);
-    symlink(repo::root().join("templates"), &templates).context("cannot link the templates")?;
-    Ok(folder)
 }

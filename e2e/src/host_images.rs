@@ -84,12 +84,17 @@ async fn substitute(machine: &Machine, k0s: &K0s) -> Result<()> {
     let version = k0s.version.clone();
     let images = tokio::task::spawn_blocking(move || stand_in::host_images(&version)).await??;
     machine.import_image(&images).await?;
+    rename_substitutes(k0s, async |command| machine.exec(command).await).await
+}
+
+/// Gives them these names on a worker on which `exec` runs commands.
+pub async fn rename_substitutes(k0s: &K0s, exec: impl AsyncFn(&str) -> Result<String>) -> Result<()> {
     // The host may still have another version.
     let config = tempfile::NamedTempFile::new()?;
     serde_json::to_writer(&config, &demo::config(k0s)?)?;
     let arguments = ["airgap", "list-images", "--config", &config.path().to_string_lossy()];
     let listed = crate::run::output(&k0s.binary.to_string_lossy(), &arguments)?;
-    let there = machine.exec("ctr -n k8s.io images ls -q").await?;
+    let there = exec("ctr -n k8s.io images ls -q").await?;
     for name in listed.lines() {
         let repository = repository(name);
         // Older versions also list the images of network providers that are not used.
@@ -103,7 +108,7 @@ async fn substitute(machine: &Machine, k0s: &K0s) -> Result<()> {
             );
         };
         if !there.lines().any(|ours| ours == name) {
-            machine.exec(&format!("ctr -n k8s.io images tag {ours} {name}")).await?;
+            exec(&format!("ctr -n k8s.io images tag {ours} {name}")).await?;
         }
     }
     Ok(())

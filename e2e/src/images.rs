@@ -3,30 +3,26 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, bail};
-use testbed::Cluster;
+pub use testbed::cluster_api::{MANAGER_IMAGE as MANAGER, manager_image as manager};
 use testbed::image::ImageBuilder;
 use testbed::tools::{self, Tool};
+use testbed::{Cluster, machine};
 
+use crate::host_images::HostImages;
 use crate::k0s::K0s;
 use crate::{run, stand_in};
 
-/// The name of the image of the manager.
-pub const MANAGER: &str = "docker.io/k0s/k0smotron:e2e";
 /// The default etcd image of hosted control planes.
 const ETCD: &str = "quay.io/k0sproject/etcd:v3.7.1";
 /// The default k0s image of hosted control planes, without its tag.
 const K0S: &str = "quay.io/k0sproject/k0s";
 
-/// Builds the image of the manager from its program.
-pub fn manager(program: &Path) -> Result<PathBuf> {
-    ImageBuilder::new(MANAGER)
-        .program(program, "/manager")
-        .symlink("manager", "/extension-webhook-server")
-        .directory("/tmp", 0o1777)
-        .entrypoint(["/manager"])
-        .user("65532:65532")
-        .build_cached()
-}
+/// The users in the genuine image, with their IDs. k0s runs each component as a separate user.
+const USERS: &str = "root:x:0:0:root:/root:/bin/sh\n\
+    etcd:x:100:65533::/var/lib/k0s:/sbin/nologin\n\
+    kube-apiserver:x:101:65533::/var/lib/k0s:/sbin/nologin\n\
+    kube-scheduler:x:102:65533::/var/lib/k0s:/sbin/nologin\n\
+    konnectivity-server:x:103:65533::/var/lib/k0s:/sbin/nologin\n";
 
 /// The name of the image of hosted control planes with this version of k0s.
 pub fn k0s_name(version: &str) -> String {
@@ -52,12 +48,6 @@ pub fn import_k0s(cluster: &Cluster, k0s: &K0s) -> Result<()> {
 
 /// Builds the image of hosted control planes from the program.
 pub fn k0s(k0s: &K0s) -> Result<PathBuf> {
-    /// The users in the genuine image, with their IDs. k0s runs each component as a separate user.
-    const USERS: &str = "root:x:0:0:root:/root:/bin/sh\n\
-        etcd:x:100:65533::/var/lib/k0s:/sbin/nologin\n\
-        kube-apiserver:x:101:65533::/var/lib/k0s:/sbin/nologin\n\
-        kube-scheduler:x:102:65533::/var/lib/k0s:/sbin/nologin\n\
-        konnectivity-server:x:103:65533::/var/lib/k0s:/sbin/nologin\n";
     let mut image = with_busybox(&k0s_name(&k0s.version))?
         .text("/etc/passwd", USERS, 0o644)
         .text("/etc/group", "root:x:0:\nnogroup:x:65533:\n", 0o644)
@@ -78,6 +68,35 @@ pub fn k0s(k0s: &K0s) -> Result<PathBuf> {
         }
     }
     image.build_cached()
+}
+
+/// Builds an image with which k0s can also be a worker in a pod. What the genuine one has from Alpine, and what a k0s that
+/// was built without its programs lacks, comes from the root file system of hosts.
+pub async fn k0s_for_workers(k0s: &K0s, repository: &str) -> Result<PathBuf> {
+    const ENTRYPOINT: &str = "#!/bin/sh\n\
+        if [ -e /images ] && [ -e /etc/k0s-token ]; then\n\
+          mkdir -p /var/lib/k0s/bin && cp -r /images /var/lib/k0s && ln -sf /usr/sbin/xtables-*-multi /var/lib/k0s/bin\n\
+        fi\n\
+        exec /usr/bin/tini -- \"$@\"\n";
+    let mut image = ImageBuilder::new(&k0s_name(&k0s.version).replace(K0S, repository))
+        .based_on(&machine::rootfs::ensure().await?)
+        .file(&k0s.binary, "/usr/local/bin/k0s", 0o755)
+        .file(Path::new("/usr/bin/tini-static"), "/usr/bin/tini", 0o755)
+        .text("/etc/passwd", USERS, 0o644)
+        .text("/entrypoint.sh", ENTRYPOINT, 0o755)
+        .entrypoint(["/entrypoint.sh"])
+        .env("CONTAINERD_ADDRESS", "/run/k0s/containerd.sock");
+    if k0s.genuine() {
+        image = image
+            .text("/etc/k0s/containerd.toml", &machine::containerd(testbed::image::PAUSE), 0o644)
+            .file(&testbed::image::pause()?, "/images/pause.tar", 0o644);
+    }
+    if !HostImages::of(k0s)?.bring_a_pod_network() {
+        image = image
+            .text("/etc/cni/net.d/10-bridge.conflist", &machine::conflist("10.242.0.0/24"), 0o644)
+            .file(&stand_in::host_images(&k0s.version)?, "/images/substitutes.tar", 0o644);
+    }
+    image.file(&testbed::image::busybox()?, "/images/busybox.tar", 0o644).build_cached()
 }
 
 /// Builds the image of etcd pods, with a shell, etcd and etcdctl.

@@ -1,10 +1,12 @@
 //! The test bed: a cluster with one node and all images, and the manager, installed as users install it.
 
 use std::fs;
+use std::path::PathBuf;
 
 use anyhow::{Context, Result};
 use e2e::images;
 use kube::Client;
+use release::install::Manager;
 use serde_json::json;
 use testbed::control_plane::{AuditEntry, apply};
 use testbed::{Cluster, cluster_api};
@@ -16,7 +18,10 @@ pub const NAMESPACE: &str = "bench";
 
 /// The running cluster.
 pub struct Bed {
-    cluster: Cluster,
+    /// The management cluster.
+    pub cluster: Cluster,
+    /// The program of the manager.
+    pub manager: PathBuf,
     /// A client with the rights of an administrator.
     pub admin: Client,
     /// The version of k0s.
@@ -36,7 +41,7 @@ impl Bed {
             cluster.import(&file)?;
         }
         let admin = cluster.client().await?;
-        let bundle = output(&program, &["bundle", "standalone", "--image", images::MANAGER])?;
+        let bundle = Manager { program: &program, image: images::MANAGER }.bundle("standalone")?;
         let path = cluster.dir().join("standalone.yaml");
         fs::write(&path, bundle).with_context(|| path.display().to_string())?;
         let path = path.display().to_string();
@@ -45,7 +50,7 @@ impl Bed {
         apply(&admin, &[namespace]).await?;
         cluster_api::available(&cluster, e2e::bed::NAMESPACE).await?;
         eprintln!("ready: the manager is Available; using {}", k0s.describe());
-        Ok(Self { cluster, admin, version: k0s.version.clone(), k0s: k0s.describe() })
+        Ok(Self { cluster, manager: program, admin, version: k0s.version.clone(), k0s: k0s.describe() })
     }
 
     /// The requests of the manager so far.
@@ -65,19 +70,4 @@ impl Bed {
     pub fn down(self) -> Result<()> {
         self.cluster.down()
     }
-}
-
-fn output(program: &std::path::Path, args: &[&str]) -> Result<String> {
-    let out = std::process::Command::new(program)
-        .args(args)
-        .output()
-        .with_context(|| program.display().to_string())?;
-    anyhow::ensure!(
-        out.status.success(),
-        "{} {}: {}",
-        program.display(),
-        args.join(" "),
-        String::from_utf8_lossy(&out.stderr)
-    );
-    Ok(String::from_utf8(out.stdout)?)
 }

@@ -36,6 +36,11 @@ impl Manifests {
         }
         Ok(Self { name: name.to_owned(), storage, objects })
     }
+
+    /// Applies them in their order.
+    pub async fn apply(&self, bed: &Bed) -> Result<()> {
+        apply(&bed.admin, &self.objects).await
+    }
 }
 
 /// The object without the fields that the API server has added. A cluster IP stays, because certificates and
@@ -60,9 +65,8 @@ fn manifest(object: &Value) -> Value {
 /// Applies them, waits until the control plane is ready, and removes them.
 pub async fn run(bed: &Bed, manifests: &Manifests) -> Result<Moments> {
     let start = Instant::now();
-    let applied = async { apply(&bed.admin, &manifests.objects).await };
     let followed = moments::follow(&bed.admin, &manifests.name, manifests.storage, false, start);
-    let ((), moments) = tokio::try_join!(applied, followed)?;
+    let ((), moments) = tokio::try_join!(manifests.apply(bed), followed)?;
     remove(bed, &manifests.name).await?;
     Ok(moments)
 }
@@ -74,7 +78,12 @@ pub async fn remove(bed: &Bed, name: &str) -> Result<()> {
     bed.kubectl(&["delete", "statefulsets,services,configmaps", "--selector", &selector, "--wait=false"])?;
     bed.kubectl(&["delete", "secrets", "--selector", &secrets, "--wait=false"])?;
     bed.kubectl(&["delete", "persistentvolumeclaims", "--selector", &selector, "--wait=false"])?;
-    let start = Instant::now();
+    until_gone(bed, name).await
+}
+
+/// Waits until the pods, PVCs and Services of a control plane no longer exist.
+pub async fn until_gone(bed: &Bed, name: &str) -> Result<()> {
+    let (start, selector) = (Instant::now(), format!("cluster={name}"));
     let all = "pods,persistentvolumeclaims,statefulsets,services";
     while !bed.kubectl(&["get", all, "--selector", &selector, "--output", "name"])?.trim().is_empty() {
         if start.elapsed() > TIMEOUT {

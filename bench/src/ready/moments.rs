@@ -46,26 +46,38 @@ pub async fn follow(
     let pod = format!("kmc-{name}-0");
     let runs =
         until::<Pod>(client, start, "a running container", |seen| seen.name_any() == pod && is_running(seen));
-    let ready = until::<Pod>(client, start, "a Ready pod", |seen| seen.name_any() == pod && is_ready(seen));
     let answers = async {
         probe::until_ready(client, name).await?;
         anyhow::Ok(start.elapsed().as_secs_f64())
     };
-    let available = async {
-        if !hosted {
-            return Ok(0.0);
-        }
-        until::<HostedCluster>(client, start, "the condition Available", |seen| {
-            seen.name_any() == name && is_available(seen)
-        })
-        .await
+    let available = async { if hosted { available(client, name, start).await } else { Ok(0.0) } };
+    let all = async {
+        tokio::try_join!(
+            objects(client, name, storage, start),
+            runs,
+            answers,
+            ready(client, name, start),
+            available
+        )
     };
-    let all =
-        async { tokio::try_join!(objects(client, name, storage, start), runs, answers, ready, available) };
     let all = tokio::time::timeout(TIMEOUT, all).await;
     let (objects, runs, answers, ready, available) =
         all.with_context(|| format!("{name}: not ready after {TIMEOUT:?}"))??;
     Ok(Moments { objects, runs, answers, ready, available })
+}
+
+/// Seconds until its pod is Ready.
+pub async fn ready(client: &Client, name: &str, start: Instant) -> Result<f64> {
+    let pod = format!("kmc-{name}-0");
+    until::<Pod>(client, start, "a Ready pod", |seen| seen.name_any() == pod && is_ready(seen)).await
+}
+
+/// Seconds until it is Available.
+pub async fn available(client: &Client, name: &str, start: Instant) -> Result<f64> {
+    until::<HostedCluster>(client, start, "the condition Available", |seen| {
+        seen.name_any() == name && is_available(seen)
+    })
+    .await
 }
 
 /// Seconds until its StatefulSets exist, which are created last.

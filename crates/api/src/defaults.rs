@@ -16,6 +16,7 @@ pub use control_plane::RANDOM_LETTERS;
 pub use host::*;
 pub use hosted::*;
 pub use remote_machine::*;
+pub use tunnel::{FRPC_IMAGE, FRPS_IMAGE};
 
 fn non_empty(text: Option<&String>) -> Option<&str> {
     text.map(String::as_str).filter(|text| !text.is_empty())

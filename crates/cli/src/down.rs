@@ -5,13 +5,13 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, bail, ensure};
 use api::HostedCluster;
 use futures::future::{join_all, try_join_all};
-use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::api::ApiResource;
 use serde_json::Value;
 
 use crate::find::{Found, Target, find};
 use crate::management::{Management, kind};
-use crate::object::{condition, is_deleting, items, name, owner, text, uid};
+use crate::object::{WORKER, condition, is_deleting, items, name, owner, text, uid};
 use crate::output::{self, Progress};
 
 #[derive(clap::Args)]
@@ -91,10 +91,25 @@ pub async fn until_gone(
         }
         Ok(None)
     });
+    let gone = async {
+        gone.await?;
+        until_workers_are_gone(management, object).await
+    };
     tokio::time::timeout(limit, gone).await.ok().with_context(|| {
         format!("cluster {name} is still being deleted; `{}` shows why", management.command("describe", name))
     })??;
     output::note(&format!("Cluster {name} is deleted."));
+    Ok(())
+}
+
+/// Kubernetes deletes workers in pods after their Cluster. Until then the name cannot be used again.
+async fn until_workers_are_gone(management: &Management, cluster: &Value) -> Result<()> {
+    let (pods, workers) =
+        (kind::<Pod>(), format!("app={WORKER},{}={}", api::records::CLUSTER_UID, uid(cluster)));
+    // Whoever may not list pods has not created any.
+    for pod in management.list(&pods, &workers).await.unwrap_or_default() {
+        management.watch(&pods, &pod, |state| Ok(state.is_none().then_some(()))).await?;
+    }
     Ok(())
 }
 
@@ -110,9 +125,9 @@ async fn report_volumes(management: &Management, hosted: &Value) {
         claims.iter().filter(|it| !is_deleting(it) && items(it, "/metadata/ownerReferences").is_empty());
     let kept = kept.map(name).collect::<Vec<_>>().join(" ");
     if !kept.is_empty() {
-        let namespace = &management.namespace;
         output::note(&format!(
-            "Its data is kept. To delete that too: kubectl delete pvc -n {namespace} {kept}"
+            "Its data is kept. To delete that too: {}",
+            management.kubectl("delete pvc", &kept)
         ));
     }
 }

@@ -61,9 +61,17 @@ enum Command {
     Convert(convert::Options),
 }
 
+/// The Go implementation released `convert` as a program whose name begins like this.
+const CONVERTER: &str = "convert-v1beta1-to-v1beta2";
+
 #[tokio::main(flavor = "current_thread")]
 async fn main() -> ExitCode {
-    match Box::pin(run(Arguments::parse())).await {
+    let mut words: Vec<_> = std::env::args_os().collect();
+    let program = words.first().and_then(|path| std::path::Path::new(path).file_name()?.to_str());
+    if program.is_some_and(|name| name.starts_with(CONVERTER)) {
+        words.insert(1, "convert".into());
+    }
+    match Box::pin(run(Arguments::parse_from(words))).await {
         Ok(code) => code,
         Err(error) => {
             output::note(&format!("Error: {}", output::cause(&error)));

@@ -35,10 +35,22 @@ pub struct Options {
     namespace: Option<String>,
 }
 
+impl Options {
+    /// The flags with which another command reaches the same cluster and namespace. Without them, a line that the user
+    /// copies could delete an object of the same name in the default cluster.
+    fn flags(&self, namespace: &str) -> String {
+        let kubeconfig = self.kubeconfig.as_ref().map(|path| format!("--kubeconfig={}", path.display()));
+        let context = self.context.as_ref().map(|name| format!("--context={name}"));
+        let all = kubeconfig.iter().chain(&context).map(String::as_str).chain(["-n", namespace]);
+        all.map(bootstrap_data::quote_posix).collect::<Vec<_>>().join(" ")
+    }
+}
+
 #[derive(Clone)]
 pub struct Management {
     pub client: Client,
     pub namespace: String,
+    pub flags: String,
 }
 
 /// A kind whose type is known.
@@ -69,7 +81,7 @@ impl Management {
         config.connect_timeout = Some(CONNECTION);
         let namespace = options.namespace.clone().unwrap_or_else(|| config.default_namespace.clone());
         let client = ClientBuilder::try_from(config)?.with_layer(&TimeoutLayer::new(ANSWER)).build();
-        Ok(Self { client, namespace })
+        Ok(Self { client, flags: options.flags(&namespace), namespace })
     }
 
     pub fn api(&self, kind: &ApiResource) -> Api<DynamicObject> {
@@ -144,7 +156,12 @@ impl Management {
 
     /// A command of this plug-in for a cluster of this namespace, for messages.
     pub fn command(&self, verb: &str, name: &str) -> String {
-        format!("kubectl k0smotron {verb} -n {} {name}", self.namespace)
+        self.kubectl(&format!("k0smotron {verb}"), name)
+    }
+
+    /// Any command of kubectl for this namespace, for messages.
+    pub fn kubectl(&self, verb: &str, names: &str) -> String {
+        format!("kubectl {verb} {} {names}", self.flags)
     }
 }
 
@@ -161,4 +178,12 @@ async fn config(options: &Options) -> Result<Config> {
 fn has_kubeconfig() -> bool {
     std::env::var_os("KUBECONFIG").is_some_and(|it| !it.is_empty())
         || std::env::home_dir().is_some_and(|home| home.join(".kube").join("config").exists())
+}
+
+#[test]
+fn suggested_commands_reach_the_cluster_that_the_user_has_chosen() {
+    let mut options = Options { kubeconfig: None, context: None, namespace: None };
+    assert_eq!(options.flags("n"), "-n n");
+    (options.kubeconfig, options.context) = (Some("my file".into()), Some("lab".into()));
+    assert_eq!(options.flags("n"), "'--kubeconfig=my file' --context=lab -n n");
 }

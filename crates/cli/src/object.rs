@@ -42,9 +42,17 @@ pub fn owner<'a>(object: &'a Value, kind: &str) -> Option<&'a str> {
     items(object, "/metadata/ownerReferences").iter().find(|it| it["kind"] == kind)?["name"].as_str()
 }
 
-/// Selects the pods and StatefulSets of a hosted control plane.
+/// The statuses of all containers of a pod, in the order in which they start.
+pub fn containers(pod: &Value) -> impl Iterator<Item = &Value> {
+    items(pod, "/status/initContainerStatuses").iter().chain(items(pod, "/status/containerStatuses"))
+}
+
+/// The value of the label `app` of workers in pods.
+pub const WORKER: &str = "k0smotron-worker";
+
+/// Selects the pods and StatefulSets of a hosted control plane, and of its workers in pods.
 pub fn parts_of(cluster: &str) -> String {
-    format!("app=k0smotron,cluster={cluster}")
+    format!("app in (k0smotron,{WORKER}),cluster={cluster}")
 }
 
 /// Selects the objects of a Cluster of Cluster API.

@@ -60,9 +60,8 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
     }
     output::note(&format!(
         "On the host, with the token in a file: k0s install worker --token-file FILE && k0s start\n\
-         To revoke it: kubectl delete jointokenrequest -n {} {}",
-        management.namespace,
-        name(&request)
+         To revoke it: {}",
+        management.kubectl("delete jointokenrequest", name(&request))
     ));
     if condition(&hosted, "ControlPlaneExposed")["reason"] == "InClusterService" {
         output::note(
@@ -72,7 +71,8 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
     Ok(())
 }
 
-async fn print(management: &Management, request: &Value) -> Result<()> {
+/// Waits until the Secret of a JoinTokenRequest exists, and says what it waits for.
+pub async fn until_issued(management: &Management, request: &Value) -> Result<()> {
     let mut progress = Progress::default();
     let requests = kind::<JoinTokenRequest>();
     let issued = management.watch(&requests, request, |state| {
@@ -83,7 +83,11 @@ async fn print(management: &Management, request: &Value) -> Result<()> {
         }
         Ok(is_true(&state, created::TYPE).then_some(()))
     });
-    issued.await?;
+    issued.await
+}
+
+async fn print(management: &Management, request: &Value) -> Result<()> {
+    until_issued(management, request).await?;
     let secret = management.get(&kind::<Secret>(), name(request)).await?.unwrap_or_default();
     if text(&secret, "/metadata/ownerReferences/0/uid") != uid(request) {
         bail!("Secret {} does not belong to the JoinTokenRequest", name(request));

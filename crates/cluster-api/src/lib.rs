@@ -22,7 +22,9 @@ pub mod validation;
 
 pub use cluster::{ApiEndpoint, Cluster, ClusterNetwork, ClusterSpec, ClusterStatus};
 pub use machine::{Bootstrap, Machine, MachineAddress, MachineDeprecated, MachineSpec, MachineStatus};
-pub use ownership::{cluster_name_label, cluster_owner, is_paused, machine_owner, machine_pool_owner};
+pub use ownership::{
+    cluster_name, cluster_name_label, cluster_owner, is_paused, machine_owner, machine_pool_owner,
+};
 pub use reason::Reason;
 pub use reference::ContractVersionedObjectReference;
 pub use sets::{MachineDeployment, MachinePool, MachineSet};

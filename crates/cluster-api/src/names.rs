@@ -95,3 +95,16 @@ pub fn kubeconfig_secret(cluster: &str) -> String {
 pub fn ca_secret(cluster: &str, purpose: &str) -> String {
     format!("{cluster}-{purpose}")
 }
+
+/// The longest DNS label, and so the longest name of a Service or a volume.
+pub const LABEL_LIMIT: usize = 63;
+
+/// Whether a text is a DNS label.
+pub fn is_dns_label(text: &str) -> bool {
+    let inner = |c: u8| c.is_ascii_lowercase() || c.is_ascii_digit() || c == b'-';
+    !text.is_empty()
+        && text.len() <= LABEL_LIMIT
+        && text.bytes().all(inner)
+        && !text.starts_with('-')
+        && !text.ends_with('-')
+}

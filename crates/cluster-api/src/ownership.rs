@@ -53,6 +53,12 @@ pub fn cluster_name_label(metadata: &ObjectMeta) -> Option<&str> {
     metadata.labels.as_ref()?.get(LABEL_CLUSTER_NAME).map(String::as_str).filter(|name| !name.is_empty())
 }
 
+/// The name of the Cluster that an object belongs to: its owner, or else the one in its label, which stays when the owner
+/// reference is removed.
+pub fn cluster_name(metadata: &ObjectMeta) -> Option<&str> {
+    cluster_owner(metadata).map(|owner| owner.name).or_else(|| cluster_name_label(metadata))
+}
+
 /// Why an object is paused, for the message of its condition `Paused`; `None` if it is not.
 pub fn pause_cause(cluster: Option<&Cluster>, object: &ObjectMeta) -> Option<String> {
     if let Some(cluster) = cluster.filter(|cluster| cluster.paused()) {

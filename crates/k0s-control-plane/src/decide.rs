@@ -128,7 +128,7 @@ fn creation_obstacle(observed: &Observed) -> Option<(Reason, String)> {
     if let Some(change) = refused::impossible_for_new_machine(observed) {
         return Some((reconciled::CHANGE_REFUSED, change));
     }
-    if let Some(missing) = observed.template.as_ref().err().or(observed.missing.as_ref()) {
+    if let Some(missing) = observed.missing.as_ref().or(observed.template.as_ref().err()) {
         return Some((reconciled::REFERENCE_MISSING, missing.clone()));
     }
     let is_remote = observed.template.as_ref().is_ok_and(Template::is_remote);

@@ -13,7 +13,6 @@ use cluster_api::names::LABEL_CLUSTER_NAME;
 use cluster_api::{Cluster, ContractVersionedObjectReference as Reference, Machine, ValidationError};
 use jiff::Timestamp;
 use k0s::{ControlNodeFact, Controllers};
-use kube::api::ObjectMeta;
 use kube::{Resource, ResourceExt};
 use membership::Record;
 use reconcile::{Entry, Key, Lookup, Reads, Reconcile, Referred};
@@ -87,7 +86,7 @@ impl Observed {
     }
 
     pub fn cluster_name(&self) -> &str {
-        cluster_name(&self.object.metadata).unwrap_or_default()
+        cluster_api::cluster_name(&self.object.metadata).unwrap_or_default()
     }
 
     pub fn is_deleting(&self) -> bool {
@@ -126,11 +125,6 @@ impl Observed {
     pub fn joined(&self) -> impl Iterator<Item = &OwnMachine> {
         self.voters().filter(|machine| !machine.is_released())
     }
-}
-
-/// The name of the Cluster of a control plane. The label stays when the owner reference is removed.
-pub fn cluster_name(meta: &ObjectMeta) -> Option<&str> {
-    cluster_api::cluster_owner(meta).map(|owner| owner.name).or_else(|| cluster_api::cluster_name_label(meta))
 }
 
 /// Every read of a reconcile.
@@ -200,7 +194,7 @@ async fn read_machines(
     reconcile: &Reconcile<K0sControlPlane>,
     observed: &mut Observed,
 ) -> anyhow::Result<()> {
-    let label = cluster_name(&reconcile.object.metadata).map(|name| (LABEL_CLUSTER_NAME, name));
+    let label = cluster_api::cluster_name(&reconcile.object.metadata).map(|name| (LABEL_CLUSTER_NAME, name));
     let all = reconcile.list_here(&controller.machines, label.as_slice()).await?;
     if (observed.is_deleting() || observed.object.spec.k0s_config_spec.tunnel().is_some()) && label.is_some()
     {

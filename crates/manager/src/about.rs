@@ -32,14 +32,12 @@ pub fn register(metrics: &Metrics, gates: &BTreeMap<&'static str, bool>) -> Gaug
     for (name, on) in gates {
         enabled.get_or_create(&OfGate { name }).set(i64::from(*on));
     }
-    metrics.with_registry(|registry| {
-        registry.register("k0smotron_build_info", "Version and commit of the manager", build);
-        registry.register("k0smotron_feature_enabled", "Feature gates; 1 means enabled", enabled);
-        registry.register(
-            "k0smotron_cluster_api_present",
-            "1 if Cluster API is installed; controllers that need it do not run before",
-            present.clone(),
-        );
-    });
+    metrics.register("k0smotron_build_info", "Version and commit of the manager", build);
+    metrics.register("k0smotron_feature_enabled", "Feature gates; 1 means enabled", enabled);
+    metrics.register(
+        "k0smotron_cluster_api_present",
+        "1 if Cluster API is installed; controllers that need it do not run before",
+        present.clone(),
+    );
     present
 }

@@ -30,14 +30,16 @@ pub struct CommandLine {
 pub enum Print {
     /// Prints the CustomResourceDefinitions of all kinds.
     Crds,
-    /// Prints the components file of a bundle.
+    /// Prints the objects of an installation.
     Bundle {
-        /// bootstrap, control-plane, infrastructure, standalone or runtime-extension
+        /// all, standalone, bootstrap, control-plane, infrastructure or runtime-extension
         name: String,
         /// The image of the manager.
-        #[arg(long, default_value = crate::bundle::PLACEHOLDER_IMAGE)]
+        #[arg(long, default_value = crate::bundle::IMAGE)]
         image: String,
     },
+    /// Prints the images of the pods that the manager creates by default.
+    Images,
     /// Prints the version.
     Version,
 }

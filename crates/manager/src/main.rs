@@ -27,6 +27,10 @@ fn as_manager() -> anyhow::Result<()> {
             print(&format!("{}\n", env!("CARGO_PKG_VERSION")));
             Ok(())
         }
+        Some(Print::Images) => {
+            print(&(bundle::default_images().join("\n") + "\n"));
+            Ok(())
+        }
         Some(Print::Crds) => bundle::crds().map(|text| print(&text)),
         Some(Print::Bundle { name, image }) => bundle::named(name, image).map(|text| print(&text)),
         None => manager::run(&line.flags),

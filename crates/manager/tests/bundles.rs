@@ -1,23 +1,24 @@
-//! The files in `clusterctl/` are up to date, and meet the requirements of clusterctl.
+//! The files in `clusterctl/` and `install/` are up to date, and meet the requirements of clusterctl.
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test")]
 
 mod classes;
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
-use manager::bundle::{self, Bundle, PLACEHOLDER_IMAGE, extension};
+use manager::bundle::{self, Bundle, IMAGE, extension};
 use serde_json::Value;
 
 fn objects(bundle: Bundle) -> Vec<Value> {
-    bundle::objects(bundle, PLACEHOLDER_IMAGE).unwrap()
+    bundle::objects(bundle, IMAGE).unwrap()
 }
 
 #[test]
 fn the_committed_bundles_are_up_to_date() {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../clusterctl");
-    let of_managers = Bundle::ALL.map(|bundle| (bundle.mode(), bundle.file()));
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let of_managers = Bundle::ALL.map(|bundle| (bundle.name(), bundle.file()));
     for (name, file) in of_managers.into_iter().chain([(extension::NAME, extension::FILE)]) {
-        let (path, wanted) = (folder.join(file), bundle::named(name, PLACEHOLDER_IMAGE).unwrap());
+        let (path, wanted) = (folder.join(file), bundle::named(name, IMAGE).unwrap());
         if std::env::var_os("UPDATE_BUNDLES").is_some() {
             std::fs::write(&path, &wanted).unwrap();
         }
@@ -37,13 +38,18 @@ fn p_8_names_and_selectors_are_those_of_the_go_implementation() {
         (Bundle::ControlPlane, "-control-plane"),
         (Bundle::Infrastructure, "-infrastructure"),
         (Bundle::Standalone, ""),
+        (Bundle::Everything, ""),
     ] {
         let all = objects(bundle);
         let deployment = all.iter().find(|object| object["kind"] == "Deployment").unwrap();
         assert_eq!(deployment["metadata"]["name"], format!("k0smotron-controller-manager{suffix}"));
         let selector = &deployment["spec"]["selector"]["matchLabels"];
         assert_eq!(selector["control-plane"], "controller-manager");
-        assert_eq!(selector.get("k0smotron-provider").is_some(), bundle != Bundle::Standalone);
+        assert_eq!(selector.get("k0smotron-provider").is_some(), !suffix.is_empty());
+        assert_eq!(selector.get("cluster.x-k8s.io/provider").is_some(), bundle != Bundle::Standalone);
+        // The name of the Lease is derived from this flag.
+        let args = deployment["spec"]["template"]["spec"]["containers"][0]["args"].to_string();
+        assert_eq!(args.contains("--enable-controller"), bundle != Bundle::Everything);
         assert_eq!(*selector, deployment["spec"]["template"]["metadata"]["labels"]);
         let names = |kind: &str| {
             all.iter()
@@ -87,7 +93,7 @@ fn every_kind_is_in_one_components_file_and_has_the_label_of_its_contract() {
 #[test]
 fn every_variable_of_a_components_file_has_a_default() {
     for bundle in Bundle::ALL {
-        for rest in bundle::yaml(bundle, PLACEHOLDER_IMAGE).unwrap().split("${").skip(1) {
+        for rest in bundle::yaml(bundle, IMAGE).unwrap().split("${").skip(1) {
             let inside = rest.split('}').next().unwrap();
             assert!(inside.starts_with("K0SMOTRON_") && inside.contains(":="), "{bundle:?}: ${{{inside}}}");
         }
@@ -117,33 +123,16 @@ fn p_24_the_pod_meets_the_restricted_level() {
 }
 
 #[test]
-fn the_image_of_the_dockerfile_matches_the_pod() {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-    let dockerfile = std::fs::read_to_string(root.join("Dockerfile")).unwrap();
-    let line = |word: &str| {
-        dockerfile.lines().rev().find_map(|line| line.strip_prefix(word)).unwrap().trim().to_owned()
+fn the_manager_of_all_controllers_has_the_rights_of_the_three_providers_and_no_others() {
+    let rights = |bundles: &[Bundle]| -> BTreeSet<String> {
+        let all = bundles.iter().flat_map(|bundle| objects(*bundle));
+        let of_managers =
+            all.filter(|it| it["metadata"]["name"].as_str().unwrap().starts_with("k0smotron-manager-role"));
+        let rules = of_managers.flat_map(|role| role["rules"].as_array().cloned().unwrap_or_default());
+        rules.map(|rule| format!("{} {} {}", rule["apiGroups"], rule["resources"], rule["verbs"])).collect()
     };
-    let entrypoint: Value = serde_json::from_str(&line("ENTRYPOINT")).unwrap();
-    for bundle in Bundle::ALL {
-        let all = objects(bundle);
-        let pod = &all.iter().find(|o| o["kind"] == "Deployment").unwrap()["spec"]["template"]["spec"];
-        let container = &pod["containers"][0];
-        assert_eq!(container["command"], entrypoint, "{bundle:?}");
-        let security = &container["securityContext"];
-        assert_eq!(
-            format!("{}:{}", security["runAsUser"], security["runAsGroup"]),
-            line("USER"),
-            "{bundle:?}"
-        );
-    }
-    let copied = |word: &str| dockerfile.lines().any(|line| line.starts_with("COPY") && line.ends_with(word));
-    assert!(copied(entrypoint[0].as_str().unwrap()), "the entrypoint is in the image");
-    let of_extension = extension::objects(PLACEHOLDER_IMAGE);
-    let pod = &of_extension.iter().find(|o| o["kind"] == "Deployment").unwrap()["spec"]["template"]["spec"];
-    let second_name =
-        format!("ln -s manager /links{}\n", pod["containers"][0]["command"][0].as_str().unwrap());
-    assert!(dockerfile.contains(&second_name) && copied("/links/ /"), "the second name is in the image");
-    // The image is built with the toolchain of the repository.
-    let toolchain = std::fs::read_to_string(root.join("rust-toolchain.toml")).unwrap();
-    assert!(toolchain.contains(&format!("\"{}\"", line("ENV RUSTUP_TOOLCHAIN="))));
+    assert_eq!(
+        rights(&[Bundle::Everything]),
+        rights(&[Bundle::Bootstrap, Bundle::ControlPlane, Bundle::Infrastructure])
+    );
 }

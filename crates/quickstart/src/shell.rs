@@ -12,6 +12,8 @@ use tools::Tool;
 use crate::root;
 
 const KUBECONFIG: &str = "kubeconfig";
+/// The file with the version of k0s that the demo runs.
+const VERSION: &str = "version";
 
 /// A folder of the user with links to the programs, and a kubeconfig for both clusters.
 fn folder() -> Result<PathBuf> {
@@ -34,7 +36,12 @@ pub fn prepare(demo: &Path) -> Result<()> {
     let path = folder.join(KUBECONFIG);
     let _ = fs::remove_file(&path);
     let mut file = OpenOptions::new().write(true).create_new(true).mode(0o600).open(&path)?;
-    Ok(file.write_all(&out.stdout)?)
+    file.write_all(&out.stdout)?;
+    let get =
+        ["--context=management", "get", "clusters.k0smotron.io/demo", "--output=jsonpath={.spec.version}"];
+    let out = Command::new(programs.join("kubectl")).args(get).env("KUBECONFIG", &path).output()?;
+    ensure!(out.status.success(), "{}", String::from_utf8_lossy(&out.stderr).trim());
+    Ok(fs::write(folder.join(VERSION), out.stdout)?)
 }
 
 /// Removes the folder.
@@ -58,7 +65,7 @@ pub fn open(command: &[&str]) -> ExitCode {
 
 fn try_open(command: &[&str]) -> Result<ExitCode> {
     let folder = folder()?;
-    if !folder.join(KUBECONFIG).exists() {
+    if !folder.join(VERSION).exists() {
         bail!("there is no cluster yet; `hack/quickstart` starts one");
     }
     let shell = std::env::var("SHELL").unwrap_or_else(|_| "/bin/bash".to_owned());
@@ -86,6 +93,8 @@ fn try_open(command: &[&str]) -> Result<ExitCode> {
     let status = child
         .env("PATH", std::env::join_paths(path)?)
         .env("KUBECONFIG", folder.join(KUBECONFIG))
+        // Without a network, the management cluster has only the image of the demo.
+        .env("K0SMOTRON_K0S_VERSION", fs::read_to_string(folder.join(VERSION))?.trim())
         .env("CLUSTERCTL_DISABLE_VERSIONCHECK", "true")
         .status()
         .with_context(|| format!("cannot run {}", child.get_program().display()))?;

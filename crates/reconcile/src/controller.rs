@@ -109,7 +109,7 @@ pub trait Controller: Send + Sync + 'static {
     /// The name of the Cluster API Cluster in the same namespace. While it is paused, this object is paused too.
     /// By default it is the owner of that kind, else the value of the label `cluster.x-k8s.io/cluster-name`.
     fn cluster_of(&self, object: &Self::Kind) -> Option<String> {
-        crate::pause::cluster_name(object.meta())
+        cluster_api::cluster_name(object.meta()).map(str::to_owned)
     }
 }
 

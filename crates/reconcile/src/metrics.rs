@@ -1,6 +1,7 @@
 //! Metrics of the driver. Those of controller-runtime and client-go have the same names, types and labels as there,
 //! because dashboards for the Go implementation use them (P-26). Those that begin with `k0smotron_` are new.
 
+mod described;
 mod process;
 mod prometheus;
 mod reconciles;
@@ -9,16 +10,18 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, AtomicU64};
 use std::time::Instant;
 
+use prometheus_client::collector::Collector;
 use prometheus_client::encoding::{EncodeLabelSet, text};
 use prometheus_client::metrics::counter::Counter;
 use prometheus_client::metrics::family::{Family, MetricConstructor};
 use prometheus_client::metrics::gauge::Gauge;
 use prometheus_client::metrics::histogram::Histogram;
-use prometheus_client::registry::Registry;
+use prometheus_client::registry::{Metric, Registry};
 
 use crate::clock;
 use crate::entry::Key;
 use crate::queue::Queue;
+use described::Described;
 pub use reconciles::ActiveReconcile;
 use reconciles::Reconciles;
 
@@ -178,59 +181,72 @@ impl Metrics {
             waits: Family::default(),
             missing: Family::default(),
         };
-        let mut r = Registry::default();
-        r.register("controller_runtime_reconcile", "Reconciles by result", families.reconciles.clone());
-        r.register("controller_runtime_reconcile_errors", "Reconciles that failed", families.errors.clone());
+        let all = Self(Arc::new(families));
+        let families = &all.0;
+        all.register("controller_runtime_reconcile", "Reconciles by result", families.reconciles.clone());
+        all.register(
+            "controller_runtime_reconcile_errors",
+            "Reconciles that failed",
+            families.errors.clone(),
+        );
         // This stays 0, because every failed reconcile is repeated.
-        r.register(
+        all.register(
             "controller_runtime_terminal_reconcile_errors",
             "Reconciles that failed and are not repeated",
             families.terminal.clone(),
         );
-        r.register(
+        all.register(
             "controller_runtime_reconcile_panics",
             "Reconciles that panicked",
             families.panics.clone(),
         );
-        r.register(
+        all.register(
             "controller_runtime_reconcile_time_seconds",
             "Duration of a reconcile",
             families.seconds.clone(),
         );
-        r.register("controller_runtime_active_workers", "Reconciles under way", families.active.clone());
-        r.register(
+        all.register("controller_runtime_active_workers", "Reconciles under way", families.active.clone());
+        all.register(
             "controller_runtime_max_concurrent_reconciles",
             "Limit of reconciles at the same time",
             families.most.clone(),
         );
-        r.register("workqueue_depth", "Objects that wait for a reconcile", families.depth.clone());
-        r.register("workqueue_adds", "Objects added to the queue", families.adds.clone());
-        r.register(
+        all.register("workqueue_depth", "Objects that wait for a reconcile", families.depth.clone());
+        all.register("workqueue_adds", "Objects added to the queue", families.adds.clone());
+        all.register(
             "workqueue_queue_duration_seconds",
             "Time that an object waits for its reconcile",
             families.waited.clone(),
         );
-        r.register("workqueue_work_duration_seconds", "Duration of a reconcile", families.worked.clone());
-        r.register("workqueue_retries", "Reconciles repeated after a failure", families.retries.clone());
-        r.register_collector(Box::new(families.running.clone()));
-        r.register_collector(Box::new(process::Process));
-        r.register("rest_client_requests", "Requests to the API server", families.requests.clone());
-        r.register("leader_election_master_status", "1 while this process leads", families.leader.clone());
-        r.register("k0smotron_step", "Decisions, by step", families.steps.clone());
-        r.register("k0smotron_api_writes", "Writes to the API server", families.writes.clone());
-        r.register("k0smotron_waiting_objects", "Objects that wait, by reason", families.waits.clone());
-        r.register(
+        all.register("workqueue_work_duration_seconds", "Duration of a reconcile", families.worked.clone());
+        all.register("workqueue_retries", "Reconciles repeated after a failure", families.retries.clone());
+        all.collect(families.running.clone());
+        all.collect(process::Process);
+        all.register("rest_client_requests", "Requests to the API server", families.requests.clone());
+        all.register("leader_election_master_status", "1 while this process leads", families.leader.clone());
+        all.register("k0smotron_step", "Decisions, by step", families.steps.clone());
+        all.register("k0smotron_api_writes", "Writes to the API server", families.writes.clone());
+        all.register("k0smotron_waiting_objects", "Objects that wait, by reason", families.waits.clone());
+        all.register(
             "k0smotron_missing_watches",
             "Kinds that a controller cannot watch, so that it does not begin",
             families.missing.clone(),
         );
-        *families.registry.lock().unwrap_or_else(std::sync::PoisonError::into_inner) = r;
-        Self(Arc::new(families))
+        all
     }
 
-    /// Registers further metrics.
-    pub fn with_registry<T>(&self, register: impl FnOnce(&mut Registry) -> T) -> T {
-        register(&mut self.0.registry.lock().unwrap_or_else(std::sync::PoisonError::into_inner))
+    /// Registers a metric.
+    pub fn register(&self, name: &str, help: &str, metric: impl Metric) {
+        self.registry().register(name, help, Described(metric));
+    }
+
+    /// Registers metrics whose values are determined at each scrape.
+    pub fn collect(&self, collector: impl Collector) {
+        self.registry().register_collector(Box::new(collector));
+    }
+
+    fn registry(&self) -> std::sync::MutexGuard<'_, Registry> {
+        self.0.registry.lock().unwrap_or_else(std::sync::PoisonError::into_inner)
     }
 
     /// All metrics in the text format of Prometheus, 0.0.4.
@@ -245,11 +261,9 @@ impl Metrics {
             self.0.depth.get_or_create(&queue(name)).set(waiting);
         }
         let mut out = String::new();
-        self.with_registry(|registry| {
-            if let Err(error) = text::encode(&mut out, registry) {
-                tracing::error!(%error, "cannot encode metrics");
-            }
-        });
+        if let Err(error) = text::encode(&mut out, &self.registry()) {
+            tracing::error!(%error, "cannot encode metrics");
+        }
         out
     }
 

@@ -14,6 +14,8 @@
 //! * [`machine`]: hosts with systemd in network namespaces, reached over SSH; needs root.
 //! * [`dev_provider`]: an infrastructure provider that creates such hosts for Machines.
 //! * [`postgres`]: a PostgreSQL server for a test; needs root.
+//! * [`registry`]: a registry for images.
+//! * [`manual`]: the pages of the manual, for tests that run or check what they say.
 //! * [`cluster_api`], [`image`], [`tools`], [`debian`]: what these are made from.
 
 pub mod access;
@@ -28,9 +30,11 @@ pub mod dice;
 pub mod faults;
 pub mod image;
 pub mod machine;
+pub mod manual;
 pub mod postgres;
 pub mod process;
-mod run;
+pub mod registry;
+pub mod run;
 mod run_dir;
 pub mod yaml;
 

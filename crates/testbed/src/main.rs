@@ -32,9 +32,6 @@ enum Command {
         /// Install the providers of this project, too, with an image that is built from this manager program
         #[arg(long, value_name = "PROGRAM")]
         with_providers: Option<PathBuf>,
-        /// The folder with the components files of the providers
-        #[arg(long, default_value = "clusterctl")]
-        components: PathBuf,
     },
     /// Remove the machines and the cluster, also after an interrupted run
     Down,
@@ -94,13 +91,13 @@ async fn main() -> ExitCode {
 async fn run(args: Args) -> Result<()> {
     let state = args.state.unwrap_or_else(default_state);
     match args.command {
-        Command::Up { with_cluster_api, with_providers, components } => {
+        Command::Up { with_cluster_api, with_providers } => {
             debian::require_root()?;
             let began = Instant::now();
             let cluster =
                 Cluster::start(ClusterOptions { state, keep: Some(std::env::current_exe()?) }).await?;
             match with_providers {
-                Some(manager) => cluster_api::install_ours(&cluster, &components, &manager).await?,
+                Some(manager) => cluster_api::install_ours(&cluster, &manager).await?,
                 None if with_cluster_api => cluster_api::install(&cluster, &[]).await?,
                 None => {}
             }

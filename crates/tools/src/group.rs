@@ -16,6 +16,7 @@ pub enum Group {
     Frp,
     Ignition,
     Kwok,
+    Release,
     CertManager,
     /// Infrastructure providers, of which only the CRDs are used.
     Providers,
@@ -27,12 +28,13 @@ pub fn folder() -> PathBuf {
 }
 
 impl Group {
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 8] = [
         Self::Programs,
         Self::Etcdctl,
         Self::Frp,
         Self::Ignition,
         Self::Kwok,
+        Self::Release,
         Self::CertManager,
         Self::Providers,
     ];
@@ -43,6 +45,7 @@ impl Group {
             Tool::Frps | Tool::Frpc => Self::Frp,
             Tool::IgnitionCompare | Tool::Ignition => Self::Ignition,
             Tool::Kwok => Self::Kwok,
+            Tool::Helm | Tool::Actionlint => Self::Release,
             _ => Self::Programs,
         }
     }
@@ -54,6 +57,7 @@ impl Group {
             Self::Frp => "frp",
             Self::Ignition => "ignition",
             Self::Kwok => "kwok",
+            Self::Release => "release",
             Self::CertManager => "cert-manager",
             Self::Providers => "providers",
         }
@@ -147,6 +151,10 @@ pub fn source(tool: Tool) -> (&'static str, Option<&'static str>) {
         Tool::Frpc => (FRP, Some("github.com/fatedier/frp/cmd/frpc")),
         Tool::IgnitionCompare => (IGNITION, Some("./compare")),
         Tool::Ignition => (IGNITION, Some("github.com/coreos/ignition/v2/internal")),
+        Tool::Helm => ("helm.sh/helm/v4", Some("helm.sh/helm/v4/cmd/helm")),
+        Tool::Actionlint => {
+            ("github.com/rhysd/actionlint", Some("github.com/rhysd/actionlint/cmd/actionlint"))
+        }
         Tool::Kwok => (KWOK, Some("sigs.k8s.io/kwok/cmd/kwok")),
     }
 }

@@ -53,6 +53,10 @@ pub enum Tool {
     /// Ignition itself, for the versions of its specification that Debian's does not know. Only the long run uses it,
     /// because it takes minutes to build. The build needs `libblkid-dev`.
     Ignition,
+    /// Only the tests of a release use it.
+    Helm,
+    /// Checks the workflows, in the tests of a release.
+    Actionlint,
     /// Simulates kubelets, for benchmarks.
     Kwok,
     /// The program in the pause image; it is static.
@@ -117,6 +121,8 @@ impl Tool {
             Self::Frpc => "frpc",
             Self::IgnitionCompare => "ignition-compare",
             Self::Ignition => "ignition",
+            Self::Helm => "helm",
+            Self::Actionlint => "actionlint",
             Self::Kwok => "kwok",
             Self::Pause => "pause",
         }

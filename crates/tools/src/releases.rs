@@ -65,6 +65,8 @@ pub fn release(tool: Tool, version: &str) -> Option<Release> {
         | Tool::IgnitionCompare
         | Tool::Ignition
         | Tool::Kwok
+        | Tool::Helm
+        | Tool::Actionlint
         | Tool::Pause => None,
     }
 }

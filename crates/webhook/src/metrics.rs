@@ -31,23 +31,17 @@ impl Metrics {
         let histogram: fn() -> Histogram = || Histogram::new([0.0005, 0.002, 0.01, 0.05, 0.25, 1.0, 5.0]);
         let latency = Family::new_with_constructor(histogram);
         let this = Self { requests: Family::default(), latency, expiry: Gauge::default() };
-        all.with_registry(|registry| {
-            registry.register(
-                "controller_runtime_webhook_requests",
-                "Requests, by status",
-                this.requests.clone(),
-            );
-            registry.register(
-                "controller_runtime_webhook_latency_seconds",
-                "Duration of a request",
-                this.latency.clone(),
-            );
-            registry.register(
-                "k0smotron_webhook_certificate_expiry_timestamp_seconds",
-                "When the serving certificate expires",
-                this.expiry.clone(),
-            );
-        });
+        all.register("controller_runtime_webhook_requests", "Requests, by status", this.requests.clone());
+        all.register(
+            "controller_runtime_webhook_latency_seconds",
+            "Duration of a request",
+            this.latency.clone(),
+        );
+        all.register(
+            "k0smotron_webhook_certificate_expiry_timestamp_seconds",
+            "When the serving certificate expires",
+            this.expiry.clone(),
+        );
         this
     }
 

@@ -20,6 +20,7 @@ mod support;
 mod template;
 mod troubles;
 mod versions;
+mod workers_in_pods;
 
 use anyhow::Result;
 use e2e::demo::Demo;
@@ -117,7 +118,7 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
     )
     .await?;
     if testbed::is_long_run() {
-        for name in machines::LONG.into_iter().chain(sites::LONG) {
+        for name in machines::LONG.into_iter().chain(sites::LONG).chain([workers_in_pods::NAME]) {
             long_scenarios(run, &[name]).await?;
         }
     }
@@ -175,6 +176,8 @@ async fn long_scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
     let each = names.iter().map(async |name| {
         let result = if sites::LONG.contains(name) {
             Box::pin(sites::long_scenario(run, name)).await
+        } else if *name == workers_in_pods::NAME {
+            Box::pin(workers_in_pods::run_a_deployment(run)).await
         } else {
             Box::pin(machines::long_scenario(run, name)).await
         };

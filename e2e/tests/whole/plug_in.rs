@@ -121,7 +121,7 @@ async fn a_developer_uses_a_cluster(run: &TestRun, plug_in: &PlugIn<'_>) -> Resu
     Ok(())
 }
 
-async fn nothing_is_left(run: &TestRun, cluster: &str) -> Result<()> {
+pub async fn nothing_is_left(run: &TestRun, cluster: &str) -> Result<()> {
     answer(&format!("nothing of {cluster} is left"), || async {
         let (kinds, labels) = ("statefulset,pod,service,configmap,secret,pvc", format!("cluster={cluster}"));
         let left = kubectl(&run.kubeconfig(), &["get", kinds, "-l", &labels, "-o", "name"]).await?;

@@ -9,6 +9,8 @@ use crate::hosted::{
 
 /// Default image of k0s.
 pub const K0S_IMAGE: &str = "quay.io/k0sproject/k0s";
+/// Default version of k0s: the newest one that this release was tested with.
+pub const K0S_VERSION: &str = "v1.36.3+k0s.2";
 /// Default image of etcd.
 pub const ETCD_IMAGE: &str = "quay.io/k0sproject/etcd:v3.7.1";
 /// Default port of the API.

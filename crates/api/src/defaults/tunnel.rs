@@ -5,6 +5,11 @@ use crate::K0sConfigSpec;
 use crate::controller_config::Tunneling;
 use crate::hosted::ServiceType;
 
+/// Default image of the server.
+pub const FRPS_IMAGE: &str = "docker.io/fatedier/frps:v0.65.0";
+/// Default image of the clients.
+pub const FRPC_IMAGE: &str = "docker.io/fatedier/frpc:v0.65.0";
+
 impl K0sConfigSpec {
     /// The tunnel, if it is enabled.
     pub fn tunnel(&self) -> Option<&Tunneling> {

@@ -36,7 +36,7 @@ reasons! {
         }
         STARTING "Starting" {
             meaning: "The node pulls the image, or the container runs and is not Ready yet.",
-            next: "The pod becomes Ready when its API or its member of etcd answers.",
+            next: "The pod becomes Ready when its API or its member of etcd answers, or when its worker has joined.",
             remedy: "",
         }
         NOT_CREATED "NotCreated" {

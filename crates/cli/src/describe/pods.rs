@@ -6,7 +6,7 @@ use serde_json::Value;
 use super::gather::Gathered;
 use super::tree::Part;
 use super::why::Finding;
-use crate::object::{condition, is_deleting, is_true, items, text};
+use crate::object::{condition, containers, is_deleting, is_true, text};
 
 pub fn parts(gathered: &Gathered) -> impl Iterator<Item = Part> {
     let pods = gathered.of_kind("Pod").map(|pod| {
@@ -45,12 +45,7 @@ fn not_ready(gathered: &Gathered, pod: &Value) -> Finding {
         );
     }
     let since = &condition(pod, "Ready")["lastTransitionTime"];
-    let containers = || {
-        ["/status/initContainerStatuses", "/status/containerStatuses"]
-            .into_iter()
-            .flat_map(|it| items(pod, it))
-    };
-    for container in containers() {
+    for container in containers(pod) {
         let waiting = &container["state"]["waiting"];
         let reason = match text(waiting, "/reason") {
             "ErrImagePull" | "ImagePullBackOff" | "InvalidImageName" | "ErrImageNeverPull" => {
@@ -64,7 +59,7 @@ fn not_ready(gathered: &Gathered, pod: &Value) -> Finding {
         };
         return Finding::new(reason, text(waiting, "/message"), since);
     }
-    let has_begun = containers().any(|it| it["state"]["running"].is_object());
+    let has_begun = containers(pod).any(|it| it["state"]["running"].is_object());
     let obstacles = ["FailedMount", "FailedAttachVolume", "FailedCreatePodSandBox"];
     let (reason, why) = match last_event(gathered, pod, if has_begun { &["Unhealthy"] } else { &obstacles }) {
         Some(event) if has_begun => (reasons::STARTING, text(event, "/message").to_owned()),

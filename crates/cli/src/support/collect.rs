@@ -12,7 +12,7 @@ use kube::api::{ApiResource, LogParams};
 use serde_json::Value;
 
 use crate::management::{Management, kind, our_kind};
-use crate::object::{items, label, name, text, uid};
+use crate::object::{containers, label, name, text, uid};
 use crate::output;
 
 const LINES_OF_A_LOG: i64 = 10_000;
@@ -101,10 +101,7 @@ fn belongs(object: &Value, cluster: Option<&str>) -> bool {
 
 /// The containers that have a log, and whether it is that of their former run.
 fn runs(pod: &Value) -> impl Iterator<Item = (&str, bool)> {
-    let all = ["/status/initContainerStatuses", "/status/containerStatuses"]
-        .into_iter()
-        .flat_map(|it| items(pod, it));
-    all.flat_map(|container| {
+    containers(pod).flat_map(|container| {
         let now = container["state"]["waiting"].is_null().then_some(false);
         let former = container["lastState"]["terminated"].is_object().then_some(true);
         now.into_iter().chain(former).map(|previous| (text(container, "/name"), previous))

@@ -5,10 +5,11 @@ use std::time::Duration;
 use anyhow::{Result, ensure};
 use api::HostedCluster;
 use api::time_to_live::DELETE_AFTER;
+use cluster_api::names::{LABEL_LIMIT, is_dns_label};
 use cluster_api::{Validate as _, ValidationError};
 use serde_json::{Value, json};
 
-use super::Options;
+use super::{Options, workers};
 
 /// How long a cluster outlives a CI job that is killed.
 const WITH_A_COMMAND: Duration = Duration::from_mins(10);
@@ -26,10 +27,9 @@ pub fn in_seconds(time: Duration) -> String {
 
 /// Parses the argument.
 pub(super) fn name(text: &str) -> Result<String, &'static str> {
-    let is_allowed = |it: char| it.is_ascii_lowercase() || it.is_ascii_digit() || it == '-';
-    if text.len() > 63 {
+    if text.len() > LABEL_LIMIT {
         Err("use at most 63 characters, because Services are named after the cluster")
-    } else if text.is_empty() || !text.chars().all(is_allowed) || text.trim_matches('-') != text {
+    } else if !is_dns_label(text) {
         Err("use lower-case letters, digits and hyphens, and no hyphen at the beginning or the end")
     } else {
         Ok(text.to_owned())
@@ -49,6 +49,14 @@ pub(super) fn of(options: &Options, namespace: &str, seed: u64) -> Result<Value>
     let mut spec = json!({"storage": storage, "service": {"type": options.expose}});
     if options.expose == "NodePort" {
         spec["service"]["portAllocation"] = json!("Auto");
+    }
+    if options.workers > 0 {
+        ensure!(
+            name.len() <= workers::LONGEST_NAME,
+            "with --workers the name can have {} characters, because their StatefulSet is named after it",
+            workers::LONGEST_NAME
+        );
+        spec["k0sConfig"] = workers::k0s_config();
     }
     for (field, value) in [("version", &options.version), ("image", &options.image)] {
         if let Some(value) = value {
@@ -97,6 +105,7 @@ mod tests {
     fn bad_input_is_refused_with_its_remedy() {
         for (arguments, remedy) in [
             (&*"a".repeat(64), "at most 63"),
+            (&format!("--workers 1 {}", "a".repeat(46)), "45 characters"),
             ("My.Cluster", "lower-case"),
             ("--ttl 2d", "48h"),
             ("--version latest", "--version"),

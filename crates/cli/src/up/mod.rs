@@ -3,6 +3,7 @@
 mod extend;
 mod manifest;
 mod wait;
+mod workers;
 
 use std::ffi::OsString;
 use std::process::ExitCode;
@@ -32,6 +33,12 @@ pub struct Options {
     /// The time after which the cluster is deleted. With a command it is extended while that runs, and the default is 10m
     #[arg(long, value_parser = api::time_to_live::parse)]
     ttl: Option<Duration>,
+    /// The number of workers, which run in privileged pods. Without workers the cluster has an API, but runs no pods
+    #[arg(long, default_value_t = 0)]
+    workers: u16,
+    /// The limit for the memory of each worker, with all pods on it
+    #[arg(long, default_value = "4Gi", requires = "workers")]
+    worker_memory: String,
     /// The version of k0s, such as v1.36.3+k0s.0; without one, the manager chooses
     #[arg(long, env = "K0SMOTRON_K0S_VERSION")]
     version: Option<String>,
@@ -41,10 +48,10 @@ pub struct Options {
     /// The type of the Service of the API
     #[arg(long, default_value = "ClusterIP", value_parser = ["ClusterIP", "NodePort", "LoadBalancer"])]
     expose: String,
-    /// How long to wait until the cluster is Available; after that it is deleted
+    /// How long to wait until the cluster is Available and its workers are Ready; after that it is deleted
     #[arg(long, default_value = "10m", value_parser = api::time_to_live::parse)]
     timeout: Duration,
-    /// Print the manifest instead of creating it
+    /// Print the manifests instead of creating them
     #[arg(long)]
     dry_run: bool,
     /// A command that runs with KUBECONFIG set. Its exit code is returned, and the cluster is deleted afterwards
@@ -54,11 +61,16 @@ pub struct Options {
 
 pub async fn run(management: &Management, options: &Options) -> Result<ExitCode> {
     let manifest = manifest::of(options, &management.namespace, reconcile::clock::seed())?;
+    let workers = (options.workers > 0).then(|| workers::Objects::planned(&manifest, options));
     if options.dry_run {
-        output::result(&serde_saphyr::to_string(&manifest)?)?;
+        let all = [&manifest].into_iter().chain(workers.iter().flat_map(|it| [&it.request, &it.set]));
+        output::result(&all.map(serde_saphyr::to_string).collect::<Result<Vec<_>, _>>()?.join("---\n"))?;
         return Ok(ExitCode::SUCCESS);
     }
     ensure_no_other_ca(management, name(&manifest)).await?;
+    if let Some(workers) = workers {
+        workers.ensure_admitted(management).await?;
+    }
     let mut signals = Signals::listen()?;
     let age = extend::Age::begins();
     let hosted = create(management, &manifest).await?;
@@ -136,7 +148,7 @@ async fn use_cluster(
     signals: &mut Signals,
 ) -> Result<Outcome> {
     let ready = async {
-        let hosted = wait::until_available(management, hosted, options.timeout).await?;
+        let hosted = wait::until_usable(management, hosted, options).await?;
         let kubeconfig = patiently(|| access::read(management, name(&hosted), Some(&hosted))).await?;
         if options.command.is_empty() {
             hand_over(management, &hosted, &kubeconfig).await?;

@@ -1,12 +1,14 @@
 //! Waits for a new cluster, and says what it waits for.
 
+use std::convert::Infallible;
 use std::time::Duration;
 
-use anyhow::{Context as _, Result, bail, ensure};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use api::HostedCluster;
 use api::reasons::cluster::{available, reconciled};
 use serde_json::Value;
 
+use super::{Options, workers};
 use crate::describe;
 use crate::management::{Management, kind};
 use crate::object::{condition, is_deleting, is_true, name, text};
@@ -16,9 +18,31 @@ use crate::output::{self, Progress};
 const USUAL_START: Duration = Duration::from_secs(15);
 const EXPLAIN_AGAIN: Duration = Duration::from_secs(5);
 
-/// Returns the cluster as it is then.
-pub async fn until_available(management: &Management, hosted: &Value, limit: Duration) -> Result<Value> {
-    let (clusters, name, mut explained) = (kind::<HostedCluster>(), name(hosted), Progress::default());
+/// Returns the cluster as it is when it is Available. Its workers are started then, and waited for.
+pub async fn until_usable(management: &Management, hosted: &Value, options: &Options) -> Result<Value> {
+    let (name, limit, mut explained) = (name(hosted), options.timeout, Progress::default());
+    let usable = async {
+        let hosted = until_available(management, hosted).await?;
+        output::note(&format!("Cluster {name} is Available."));
+        if options.workers > 0 {
+            workers::start(management, &hosted, options).await?;
+            output::note("Its workers are Ready.");
+        }
+        Ok(hosted)
+    };
+    let result = tokio::select! {
+        result = usable => result,
+        () = tokio::time::sleep(limit) => Err(anyhow!("cluster {name} is not ready after {limit:?}; see --timeout")),
+        never = explain(management, name, &mut explained) => match never {},
+    };
+    if result.is_err() {
+        explained.show(&describe::without_times(management, name).await);
+    }
+    result
+}
+
+async fn until_available(management: &Management, hosted: &Value) -> Result<Value> {
+    let clusters = kind::<HostedCluster>();
     let available = management.watch(&clusters, hosted, |state| {
         let state = state.filter(|it| !is_deleting(it));
         let state = state
@@ -26,23 +50,15 @@ pub async fn until_available(management: &Management, hosted: &Value, limit: Dur
         ensure_hope(&state)?;
         Ok(is_true(&state, available::TYPE).then_some(state))
     });
-    let explain = async {
-        tokio::time::sleep(USUAL_START).await;
-        loop {
-            explained.show(&describe::without_times(management, name).await);
-            tokio::time::sleep(EXPLAIN_AGAIN).await;
-        }
-    };
-    let result = tokio::select! {
-        result = available => result,
-        () = tokio::time::sleep(limit) => Err(anyhow::anyhow!("cluster {name} is not Available after {limit:?}; see --timeout")),
-        () = explain => bail!("cannot describe the cluster"),
-    };
-    match &result {
-        Ok(_) => output::note(&format!("Cluster {name} is Available.")),
-        Err(_) => explained.show(&describe::without_times(management, name).await),
+    available.await
+}
+
+async fn explain(management: &Management, name: &str, explained: &mut Progress) -> Infallible {
+    tokio::time::sleep(USUAL_START).await;
+    loop {
+        explained.show(&describe::without_times(management, name).await);
+        tokio::time::sleep(EXPLAIN_AGAIN).await;
     }
-    result
 }
 
 /// Fails if waiting does not help.

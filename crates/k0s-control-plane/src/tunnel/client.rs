@@ -4,6 +4,7 @@
 //! settings are therefore in the template of the pods. Pods with new settings are Ready only when they have logged in
 //! and their node reaches the endpoint, so that one with the former settings stays if the new ones do not work.
 
+use api::defaults::FRPC_IMAGE;
 use std::collections::BTreeMap;
 use std::net::Ipv4Addr;
 
@@ -12,7 +13,7 @@ use serde_json::{Value, json};
 use workload::{KUBE_SYSTEM, TUNNEL_CLIENT, TUNNEL_CLIENT_LABEL, TUNNEL_CLIENT_SECRET};
 
 use super::record::Record;
-use super::{API_PORT, CLIENT_PAIR, FRP_VERSION, SERVER, SERVER_PAIR, TOKEN, unprivileged, until_open};
+use super::{API_PORT, CLIENT_PAIR, SERVER, SERVER_PAIR, TOKEN, unprivileged, until_open};
 use crate::annotations::TUNNEL;
 
 const DIRECTORY: &str = "/etc/frp";
@@ -109,7 +110,7 @@ pub fn deployment(record: &Record) -> Value {
     reaches_endpoint["timeoutSeconds"] = json!(5);
     let container = json!({
         "name": TUNNEL_CLIENT,
-        "image": record.image.clone().unwrap_or_else(|| format!("docker.io/fatedier/frpc:{FRP_VERSION}")),
+        "image": record.image.clone().unwrap_or_else(|| FRPC_IMAGE.to_owned()),
         "imagePullPolicy": "IfNotPresent",
         "command": ["frpc", "--config", format!("{DIRECTORY}/{FILE}")],
         "env": [{"name": "POD_NAME", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}],

@@ -60,9 +60,6 @@ const TOKEN: &str = "value";
 const SERVER_PAIR: [&str; 2] = ["server.crt", "server.key"];
 const CLIENT_PAIR: [&str; 2] = ["client.crt", "client.key"];
 
-/// The tag of the default images. It is that of the programs with which the tests run.
-const FRP_VERSION: &str = "v0.65.0";
-
 /// The name of the control plane, or a substitute if names of Services cannot be made from it.
 fn base_name(observed: &Observed) -> String {
     const LONGEST: usize = 63 - 1 - INTERNAL.len();

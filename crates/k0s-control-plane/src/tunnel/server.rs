@@ -1,6 +1,7 @@
 //! The server in the management cluster.
 
 use api::controller_config::Tunneling;
+use api::defaults::FRPS_IMAGE;
 use api::records::tunnel_secret;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::apps::v1::Deployment;
@@ -11,8 +12,8 @@ use serde_json::{Value, json};
 use super::decide::is_ours;
 use super::record::Record;
 use super::{
-    API_PORT, CLIENT_PAIR, CLIENT_PORT, CONFIG, FRP_VERSION, PROXY_PORT, SERVER, SERVER_PAIR, TOKEN, labels,
-    name, object, selector, unprivileged, until_open,
+    API_PORT, CLIENT_PAIR, CLIENT_PORT, CONFIG, PROXY_PORT, SERVER, SERVER_PAIR, TOKEN, labels, name, object,
+    selector, unprivileged, until_open,
 };
 use crate::observe::Observed;
 
@@ -76,7 +77,7 @@ fn deployment(observed: &Observed, tunnel: &Tunneling, record: &Record) -> Dynam
     let api = json!({ "port": API_PORT });
     let container = json!({
         "name": SERVER,
-        "image": tunnel.own_server_image().map_or_else(|| format!("docker.io/fatedier/frps:{FRP_VERSION}"), str::to_owned),
+        "image": tunnel.own_server_image().unwrap_or(FRPS_IMAGE),
         "imagePullPolicy": "IfNotPresent",
         "command": ["frps", "--config", format!("{DIRECTORY}/{FILE}")],
         "ports": ([("api", CLIENT_PORT), ("tunnel", API_PORT), ("proxy", PROXY_PORT)]

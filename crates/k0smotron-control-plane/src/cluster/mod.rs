@@ -143,8 +143,7 @@ impl Hosted {
             context: context.clone(),
             operator: options.operator,
         };
-        let expiry = Box::new(expiry::Expiry(controller.secrets.clone()));
-        context.metrics().with_registry(|registry| registry.register_collector(expiry));
+        context.metrics().collect(expiry::Expiry(controller.secrets.clone()));
         let exposed_on_nodes = {
             let primary = primary.clone();
             move |change: &Change<NodeFact>| {

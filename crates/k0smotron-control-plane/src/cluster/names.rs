@@ -1,11 +1,10 @@
 //! Names of the generated objects.
 
+use cluster_api::names::{LABEL_LIMIT, is_dns_label};
 use md5::{Digest, Md5};
 
 /// The longest name of a StatefulSet. The names of its pods add an ordinal, those of its revisions a hash.
 const SET_LIMIT: usize = 52;
-/// The longest DNS label.
-const LABEL_LIMIT: usize = 63;
 /// How many characters of a hash make a shortened name unique enough within a namespace.
 const HASH_DIGITS: usize = 5;
 
@@ -140,16 +139,6 @@ pub fn mount_volume(path: &str) -> String {
     } else {
         format!("{cut}-{}", &hash[..HASH_DIGITS])
     }
-}
-
-/// Whether a text is a DNS label.
-pub fn is_dns_label(text: &str) -> bool {
-    let inner = |c: u8| c.is_ascii_lowercase() || c.is_ascii_digit() || c == b'-';
-    !text.is_empty()
-        && text.len() <= LABEL_LIMIT
-        && text.bytes().all(inner)
-        && !text.starts_with('-')
-        && !text.ends_with('-')
 }
 
 #[cfg(test)]

@@ -23,15 +23,12 @@ pub struct Operator {
     pub default_version: String,
 }
 
-/// The newest version that this release was tested with.
-const TESTED_VERSION: &str = "v1.36.3+k0s.2";
-
 impl Default for Operator {
     fn default() -> Self {
         Self {
             cluster_domain: "cluster.local".to_owned(),
             image_registry: None,
-            default_version: TESTED_VERSION.to_owned(),
+            default_version: api::defaults::K0S_VERSION.to_owned(),
         }
     }
 }

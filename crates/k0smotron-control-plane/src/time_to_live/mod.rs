@@ -44,8 +44,7 @@ impl Expires for HostedCluster {
     }
 
     fn cluster(&self) -> Option<&str> {
-        let owner = cluster_api::cluster_owner(&self.metadata).map(|owner| owner.name);
-        owner.or_else(|| cluster_api::cluster_name_label(&self.metadata))
+        cluster_api::cluster_name(&self.metadata)
     }
 }
 

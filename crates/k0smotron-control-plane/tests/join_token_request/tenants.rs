@@ -135,7 +135,8 @@ impl Tenant {
 
 /// Binds all roles that are aggregated to `edit`: those of Kubernetes, and ours. No controller aggregates them here.
 async fn bind_edit(admin: &Client, namespace: &str, user: &str) -> Result<()> {
-    let bundle = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../clusterctl/install-standalone.yaml");
+    let bundle =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../../install/standalone/install-standalone.yaml");
     let mut roles = testbed::yaml::read(&bundle)?;
     roles.retain(|object| object["kind"] == "ClusterRole" && object["metadata"]["labels"].is_object());
     apply(admin, &roles).await?;

@@ -111,12 +111,14 @@ fn args(bundle: Bundle) -> Vec<String> {
         "--health-probe-bind-address=:8081".to_owned(),
         "--diagnostics-address=:8080".to_owned(),
         "--leader-elect".to_owned(),
-        format!("--enable-controller={}", bundle.mode()),
     ];
+    if bundle != Bundle::Everything {
+        args.push(format!("--enable-controller={}", bundle.mode()));
+    }
     if bundle.is_provider() {
         // These are variables of clusterctl, which treats an empty default as none. So the default is a pair of
         // quotes, as in the bundles of the Go implementation, and the manager removes it. With `kubectl apply`
-        // variables are not replaced, so the standalone bundle has none.
+        // variables are not replaced, so the other bundles have none.
         args.push(r#"--feature-gates=${K0SMOTRON_FEATURE_GATES:=""}"#.to_owned());
         args.push(r#"--watch-filter=${K0SMOTRON_WATCH_FILTER:=""}"#.to_owned());
         args.push("--log-level=${K0SMOTRON_LOG_LEVEL:=info}".to_owned());

@@ -9,8 +9,8 @@ use super::{NAMESPACE, roles};
 
 /// The name of the bundle on the command line.
 pub const NAME: &str = "runtime-extension";
-/// The name of its file in a release and in `clusterctl/`.
-pub const FILE: &str = "runtime-extension-components.yaml";
+/// The path of its file in the repository.
+pub const FILE: &str = "clusterctl/runtime-extension-components.yaml";
 pub(crate) const SERVICE: &str = "extension-webhook-service";
 /// The Secret of the certificate, whoever issues it.
 pub(crate) const SECRET: &str = "extension-webhook-server-cert";

@@ -20,8 +20,8 @@ use crate::mode::Mode;
 pub use api::crd::NAMESPACE;
 pub(crate) use webhooks::{CERTIFICATE_DIR, WebhookNames};
 
-/// The image in unreleased bundles. It includes the registry, because clusterctl refuses an image without one.
-pub const PLACEHOLDER_IMAGE: &str = "docker.io/k0s/k0smotron:latest";
+/// The image of this version. The committed files name it, so that a tag of the repository installs its own release.
+pub const IMAGE: &str = concat!("quay.io/k0sproject/k0smotron:v", env!("CARGO_PKG_VERSION"));
 const PROVIDER_LABEL: (&str, &str) = ("cluster.x-k8s.io/provider", "k0sproject-k0smotron");
 
 /// A set of objects that are installed together.
@@ -35,11 +35,19 @@ pub enum Bundle {
     Infrastructure,
     /// `install-standalone.yaml`
     Standalone,
+    /// `install.yaml`
+    Everything,
 }
 
 impl Bundle {
     /// All bundles.
-    pub const ALL: [Self; 4] = [Self::Bootstrap, Self::ControlPlane, Self::Infrastructure, Self::Standalone];
+    pub const ALL: [Self; 5] =
+        [Self::Bootstrap, Self::ControlPlane, Self::Infrastructure, Self::Standalone, Self::Everything];
+
+    /// Its name on the command line.
+    pub fn name(self) -> &'static str {
+        if self == Self::Everything { "all" } else { self.mode() }
+    }
 
     /// The value of `--enable-controller`.
     pub fn mode(self) -> &'static str {
@@ -52,16 +60,18 @@ impl Bundle {
             Self::ControlPlane => Mode::ControlPlane,
             Self::Infrastructure => Mode::Infrastructure,
             Self::Standalone => Mode::Standalone,
+            Self::Everything => Mode::Everything,
         }
     }
 
-    /// The name of its file in a release and in `clusterctl/`.
+    /// The path of its file in the repository.
     pub fn file(self) -> &'static str {
         match self {
-            Self::Bootstrap => "bootstrap-components.yaml",
-            Self::ControlPlane => "control-plane-components.yaml",
-            Self::Infrastructure => "infrastructure-components.yaml",
-            Self::Standalone => "install-standalone.yaml",
+            Self::Bootstrap => "clusterctl/bootstrap-components.yaml",
+            Self::ControlPlane => "clusterctl/control-plane-components.yaml",
+            Self::Infrastructure => "clusterctl/infrastructure-components.yaml",
+            Self::Standalone => "install/standalone/install-standalone.yaml",
+            Self::Everything => "install/all/install.yaml",
         }
     }
 
@@ -72,6 +82,11 @@ impl Bundle {
 
     /// Whether it is a provider, which clusterctl installs.
     fn is_provider(self) -> bool {
+        !matches!(self, Self::Standalone | Self::Everything)
+    }
+
+    /// Whether it has kinds for Cluster API. Its objects have the label of a provider then.
+    fn serves_cluster_api(self) -> bool {
         self != Self::Standalone
     }
 }
@@ -85,13 +100,20 @@ pub fn crds() -> anyhow::Result<String> {
     Ok(documents.concat())
 }
 
+/// The images of all pods that a manager creates if their specs name no others.
+pub fn default_images() -> [String; 4] {
+    use api::defaults::{ETCD_IMAGE, FRPC_IMAGE, FRPS_IMAGE, K0S_IMAGE, K0S_VERSION};
+    [&format!("{K0S_IMAGE}:{}", k0s::image_tag(K0S_VERSION)), ETCD_IMAGE, FRPS_IMAGE, FRPC_IMAGE]
+        .map(str::to_owned)
+}
+
 /// The YAML documents of the bundle with this name on the command line.
 pub fn named(name: &str, image: &str) -> anyhow::Result<String> {
-    match Bundle::ALL.into_iter().find(|bundle| bundle.mode() == name) {
+    match Bundle::ALL.into_iter().find(|bundle| bundle.name() == name) {
         Some(bundle) => yaml(bundle, image),
         None if name == extension::NAME => documents(&extension::objects(image)),
         None => {
-            let others = Bundle::ALL.map(Bundle::mode).join(", ");
+            let others = Bundle::ALL.map(Bundle::name).join(", ");
             bail!("unknown bundle {name:?}; use one of {others}, {}", extension::NAME)
         }
     }
@@ -123,7 +145,10 @@ pub fn objects(bundle: Bundle, image: &str) -> anyhow::Result<Vec<Value>> {
     all.push(deployment::of_manager(bundle, image));
     all.extend(webhooks::objects(bundle));
     for object in &mut all {
-        objects::label(object, "manager", bundle.is_provider());
+        objects::label(object, "manager", bundle.serves_cluster_api());
+        if !bundle.is_provider() {
+            objects::protect_from_helm(object);
+        }
     }
     Ok(all)
 }

@@ -50,15 +50,17 @@ pub(super) fn rest(bundle: Bundle) -> Vec<Value> {
 /// The selector of the Deployment, which cannot be changed later, and of its Services.
 pub(super) fn selector(bundle: Bundle) -> Value {
     let mut labels = json!({ "control-plane": "controller-manager" });
-    if bundle.is_provider() {
+    if bundle.serves_cluster_api() {
         labels[PROVIDER_LABEL.0] = PROVIDER_LABEL.1.into();
+    }
+    if bundle.is_provider() {
         labels["k0smotron-provider"] = bundle.mode().into();
     }
     labels
 }
 
 /// Adds the labels that all objects have.
-pub(super) fn label(object: &mut Value, component: &str, is_provider: bool) {
+pub(super) fn label(object: &mut Value, component: &str, of_provider: bool) {
     let component = if object["kind"] == "CustomResourceDefinition" { "crd" } else { component };
     let labels = &mut object["metadata"]["labels"];
     for (key, value) in [
@@ -72,7 +74,15 @@ pub(super) fn label(object: &mut Value, component: &str, is_provider: bool) {
     ] {
         labels[key] = value.into();
     }
-    if is_provider {
+    if of_provider {
         labels[PROVIDER_LABEL.0] = PROVIDER_LABEL.1.into();
+    }
+}
+
+/// Keeps `helm uninstall` from deleting the objects with which the clusters of users would be deleted. Other tools ignore
+/// the annotation.
+pub(super) fn protect_from_helm(object: &mut Value) {
+    if object["kind"] == "Namespace" || object["kind"] == "CustomResourceDefinition" {
+        object["metadata"]["annotations"]["helm.sh/resource-policy"] = "keep".into();
     }
 }

@@ -118,8 +118,15 @@ pub(super) fn rules(bundle: Bundle) -> Vec<Rule> {
         Bundle::ControlPlane => &[STANDALONE, CONTROL_PLANE],
         Bundle::Infrastructure => &[INFRASTRUCTURE],
         Bundle::Standalone => &[STANDALONE],
+        Bundle::Everything => &[BOOTSTRAP, STANDALONE, CONTROL_PLANE, INFRASTRUCTURE],
     };
-    [&[COMMON], own].concat().concat()
+    let mut all = Vec::new();
+    for rule in [&[COMMON], own].concat().concat() {
+        if !all.contains(&rule) {
+            all.push(rule);
+        }
+    }
+    all
 }
 
 /// The rights for the CA bundles and for the migration of stored objects, limited to what the bundle has installed.
@@ -185,7 +192,7 @@ pub(super) fn objects(bundle: Bundle) -> Vec<Value> {
             "rules": [{ "nonResourceURLs": ["/metrics"], "verbs": ["get"] }],
         }),
     ];
-    if bundle == Bundle::ControlPlane || bundle == Bundle::Standalone {
+    if bundle.runs().hosted() {
         all.extend(for_users());
     }
     all
@@ -251,7 +258,7 @@ mod tests {
     /// The driver reads a single object again before a disruptive step, and to report that it cannot be decoded.
     #[test]
     fn a_manager_that_watches_one_of_our_kinds_may_also_read_a_single_object() {
-        for bundle in [Bundle::Bootstrap, Bundle::ControlPlane, Bundle::Infrastructure, Bundle::Standalone] {
+        for bundle in Bundle::ALL {
             for kind in api::kinds::KINDS {
                 let rules = rules(bundle);
                 let of_kind = rules

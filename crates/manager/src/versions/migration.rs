@@ -31,10 +31,8 @@ struct OfCrd {
 /// Returns when all kinds are migrated.
 pub async fn run(context: &Context, mode: Mode) {
     let pending = Family::<OfCrd, Gauge>::default();
-    context.metrics().with_registry(|registry| {
-        let help = "Objects that may still be stored as v1beta1";
-        registry.register("k0smotron_crd_migration_pending", help, pending.clone());
-    });
+    let help = "Objects that may still be stored as v1beta1";
+    context.metrics().register("k0smotron_crd_migration_pending", help, pending.clone());
     let of_kind = |kind: &'static Kind| Migration {
         context,
         kind,

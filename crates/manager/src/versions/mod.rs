@@ -24,10 +24,8 @@ const SELDOM: Duration = Duration::from_mins(1);
 /// those who apply the object can no longer remove what they have set.
 pub async fn start(context: &Context, mode: Mode) {
     let reachable = Gauge::<i64>::default();
-    context.metrics().with_registry(|registry| {
-        let help = "1 if the API server could convert our kinds after this process had begun to lead";
-        registry.register("k0smotron_conversion_works", help, reachable.clone());
-    });
+    let help = "1 if the API server could convert our kinds after this process had begun to lead";
+    context.metrics().register("k0smotron_conversion_works", help, reachable.clone());
     let mut failure = "the API server has not answered".to_owned();
     let works =
         tokio::time::timeout(PATIENCE, until_converted(context, mode, OFTEN, &mut failure)).await.is_ok();

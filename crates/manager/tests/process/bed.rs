@@ -12,7 +12,7 @@ use kube::api::{Api, ApiResource, DynamicObject, PostParams};
 use kube::client::Body;
 use kube::core::GroupVersionKind;
 use kube::{Client, Config};
-use manager::bundle::{self, Bundle, NAMESPACE, PLACEHOLDER_IMAGE};
+use manager::bundle::{self, Bundle, IMAGE, NAMESPACE};
 use nix::sys::signal::{Signal, kill};
 use nix::unistd::Pid;
 use serde_json::{Value, json};
@@ -31,7 +31,7 @@ pub struct Bed {
 impl Bed {
     /// An API server with the objects of a bundle, but without pods.
     pub async fn with(bundle: Bundle) -> Result<Self> {
-        let objects = bundle::objects(bundle, PLACEHOLDER_IMAGE)?;
+        let objects = bundle::objects(bundle, IMAGE)?;
         let start = async {
             let server = start(ControlPlaneOptions::default()).await?;
             server.apply_crds(&objects).await?;
@@ -164,7 +164,11 @@ async fn start(options: ControlPlaneOptions) -> Result<ControlPlaneOnly> {
 
 /// The user name of a bundle's ServiceAccount.
 pub fn account(bundle: Bundle) -> String {
-    let suffix = if bundle == Bundle::Standalone { String::new() } else { format!("-{}", bundle.mode()) };
+    let suffix = if matches!(bundle, Bundle::Standalone | Bundle::Everything) {
+        String::new()
+    } else {
+        format!("-{}", bundle.mode())
+    };
     format!("system:serviceaccount:{NAMESPACE}:k0smotron-controller-manager{suffix}")
 }
 

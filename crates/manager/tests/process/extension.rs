@@ -6,7 +6,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use kube::Api;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind, Patch, PatchParams};
-use manager::bundle::{self, Bundle, NAMESPACE, PLACEHOLDER_IMAGE, extension};
+use manager::bundle::{self, Bundle, IMAGE, NAMESPACE, extension};
 use serde_json::{Value, json};
 use testbed::Port;
 use testbed::control_plane::ControlPlaneOptions;
@@ -36,12 +36,12 @@ fn metadata(name: &str) -> Value {
 
 async fn with_cluster() -> Result<Bed> {
     let bed = Bed::bare(ControlPlaneOptions::default()).await?;
-    let mut objects = extension::objects(PLACEHOLDER_IMAGE);
+    let mut objects = extension::objects(IMAGE);
     objects.retain(|object| object["kind"] != "ExtensionConfig");
     let needed = |crd: &Value| {
         ["Cluster", "Machine", "K0sWorkerConfig"].iter().any(|kind| crd["spec"]["names"]["kind"] == *kind)
     };
-    let crds = [testbed::cluster_api::crds()?, bundle::objects(Bundle::Bootstrap, PLACEHOLDER_IMAGE)?];
+    let crds = [testbed::cluster_api::crds()?, bundle::objects(Bundle::Bootstrap, IMAGE)?];
     objects.extend(crds.into_iter().flatten().filter(needed));
     let kubeconfig = STANDARD.encode(std::fs::read(bed.server.kubeconfig_file("workload-admin")?)?);
     objects.extend([

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use anyhow::{Result, ensure};
 use kube::ResourceExt as _;
-use manager::bundle::{self, Bundle, PLACEHOLDER_IMAGE};
+use manager::bundle::{self, Bundle, IMAGE};
 use serde_json::{Value, json};
 use testbed::control_plane::ControlPlaneOptions;
 
@@ -12,7 +12,7 @@ use crate::bed::{Bed, eventually};
 
 /// The objects of a bundle without any right on one kind.
 fn without(kind: &str, bundle: Bundle) -> Result<Vec<Value>> {
-    let mut objects = bundle::objects(bundle, PLACEHOLDER_IMAGE)?;
+    let mut objects = bundle::objects(bundle, IMAGE)?;
     let roles = objects.iter_mut().filter(|object| object["kind"] == "ClusterRole");
     for rule in roles.filter_map(|role| role["rules"].as_array_mut()).flatten() {
         if let Some(resources) = rule["resources"].as_array_mut() {

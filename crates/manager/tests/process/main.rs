@@ -10,6 +10,7 @@ mod forbidden;
 mod infrastructure;
 mod late_core;
 mod leadership;
+mod manual;
 mod shutdown;
 mod standalone;
 mod time_to_live;

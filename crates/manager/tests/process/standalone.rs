@@ -15,9 +15,7 @@ use testbed::control_plane::{ControlPlaneOptions, with_local_webhooks};
 use crate::bed::{Bed, account, eventually};
 
 fn file() -> Result<Vec<Value>> {
-    testbed::yaml::read(
-        &Path::new(env!("CARGO_MANIFEST_DIR")).join("../../clusterctl").join(Bundle::Standalone.file()),
-    )
+    testbed::yaml::read(&Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(Bundle::Standalone.file()))
 }
 
 /// Applies objects as `kubectl apply --server-side` does. Returns names and resource versions of the stored objects.

@@ -164,6 +164,13 @@ impl Cluster {
         node::import(&self.dir(), image)
     }
 
+    /// From now on the node pulls the images of a registry from this URL.
+    pub fn redirect(&self, registry: &str, url: &str) -> Result<()> {
+        let folder = node::registries(&self.dir()).join(registry);
+        std::fs::create_dir_all(&folder)?;
+        Ok(std::fs::write(folder.join("hosts.toml"), format!("server = \"{url}\"\n"))?)
+    }
+
     /// The names of the node's images.
     pub fn images(&self) -> Result<Vec<String>> {
         let listed = run("ctr", &["-a", &node::socket(&self.dir()), "-n", "k8s.io", "images", "ls", "-q"])?;

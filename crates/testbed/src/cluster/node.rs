@@ -1,7 +1,7 @@
 //! Starts containerd, kubelet, kube-proxy and DNS on this computer, each with its own files and sockets.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
@@ -17,6 +17,11 @@ use crate::tools::{Tool, ToolPaths};
 /// The socket of containerd. The path of a Unix socket can have 107 bytes at most, so it is short.
 pub fn socket(dir: &Path) -> String {
     dir.join("containerd.sock").display().to_string()
+}
+
+/// The folder that says at which address containerd finds a registry. It is read at each pull.
+pub fn registries(dir: &Path) -> PathBuf {
+    dir.join("registries")
 }
 
 pub fn containerd(dir: &Path) -> Result<Process> {
@@ -54,7 +59,10 @@ state = {state}
   [plugins."io.containerd.grpc.v1.cri".cni]
     bin_dir = "/usr/lib/cni"
     conf_dir = {cni}
+  [plugins."io.containerd.grpc.v1.cri".registry]
+    config_path = {registries}
 "#,
+        registries = quoted(&registries(dir)),
         root = quoted(&dir.join("containerd")),
         state = quoted(&dir.join("containerd-run")),
         socket = json!(socket(dir)),

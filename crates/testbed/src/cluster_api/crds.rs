@@ -9,10 +9,15 @@ use crate::yaml;
 /// The CRDs of Cluster API that our controllers read. They have only their storage version, because without conversion
 /// webhooks other versions would have fields with wrong names.
 pub fn crds() -> Result<Vec<Value>> {
+    crds_of(&["clusters", "machines", "machinepools"])
+}
+
+/// The same for any of its kinds.
+pub fn crds_of(plurals: &[&str]) -> Result<Vec<Value>> {
     let root = tools::files(Files::ClusterApi)?.join("core/config/crd");
     let labels = labels(&root)?;
     let mut crds = Vec::new();
-    for plural in ["clusters", "machines", "machinepools"] {
+    for plural in plurals {
         crds.extend(yaml::read(&root.join(format!("bases/cluster.x-k8s.io_{plural}.yaml")))?);
     }
     for crd in &mut crds {

@@ -1,15 +1,15 @@
 //! Installs Cluster API in a [`Cluster`] with `clusterctl init`, from a local repository.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, bail};
 use k8s_openapi::api::apps::v1::Deployment;
 use kube::api::ListParams;
 use kube::{Api, ResourceExt};
+use release::install::Manager;
 use serde_json::json;
 
 use crate::Cluster;
@@ -29,7 +29,7 @@ pub struct Provider {
     pub kind: ProviderKind,
     /// Its version, e.g. `v3.0.0`.
     pub version: String,
-    /// The folder with its component file and `metadata.yaml`.
+    /// The folder with its components file, `metadata.yaml` and templates.
     pub dir: PathBuf,
 }
 
@@ -75,43 +75,39 @@ impl ProviderKind {
     }
 }
 
-/// The three providers of this project, from a folder with their components files and `metadata.yaml`.
-pub fn our_providers(dir: &Path, version: &str) -> Vec<Provider> {
-    let kinds = [ProviderKind::Bootstrap, ProviderKind::ControlPlane, ProviderKind::Infrastructure];
-    kinds
+/// The image of a manager that is not released.
+pub const MANAGER_IMAGE: &str = "testbed.local/k0smotron:1";
+
+/// Builds that image from its program.
+pub fn manager_image(program: &Path) -> Result<PathBuf> {
+    ImageBuilder::new(MANAGER_IMAGE)
+        .program(program, "/manager")
+        .symlink("manager", "/extension-webhook-server")
+        .directory("/tmp", 0o1777)
+        .entrypoint(["/manager"])
+        .user("65532:65532")
+        .build_cached()
+}
+
+/// The three providers of this project, with the files that a release of this program would have.
+pub fn our_providers(cluster: &Cluster, program: &Path, version: &str) -> Result<Vec<Provider>> {
+    let provider = |kind: ProviderKind| {
+        let bundle = kind.prefix().trim_end_matches('-');
+        let dir = cluster.dir().join("components").join(bundle);
+        release::clusterctl::of_provider(Manager { program, image: MANAGER_IMAGE }, bundle)?.write(&dir)?;
+        Ok(Provider { name: "k0smotron".to_owned(), kind, version: version.to_owned(), dir })
+    };
+    [ProviderKind::Bootstrap, ProviderKind::ControlPlane, ProviderKind::Infrastructure]
         .into_iter()
-        .map(|kind| Provider {
-            name: "k0smotron".to_owned(),
-            kind,
-            version: version.to_owned(),
-            dir: dir.to_owned(),
-        })
+        .map(provider)
         .collect()
 }
 
-/// Installs the three providers of this project, and the core provider if it is missing, from the components files in
-/// `dir`. The images named in these files are built from this `manager` program. Returns when the providers are
-/// Available.
-pub async fn install_ours(cluster: &Cluster, dir: &Path, manager: &Path) -> Result<()> {
-    let providers = our_providers(dir, concat!("v", env!("CARGO_PKG_VERSION")));
-    let mut images = BTreeSet::new();
-    for provider in &providers {
-        let path = dir.join(provider.kind.components());
-        let text = fs::read_to_string(&path).with_context(|| path.display().to_string())?;
-        let lines = text
-            .lines()
-            .filter_map(|line| line.trim_start().trim_start_matches("- ").strip_prefix("image: "));
-        images.extend(lines.map(|image| image.trim().trim_matches('"').to_owned()));
-    }
-    for image in &images {
-        let image = ImageBuilder::new(image)
-            .program(manager, "/manager")
-            .directory("/tmp", 0o1777)
-            .entrypoint(["/manager"])
-            .user("65532:65532");
-        cluster.import(&image.build_cached()?)?;
-    }
-    install(cluster, &providers).await?;
+/// Installs the three providers of this project with this `manager` program, and the core provider if it is missing.
+/// Returns when the providers are Available.
+pub async fn install_ours(cluster: &Cluster, manager: &Path) -> Result<()> {
+    cluster.import(&manager_image(manager)?)?;
+    install(cluster, &our_providers(cluster, manager, release::TAG)?).await?;
     available(cluster, "k0smotron").await
 }
 
@@ -171,7 +167,7 @@ pub fn upgrade(cluster: &Cluster, providers: &[Provider]) -> Result<()> {
 
 /// Waits until the namespace is gone in which clusterctl has tested cert-manager. clusterctl does not wait for its
 /// deletion. If it runs again while the namespace is being deleted, it tries to use it, and fails.
-async fn test_namespace_is_gone(cluster: &Cluster) -> Result<()> {
+pub async fn test_namespace_is_gone(cluster: &Cluster) -> Result<()> {
     const NAMESPACE: &str = "cert-manager-test";
     let start = Instant::now();
     while !cluster.kubectl(&["get", "namespace", NAMESPACE, "--ignore-not-found", "-o", "name"])?.is_empty() {
@@ -224,7 +220,8 @@ fn core_version() -> Result<String> {
     tools::version(Tool::ClusterApiManager)
 }
 
-fn core_image() -> Result<PathBuf> {
+/// Builds the image of the core provider.
+pub fn core_image() -> Result<PathBuf> {
     let manager = tools::path(Tool::ClusterApiManager)?;
     ImageBuilder::new(CORE_IMAGE)
         .file(&manager, "/manager", 0o755)
@@ -249,22 +246,7 @@ impl Repository {
         for provider in [&core].into_iter().chain(providers) {
             let Provider { name, kind, version, dir: source } = provider;
             let target = dir.join(format!("{}{name}", kind.prefix())).join(version);
-            fs::create_dir_all(&target)?;
-            for file in [kind.components(), "metadata.yaml"] {
-                let mut from = source.join(file);
-                if !from.exists()
-                    && let Some(above) = source.parent()
-                {
-                    // In this project, metadata.yaml is in the parent folder of the components files.
-                    from = above.join(file);
-                }
-                if from != target.join(file) {
-                    fs::copy(&from, target.join(file)).with_context(|| from.display().to_string())?;
-                }
-            }
-            if *kind == ProviderKind::Infrastructure {
-                copy_templates(source, &target)?;
-            }
+            release::Files::read(source)?.write(&target)?;
             let url = format!("file://{}", target.join(kind.components()).display());
             entries.push(json!({"name": name, "type": kind.type_name(), "url": url}));
         }
@@ -298,21 +280,8 @@ impl Repository {
     }
 }
 
-/// In a release, cluster templates and ClusterClasses lie beside the components file. Before, they are in a folder
-/// `templates` in or beside the provider's folder.
-fn copy_templates(provider: &Path, release: &Path) -> Result<()> {
-    let mut folders = provider.ancestors().take(2).map(|folder| folder.join("templates"));
-    let Some(folder) = folders.find(|folder| folder.is_dir()) else { return Ok(()) };
-    for entry in fs::read_dir(&folder)? {
-        let entry = entry?;
-        fs::copy(entry.path(), release.join(entry.file_name()))
-            .with_context(|| entry.path().display().to_string())?;
-    }
-    Ok(())
-}
-
 /// The core provider, with the components file of its release but with our image and a request for CPU.
-fn core_provider(repository: &Path) -> Result<Provider> {
+pub fn core_provider(repository: &Path) -> Result<Provider> {
     let version = core_version()?;
     let dir = repository.join("cluster-api").join(&version);
     fs::create_dir_all(&dir)?;

@@ -3,8 +3,9 @@
 mod crds;
 mod install;
 
-pub use crds::crds;
+pub use crds::{crds, crds_of};
 pub use install::{
-    Provider, ProviderKind, available, clusterctl, clusterctl_with_variables, install,
-    install_cert_manager_crds, install_ours, our_providers, upgrade,
+    MANAGER_IMAGE, Provider, ProviderKind, available, clusterctl, clusterctl_with_variables, core_image,
+    core_provider, install, install_cert_manager_crds, install_ours, manager_image, our_providers,
+    test_namespace_is_gone, upgrade,
 };

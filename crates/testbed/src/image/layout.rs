@@ -32,6 +32,7 @@ pub(super) fn create(
             fs::set_permissions(path, fs::Permissions::from_mode(*mode))?;
             created.insert((found.dev(), found.ino(), *mode), path.to_owned());
         }
+        Entry::Tree { host } => drop(output(Command::new("cp").arg("-aT").args([host, path]))?),
         Entry::Text { text, mode } => {
             fs::write(path, text)?;
             fs::set_permissions(path, fs::Permissions::from_mode(*mode))?;

@@ -42,6 +42,7 @@ pub fn busybox() -> Result<PathBuf> {
 #[derive(Clone, Debug)]
 enum Entry {
     File { host: PathBuf, mode: u32 },
+    Tree { host: PathBuf },
     Text { text: String, mode: u32 },
     Symlink { target: String },
     Directory { mode: u32 },
@@ -84,6 +85,12 @@ impl ImageBuilder {
     #[must_use]
     pub fn file(self, host: &Path, path: &str, mode: u32) -> Self {
         self.entry(path, Entry::File { host: host.to_owned(), mode })
+    }
+
+    /// Begins with a root file system of this computer, which must never change.
+    #[must_use]
+    pub fn based_on(self, host: &Path) -> Self {
+        self.entry("/", Entry::Tree { host: host.to_owned() })
     }
 
     /// Adds a file with this content.

@@ -1,4 +1,4 @@
-//! The load balancer in front of controllers on machines: HAProxy from Debian, configured as the README recommends.
+//! The load balancer in front of controllers on machines: HAProxy from Debian, configured as the docs/machines.md recommends.
 
 use std::net::Ipv4Addr;
 use std::path::Path;

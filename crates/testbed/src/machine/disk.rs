@@ -108,7 +108,8 @@ fn worker(disk: &Disk, folder: &Path, record: &MachineRecord, options: &MachineO
     Ok(())
 }
 
-fn containerd(sandbox_image: &str) -> String {
+/// The configuration of the containerd of a worker.
+pub fn containerd(sandbox_image: &str) -> String {
     // restrict_oom_score_adj: without it runc rejects pods if root lacks CAP_SYS_RESOURCE. enable_unprivileged_ports:
     // the CoreDNS of k0s listens on port 53 and does not run as root.
     format!(
@@ -124,7 +125,8 @@ conf_dir = "/etc/cni/net.d"
     )
 }
 
-fn conflist(subnet: &str) -> String {
+/// The configuration of a pod network that does not reach beyond its node.
+pub fn conflist(subnet: &str) -> String {
     let list = json!({
         "cniVersion": "0.4.0", "name": "pods",
         "plugins": [

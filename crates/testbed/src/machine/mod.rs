@@ -32,6 +32,7 @@ mod sweep;
 pub mod sysctls;
 
 pub use balancer::Balancer;
+pub use disk::{conflist, containerd};
 pub use host::Machine;
 pub use inside::Output;
 pub use network::{Network, NetworkOptions};

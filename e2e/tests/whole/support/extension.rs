@@ -15,9 +15,9 @@ pub struct Extension<'a>(&'a TestRun);
 
 impl<'a> Extension<'a> {
     pub async fn install(run: &'a TestRun) -> Result<Self> {
-        let text =
-            std::fs::read_to_string(e2e::repo::root().join("clusterctl/runtime-extension-components.yaml"))?;
-        let text = text.replace("docker.io/k0s/k0smotron:latest", e2e::images::MANAGER);
+        let manager =
+            release::install::Manager { program: &e2e::repo::manager()?, image: e2e::images::MANAGER };
+        let text = manager.bundle("runtime-extension")?;
         let mut objects: Vec<Value> = serde_saphyr::from_multiple(&text)?;
         // The labels of the Namespace are those of clusterctl, and stay so.
         objects.retain(|object| object["kind"] != "Namespace");

@@ -16,7 +16,7 @@ use anyhow::Result;
 use api::kinds::{Kind, Version};
 use kube::Api;
 use kube::api::DynamicObject;
-use manager::bundle::{self, Bundle, PLACEHOLDER_IMAGE};
+use manager::bundle::{self, Bundle, IMAGE};
 use serde_json::{Value, json};
 use testbed::Port;
 use testbed::control_plane::{ControlPlaneOptions, install_with_local_webhooks, run_kubectl};
@@ -38,12 +38,7 @@ impl Installation {
         let mut ports = BTreeMap::new();
         for bundle in bundles {
             let port = Port::reserve()?;
-            install_with_local_webhooks(
-                &bed.admin,
-                &bundle::objects(*bundle, PLACEHOLDER_IMAGE)?,
-                port.number(),
-            )
-            .await?;
+            install_with_local_webhooks(&bed.admin, &bundle::objects(*bundle, IMAGE)?, port.number()).await?;
             ports.insert(bundle.mode(), port);
         }
         Ok(Self { bed, ports })

@@ -12,6 +12,8 @@ metadata:
     app.kubernetes.io/part-of: k0smotron
     app.kubernetes.io/managed-by: kustomize
     app.kubernetes.io/version: "3.0.0"
+  annotations:
+    helm.sh/resource-policy: keep
 ---
 apiVersion: apiextensions.k8s.io/v1
 kind: CustomResourceDefinition
@@ -26,6 +28,8 @@ metadata:
     app.kubernetes.io/managed-by: kustomize
     app.kubernetes.io/version: "3.0.0"
   name: clusters.k0smotron.io
+  annotations:
+    helm.sh/resource-policy: keep
 spec:
   conversion:
     strategy: Webhook
@@ -7101,6 +7105,8 @@ metadata:
     app.kubernetes.io/managed-by: kustomize
     app.kubernetes.io/version: "3.0.0"
   name: jointokenrequests.k0smotron.io
+  annotations:
+    helm.sh/resource-policy: keep
 spec:
   conversion:
     strategy: Webhook
@@ -8002,7 +8008,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: manager
-        image: docker.io/k0s/k0smotron:latest
+        image: quay.io/k0sproject/k0smotron:v3.0.0
         imagePullPolicy: IfNotPresent
         command:
         - /manager

@@ -1,0 +1,132 @@
+# A tag on main gives public images and charts, and the draft of a release. Jobs that build or test have no right to publish
+# anything. Give the environment `release` required reviewers, because nothing that it pushes can be taken back.
+name: release
+on:
+  push:
+    tags: ["v*"]
+permissions:
+  contents: read
+concurrency: release-${{ github.ref }}
+defaults:
+  run:
+    shell: bash
+jobs:
+  programs:
+    strategy:
+      matrix:
+        include:
+        - {platform: linux-arm64, runner: ubuntu-24.04-arm, target: aarch64-unknown-linux-musl}
+        - {platform: darwin-amd64, runner: macos-15, target: x86_64-apple-darwin}
+        - {platform: darwin-arm64, runner: macos-15, target: aarch64-apple-darwin}
+        - {platform: windows-amd64, runner: windows-2025, target: x86_64-pc-windows-msvc}
+    runs-on: ${{ matrix.runner }}
+    env:
+      PLATFORM: ${{ matrix.platform }}
+      TARGET: ${{ matrix.target }}
+      # The runner for Windows has no assembler for aws-lc.
+      AWS_LC_SYS_PREBUILT_NASM: "1"
+    steps:
+    - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      with: {persist-credentials: false}
+    - run: mkdir -p "programs/$PLATFORM"
+    - if: runner.os == 'Linux'
+      run: |
+        sudo apt-get update && sudo apt-get install --yes musl-tools
+        built=$(hack/build-program manager aarch64-unknown-linux-gnu)
+        "$built" version
+        cp "$built" "programs/$PLATFORM"
+    - run: |
+        built=$(hack/build-program kubectl-k0smotron "$TARGET")
+        "$built" --version
+        cp "$built" "programs/$PLATFORM"
+    - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+      with: {name: "programs-${{ matrix.platform }}", path: programs, if-no-files-found: error}
+
+  dist:
+    needs: programs
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    steps:
+    - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      with: {persist-credentials: false}
+    - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+      with: {pattern: programs-*, merge-multiple: true, path: "${{ runner.temp }}/programs"}
+    - run: .github/as-root hack/release "$GITHUB_REF_NAME" "$RUNNER_TEMP/programs"
+    - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+      with:
+        name: dist
+        path: |
+          dist
+          !dist/programs
+        if-no-files-found: error
+    - run: sudo --set-home hack/test build tools installs rebuild released
+
+  publish:
+    needs: dist
+    runs-on: ubuntu-24.04
+    environment: release
+    permissions:
+      contents: write
+      packages: write
+      id-token: write
+      attestations: write
+    env:
+      GH_TOKEN: ${{ github.token }}
+      # It is not read from the files, because the job that has built them must not decide who gets the password.
+      IMAGE: quay.io/k0sproject/k0smotron:${{ github.ref_name }}
+    steps:
+    - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      with: {persist-credentials: false}
+    - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
+      with: {name: dist, path: dist}
+    - uses: sigstore/cosign-installer@6f9f17788090df1f26f669e9d70d6ae9567deba6 # v4.1.2
+    - name: Refuse a commit that is not on main, and a version whose image has other content
+      run: |
+        test "$(head -n 1 dist/images.txt)" = "$IMAGE"
+        test "$(gh api "repos/$GITHUB_REPOSITORY/compare/main...$GITHUB_SHA" --jq .ahead_by)" = 0
+        # The same files may be pushed again, after a later step has failed.
+        if published=$(skopeo inspect --config "docker://$IMAGE"); then
+          test "$published" = "$(skopeo inspect --config oci-archive:dist/k0smotron-image-amd64.tar)"
+        fi
+    - name: Push and sign images and charts
+      id: push
+      env:
+        REGISTRY_USER: ${{ secrets.REGISTRY_USER }}
+        REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}
+      run: |
+        # buildah, cosign and Helm all read the logins of docker.
+        docker login --username "$REGISTRY_USER" --password-stdin "${IMAGE%%/*}" <<<"$REGISTRY_PASSWORD"
+        docker login --username "$GITHUB_ACTOR" --password-stdin ghcr.io <<<"$GH_TOKEN"
+        for repository in "ghcr.io/${GITHUB_REPOSITORY,,}" "${IMAGE%:*}"; do
+          digest=$(hack/push-image dist "$repository:$GITHUB_REF_NAME")
+          cosign sign --yes --recursive "$repository@$digest"
+        done
+        printf 'repository=%s\ndigest=%s\n' "$repository" "$digest" >>"$GITHUB_OUTPUT"
+        for chart in k0smotron k0smotron-crds; do
+          charts=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/charts
+          helm push "dist/$chart-${GITHUB_REF_NAME#v}.tgz" "oci://$charts" 2>&1 | tee pushed
+          cosign sign --yes "$charts/$chart@$(sed -n 's/^Digest: //p' pushed)"
+        done
+        cosign sign-blob --yes --bundle dist/checksums.txt.sigstore.json dist/checksums.txt
+    - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
+      with:
+        subject-name: ${{ steps.push.outputs.repository }}
+        subject-digest: ${{ steps.push.outputs.digest }}
+        push-to-registry: true
+    - uses: actions/attest-build-provenance@a2bbfa25375fe432b6a289bc6b6cd05ecd0c4c32 # v4.1.0
+      id: attest
+      with: {subject-checksums: dist/checksums.txt}
+    - name: Verify it with the commands in SECURITY.md
+      working-directory: dist
+      run: |
+        sed -n '/^...sh verify$/,/^...$/p' ../SECURITY.md | sed '1d;$d' >../verify.sh
+        test -s ../verify.sh
+        bash -euxo pipefail ../verify.sh
+    - name: Draft the release
+      env:
+        PROVENANCE: ${{ steps.attest.outputs.bundle-path }}
+      run: |
+        cp "$PROVENANCE" dist/provenance.intoto.jsonl
+        prerelease=false
+        [[ $GITHUB_REF_NAME != *-* ]] || prerelease=true
+        gh release create "$GITHUB_REF_NAME" dist/* --draft --verify-tag --generate-notes --prerelease="$prerelease"

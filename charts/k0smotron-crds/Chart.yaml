@@ -1,0 +1,4 @@
+# hack/release adds the version and the CRDs.
+apiVersion: v2
+name: k0smotron-crds
+description: The CustomResourceDefinitions of k0smotron. They stay when this chart is uninstalled.

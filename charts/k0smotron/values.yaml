@@ -1,0 +1,42 @@
+# With these defaults, the two charts contain the objects of install.yaml. They are always in the namespace k0smotron.
+
+# all: every controller; those for Cluster API start when that is installed. standalone: only hosted control planes of
+# k0smotron.io. To change it, uninstall this chart first, because the selector of the Deployment differs.
+mode: all
+runtimeExtension:
+  # Updates workers in place. Cluster API must be installed, with its feature gates RuntimeSDK and InPlaceUpdates.
+  enabled: false
+
+image:
+  # Empty values mean those of the release.
+  repository: ""
+  tag: ""
+imagePullSecrets: []
+images:
+  # Replaces the registry of the default images of k0s and etcd, for new hosted control planes.
+  registry: ""
+
+# With more than one, a PodDisruptionBudget is added, and the pods prefer different nodes. Only one of them leads.
+replicas: 1
+# These are merged into the requests and limits of the release.
+resources: {}
+nodeSelector: {}
+# These are added to the toleration for nodes of the control plane.
+tolerations: []
+affinity: {}
+priorityClassName: ""
+networkPolicy:
+  enabled: true
+
+# The rest is for the manager only. For example: {InPlaceUpdates: true}
+featureGates: {}
+# Handle only objects with the label cluster.x-k8s.io/watch-filter and this value.
+watchFilter: ""
+# Handle only these namespaces. The rights of the manager stay the same.
+namespaces: []
+logLevel: ""
+webhooks:
+  # self: the manager makes its own certificate. files: it uses the Secret k0smotron-webhook-server-cert.
+  certs: self
+extraArgs: []
+extraEnv: []

@@ -1,0 +1,28 @@
+set -eu
+mount -t tmpfs -o mode=755 tmpfs /run
+mount --make-rshared /
+if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
+  # A privileged pod sees all cgroups of its node. A kubelet that used their root would take the pods of the node for
+  # leftovers of its own and kill them, so it is confined to the cgroup of this container.
+  own=$(sed -n 's/^0:://p' /proc/self/cgroup)
+  own=${own%/}
+  cd "/sys/fs/cgroup$own"
+  # A cgroup that hands on its controllers can have no processes, and a probe may join it at any moment.
+  mkdir -p k0s
+  controllers=$(sed 's/[^ ][^ ]*/+&/g' cgroup.controllers)
+  attempts=50
+  until
+    for pid in $(cat cgroup.procs); do echo "$pid" >k0s/cgroup.procs 2>/dev/null || true; done
+    echo "$controllers" >cgroup.subtree_control
+  do
+    attempts=$((attempts - 1))
+    [ "$attempts" -gt 0 ]
+    sleep 0.1
+  done
+  cd /
+  set -- "--kubelet-extra-args=--cgroup-root=${own:-/} --kubelet-cgroups=$own/k0s --runtime-cgroups=$own/k0s"
+else
+  # With cgroups of version 1 the container sees only its own, but k0s has to be told to accept them.
+  set -- --ignore-pre-flight-checks
+fi
+exec k0s worker --token-file=/etc/k0s-token/token "$@"

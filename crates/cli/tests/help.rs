@@ -1,0 +1,11 @@
+//! The manual has the flags that the plug-in has.
+
+#[test]
+fn the_page_of_its_flags_is_current() -> anyhow::Result<()> {
+    testbed::manual::ensure_help_is_current(
+        "docs/reference/plug-in.md",
+        "Flags of the plug-in",
+        env!("CARGO_BIN_EXE_kubectl-k0smotron"),
+        &["up", "connect", "down", "describe", "kubeconfig", "token", "support-bundle", "convert"],
+    )
+}

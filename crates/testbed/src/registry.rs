@@ -1,0 +1,66 @@
+//! A registry for images on the loopback interface, without TLS.
+
+use std::net::TcpStream;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+use anyhow::{Result, ensure};
+use serde_json::json;
+
+use crate::process::{Lifetime, Process, Program};
+use crate::run::output;
+use crate::{Port, tools};
+
+/// It is stopped when this value is dropped.
+#[derive(Debug)]
+pub struct Registry {
+    process: Process,
+    port: Port,
+}
+
+impl Registry {
+    /// Its data, log and pid file are in `dir`.
+    pub async fn start(dir: &Path) -> Result<Self> {
+        let (port, file) = (Port::reserve()?, dir.join("registry.yaml"));
+        let config = json!({
+            "version": "0.1", "http": {"addr": format!("127.0.0.1:{}", port.number())},
+            "storage": {"filesystem": {"rootdirectory": dir.join("registry")}},
+        });
+        std::fs::write(&file, config.to_string())?;
+        let program = Program::new("registry", &program()?, Lifetime::ThisProcess);
+        let this = Self { process: program.args([Path::new("serve"), &file]).start(dir)?, port };
+        let began = Instant::now();
+        while TcpStream::connect(this.address()).is_err() {
+            this.process.check()?;
+            ensure!(began.elapsed() < Duration::from_mins(1), "the registry does not listen");
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+        Ok(this)
+    }
+
+    /// Host and port.
+    pub fn address(&self) -> String {
+        format!("127.0.0.1:{}", self.port.number())
+    }
+}
+
+impl Drop for Registry {
+    fn drop(&mut self) {
+        self.process.stop(Duration::from_secs(5));
+    }
+}
+
+/// Debian's package is only unpacked, because its installation would start a registry that listens on all addresses.
+fn program() -> Result<PathBuf> {
+    let cache = tools::own_cache_dir()?;
+    let program = cache.join("docker-registry");
+    if !program.exists() {
+        let work = tempfile::tempdir_in(cache)?;
+        let unpack =
+            "apt-get -qq update && apt-get -qq download docker-registry && dpkg-deb --extract ./*.deb .";
+        output(Command::new("sh").args(["-c", unpack]).current_dir(&work))?;
+        std::fs::rename(work.path().join("usr/bin/docker-registry"), &program)?;
+    }
+    Ok(program)
+}

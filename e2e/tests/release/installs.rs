@@ -1,0 +1,182 @@
+//! Each way to install, by the commands that README and the manual give, one after the other on one cluster.
+
+use anyhow::{Result, ensure};
+use testbed::cluster_api;
+
+use tools::Tool;
+
+use crate::user::{CLUSTER_API, User};
+
+const ALL: [&str; 3] = ["bootstrap", "control-plane", "infrastructure"];
+const README: &str = "README.md";
+const INSTALL: &str = "docs/install.md";
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_documented_commands_give_a_manager_that_makes_clusters() -> Result<()> {
+    let user = &User::start().await?;
+    a_new_user_gets_a_cluster(user)?;
+    for heading in ["With kubectl", "With kustomize"] {
+        user.follows(INSTALL, heading)?;
+        makes_a_cluster(user)?;
+        remove(user, "install.yaml")?;
+    }
+    with_helm(user)?;
+
+    // From here on, the agent of the test bed does the work of cert-manager.
+    cluster_api::install_cert_manager_crds(&user.cluster).await?;
+    user.follows(README, "With Cluster API")?;
+    has_the_providers(user, &ALL)?;
+    makes_a_cluster(user)?;
+    finds_templates_and_the_latest_release(user)?;
+    remove_providers(user).await?;
+
+    let core =
+        format!("https://github.com/{CLUSTER_API}/releases/download/{}", tools::version(Tool::Clusterctl)?);
+    let files =
+        format!("{}/k0smotron-clusterctl.tar.gz {core}/{{core-components,metadata}}.yaml", release::ADDRESS);
+    user.runs(&format!("curl -fsSL --remote-name-all {files}"))?;
+    user.follows_offline(INSTALL, "Without a network")?;
+    has_the_providers(user, &ALL)?;
+    remove_providers(user).await?;
+
+    the_control_plane_provider_works_alone(user)?;
+    cluster_api::test_namespace_is_gone(&user.cluster).await?;
+    user.follows(README, "With Cluster API")?;
+    names_a_missing_reference(user, "RemoteMachineTemplate absent")
+}
+
+async fn remove_providers(user: &User) -> Result<()> {
+    user.runs("clusterctl delete --all --include-crd --include-namespace")?;
+    user.runs("kubectl wait --for=delete namespace/k0smotron namespace/capi-system --timeout=4m")?;
+    cluster_api::test_namespace_is_gone(&user.cluster).await
+}
+
+fn a_new_user_gets_a_cluster(user: &User) -> Result<()> {
+    let printed = user.follows(README, "You have a Kubernetes cluster")?;
+    ensure!(printed.contains("kube-node-lease"), "{printed}");
+    let pulled = user.runs("kubectl get pods -n k0smotron -o jsonpath='{..containerStatuses[*].imageID}'")?;
+    let (name, digest) = &user.image;
+    ensure!(
+        pulled == name.replace(&format!(":{}", release::TAG), &format!("@{digest}")),
+        "the manager runs {pulled}"
+    );
+
+    user.runs("printf 'e2e:\\n\\tkubectl create namespace tested\\n' >Makefile")?;
+    let printed = user.follows(README, "You have a CI job")?;
+    ensure!(printed.contains("namespace/tested created"), "{printed}");
+    for heading in ["Create a cluster", "Use it", "Look at it", "Delete it"] {
+        user.follows("docs/tutorials/first-cluster.md", heading)?;
+    }
+    let ci = "docs/tutorials/ci-jobs.md";
+    user.follows(ci, "An account for the jobs")?;
+    user.follows(ci, "The job")?;
+    remove(user, "install-standalone.yaml")
+}
+
+fn makes_a_cluster(user: &User) -> Result<()> {
+    let printed = user.runs("kubectl k0smotron up --timeout 4m -- kubectl get namespaces")?;
+    ensure!(printed.contains("kube-system"), "{printed}");
+    Ok(())
+}
+
+fn remove(user: &User, file: &str) -> Result<()> {
+    let file = format!("{}/{file}", release::ADDRESS);
+    // The manager needs its rights until it has ended.
+    user.runs("kubectl delete deployment --all -n k0smotron --cascade=foreground --ignore-not-found")?;
+    user.runs(&format!("kubectl delete --ignore-not-found -f {file}")).map(drop)
+}
+
+/// P-33.
+fn with_helm(user: &User) -> Result<()> {
+    user.follows(INSTALL, "With Helm")?;
+    makes_a_cluster(user)?;
+    let sizes = user.runs("kubectl get secrets -n k0smotron -l owner=helm -o go-template='{{range .items}}{{len (base64decode .data.release)}} {{end}}'")?;
+    let sizes =
+        sizes.split_whitespace().map(|size| Ok(size.parse::<u32>()? / 1024)).collect::<Result<Vec<_>>>()?;
+    ensure!(
+        sizes.len() == 2 && sizes.iter().all(|size| *size < 800),
+        "the Secrets of Helm have {sizes:?} KiB"
+    );
+
+    let chart = |name: &str| {
+        format!("{name} {}/{name}-{}.tgz -n k0smotron", release::ADDRESS, env!("CARGO_PKG_VERSION"))
+    };
+    let replicas = "kubectl get deployment -n k0smotron -o jsonpath='{..status.readyReplicas}'";
+    user.runs(&format!(
+        "helm upgrade {}; helm upgrade {} --set replicas=2 --wait",
+        chart("k0smotron-crds"),
+        chart("k0smotron")
+    ))?;
+    ensure!(user.runs(replicas)? == "2", "the upgrade has had no effect");
+    // The CA bundles are the manager's, and v1beta1 cannot be read without them.
+    user.runs("kubectl k0smotron up kept --ttl 1h; helm rollback k0smotron -n k0smotron --wait; kubectl get clusters.v1beta1.k0smotron.io kept")?;
+    user.runs("helm uninstall k0smotron k0smotron-crds -n k0smotron --wait; kubectl k0smotron connect kept -- kubectl get namespaces")?;
+    user.follows(INSTALL, "With Helm")?;
+    user.runs("kubectl k0smotron down kept; helm uninstall k0smotron k0smotron-crds -n k0smotron --wait")?;
+    user.progress.log(&format!(
+        "Helm's Secrets have {sizes:?} KiB; a cluster outlives an upgrade, a rollback and an uninstallation"
+    ));
+    remove(user, "install.yaml")
+}
+
+fn has_the_providers(user: &User, types: &[&str]) -> Result<()> {
+    let installed = user
+        .runs("kubectl get providers -n k0smotron --no-headers -o custom-columns=:metadata.name,:version")?;
+    let wanted = types.iter().flat_map(|type_| [format!("{type_}-k0smotron"), release::TAG.to_owned()]);
+    ensure!(installed.split_whitespace().eq(wanted), "{installed}");
+    user.runs(
+        "for namespace in capi-system k0smotron; do kubectl rollout status deployment -n $namespace; done",
+    )
+    .map(drop)
+}
+
+fn finds_templates_and_the_latest_release(user: &User) -> Result<()> {
+    let generate = "SSH_PRIVATE_KEY=a2V5 REMOTE_MACHINE_ADDRESS=192.0.2.10 clusterctl generate cluster a --config clusterctl.yaml \
+         --infrastructure k0smotron --flavor hcp --kubernetes-version v1.36.3 | kubectl apply --dry-run=server -f -";
+    user.runs(generate)?;
+    // Without our configuration, clusterctl knows the long name, and asks for the latest release.
+    let latest = user.runs("clusterctl generate provider --control-plane k0sproject-k0smotron --describe")?;
+    ensure!(latest.contains(&user.image.0), "{latest}");
+    Ok(())
+}
+
+fn the_control_plane_provider_works_alone(user: &User) -> Result<()> {
+    user.follows(INSTALL, "Only the control plane provider")?;
+    has_the_providers(user, &["control-plane"])?;
+    let template = "machineTemplate: {infrastructureRef: {apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: RemoteMachineTemplate, name: absent}}";
+    for (name, kind, spec) in
+        [("hosted", "K0smotronControlPlane", "storage: {type: kine}"), ("metal", "K0sControlPlane", template)]
+    {
+        let endpoint =
+            if name == "metal" { "controlPlaneEndpoint: {host: 192.0.2.1, port: 6443}" } else { "" };
+        user.runs(&format!(
+            "kubectl apply -f - <<END
+apiVersion: cluster.x-k8s.io/v1beta2
+kind: Cluster
+metadata: {{name: {name}}}
+spec:
+  controlPlaneRef: {{apiGroup: controlplane.cluster.x-k8s.io, kind: {kind}, name: {name}}}
+  {endpoint}
+---
+apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+kind: {kind}
+metadata: {{name: {name}}}
+spec: {{version: {}, {spec}}}
+END",
+            e2e::k0s::VERSION
+        ))?;
+    }
+    user.runs("kubectl wait k0smotroncontrolplane/hosted --for=condition=Available --timeout=4m")?;
+    user.runs("kubectl k0smotron connect hosted -- kubectl get namespaces")?;
+    names_a_missing_reference(user, "install the bootstrap provider")
+}
+
+fn names_a_missing_reference(user: &User, part: &str) -> Result<()> {
+    let describe = "kubectl k0smotron describe metal";
+    let shown = user.runs(&format!(
+        "for _ in $(seq 120); do {describe} | grep -F '{part}' >/dev/null && break; sleep 1; done; {describe}"
+    ))?;
+    ensure!(shown.contains(part), "{shown}");
+    user.progress.log(&format!("describe shows:\n{}", shown.trim_end()));
+    Ok(())
+}

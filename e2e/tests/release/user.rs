@@ -1,0 +1,161 @@
+//! A user with a cluster, for whom the release is published.
+//!
+//! The user's commands run in a mount namespace in which `github.com` is an address on the loopback interface, where
+//! `dist/` is served. The node pulls from a local registry when it is asked for the released image.
+
+use std::fs;
+use std::os::unix::fs::symlink;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+
+use anyhow::{Context, Result, ensure};
+use e2e::k0s::{self, K0s};
+use e2e::progress::Progress;
+use e2e::{images, repo};
+use testbed::certificates::Ca;
+use testbed::manual::Page;
+use testbed::process::{Lifetime, Process, Program};
+use testbed::registry::Registry;
+use testbed::run::output;
+use testbed::{Cluster, ClusterOptions, cluster_api};
+use tools::Tool;
+use tools::pages::{self, Behaviour};
+
+use crate::{dist, in_dist};
+
+const GITHUB: &str = "127.0.14.1";
+pub const CLUSTER_API: &str = "kubernetes-sigs/cluster-api";
+/// clusterctl installs the bootstrap provider of kubeadm if it is given no other. It only matters that it is not ours.
+const KUBEADM: &str = "{apiVersion: v1, kind: Namespace, metadata: {name: capi-kubeadm-bootstrap-system}}";
+
+pub struct User {
+    _servers: (Process, Registry),
+    pub cluster: Cluster,
+    /// The released name of the image, and the digest with which it was pushed.
+    pub image: (String, String),
+    pub progress: Progress,
+    home: PathBuf,
+    /// The release pages without TLS, which also answer as the Go module proxy.
+    pages: String,
+}
+
+impl User {
+    pub async fn start() -> Result<Self> {
+        testbed::debian::ensure(&["sudo", "buildah"])?;
+        let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
+        let programs = [Tool::Kubectl, Tool::Clusterctl, Tool::Helm];
+        let (paths, k0s) = (tools::ensure(&programs)?, K0s::find(k0s::VERSION)?);
+        let state = std::env::temp_dir().join("k0smotron-release");
+        let cluster = Cluster::start(ClusterOptions { state, keep: None }).await?;
+        let (dir, listed) = (cluster.dir(), fs::read_to_string(dist("images.txt"))?);
+        let home = dir.join("home");
+        fs::create_dir_all(home.join("bin"))?;
+        for tool in programs {
+            symlink(paths.get(tool)?, home.join("bin").join(tool.name()))?;
+        }
+
+        // The images of other projects cannot be pulled here.
+        images::import_k0s(&cluster, &k0s)?;
+        let default = listed.lines().find(|it| it.contains("/k0s:")).context("images.txt has no k0s")?;
+        cluster.tag(&images::k0s_name(&k0s.version), default)?;
+        for image in [images::etcd()?, cluster_api::core_image()?] {
+            cluster.import(&image)?;
+        }
+
+        let registry = Registry::start(&dir).await?;
+        let name = listed.lines().next().context("images.txt is empty")?;
+        let (host, path) = name.split_once('/').context("the image has no registry")?;
+        let digest =
+            in_dist(&format!("../hack/push-image . {}/{path} --tls-verify=false", registry.address()))?;
+        cluster.redirect(host, &format!("http://{}", registry.address()))?;
+
+        let pages = pages::serve(&publish(&dir)?, |_| Behaviour::Answer)?;
+        let servers = (with_tls(&home, &pages)?, registry);
+        Ok(Self {
+            _servers: servers,
+            cluster,
+            image: (name.to_owned(), digest),
+            progress: Progress::start(),
+            home,
+            pages,
+        })
+    }
+
+    /// Runs the blocks that are marked `sh run` under a heading of a document, as they stand.
+    pub fn follows(&self, document: &str, heading: &str) -> Result<String> {
+        self.follows_after("", document, heading)
+    }
+
+    /// The same while the release pages cannot be reached.
+    pub fn follows_offline(&self, document: &str, heading: &str) -> Result<String> {
+        self.follows_after("export HTTPS_PROXY=http://127.0.0.1:1 GOPROXY=off\n", document, heading)
+    }
+
+    fn follows_after(&self, settings: &str, document: &str, heading: &str) -> Result<String> {
+        let blocks = Page::read(document)?
+            .blocks
+            .into_iter()
+            .filter(|it| it.kind == "sh run" && it.heading == heading);
+        let script: String = blocks.map(|block| block.text).collect();
+        ensure!(!script.is_empty(), "{document} has no commands under {heading:?}");
+        let printed = self.runs(&format!("{settings}{script}"))?;
+        self.progress.log(&format!("the commands of {document} under {heading:?} have run"));
+        Ok(printed)
+    }
+
+    /// Runs a script in the user's home folder, and returns its standard output.
+    pub fn runs(&self, script: &str) -> Result<String> {
+        const ENTER: &str = "mount --bind hosts /etc/hosts && mount --bind bin /usr/local/bin && \
+            exec timeout 6m bash -euo pipefail -c \"$0\"";
+        let mut command = Command::new("unshare");
+        command.args(["--mount", "sh", "-c", ENTER, script]).current_dir(&self.home).env_clear();
+        command
+            .env("HOME", &self.home)
+            .env("PATH", "/usr/local/bin:/usr/bin:/bin")
+            .env("KUBECONFIG", self.cluster.kubeconfig());
+        command.envs(["SSL_CERT_FILE", "CURL_CA_BUNDLE"].map(|name| (name, self.home.join("ca.crt"))));
+        output(command.env("GOPROXY", &self.pages).env("CLUSTERCTL_DISABLE_VERSIONCHECK", "true"))
+    }
+}
+
+/// A folder with our release, that of Cluster API, and the lists in which clusterctl looks up versions.
+fn publish(dir: &Path) -> Result<PathBuf> {
+    let folder = dir.join("pages");
+    let ours = folder.join(release::ADDRESS.trim_start_matches("https://github.com/"));
+    fs::create_dir_all(ours.parent().context("no parent")?)?;
+    symlink(dist(""), ours)?;
+
+    let core = cluster_api::core_provider(&dir.join("core"))?;
+    let mut files = release::Files::read(&core.dir)?;
+    files.add("bootstrap-components.yaml", KUBEADM);
+    let mut files = files.below(&format!("{CLUSTER_API}/releases/download/{}", core.version));
+    files.add(&format!("github.com/{CLUSTER_API}/@v/list"), core.version);
+    let (go_mod, repository) =
+        (fs::read_to_string(repo::root().join("go.mod"))?, release::REPOSITORY.replace("https://", ""));
+    let module =
+        go_mod.lines().find_map(|line| line.strip_prefix("module ")).context("go.mod names no module")?;
+    // The first two are releases of the Go implementation.
+    for (module, tag) in
+        [(&*repository, "v1.10.0"), (&format!("{repository}/v2"), "v2.1.0"), (module, release::TAG)]
+    {
+        files.add(&format!("{module}/@v/list"), tag);
+    }
+    files.write(&folder)?;
+    Ok(folder)
+}
+
+/// Serves the pages as `https://github.com` for those who use the files `hosts` and `ca.crt` in this folder.
+fn with_tls(home: &Path, pages: &str) -> Result<Process> {
+    let ca = Ca::new("release pages")?;
+    ca.server("github.com", &["github.com"])?.write(home, "pages")?;
+    fs::write(home.join("ca.crt"), ca.certificate())?;
+    fs::write(
+        home.join("hosts"),
+        format!("{GITHUB} github.com api.github.com\n{}", fs::read_to_string("/etc/hosts")?),
+    )?;
+    let pair = home.join("pages").display().to_string();
+    let listen =
+        format!("OPENSSL-LISTEN:443,bind={GITHUB},reuseaddr,fork,verify=0,cert={pair}.crt,key={pair}.key");
+    let socat = Program::new("release-pages", Path::new("socat"), Lifetime::ThisProcess);
+    socat.args([listen, pages.replace("http://", "TCP:")]).start(home)
+}
