@@ -1,5 +1,6 @@
 # A tag on main gives public images and charts, and the draft of a release. Jobs that build or test have no right to publish
-# anything. Give the environment `release` required reviewers, because nothing that it pushes can be taken back.
+# anything. Give the environment `release` required reviewers, because nothing that it pushes can be taken back. Restrict
+# the tags v* by a ruleset, because whoever can create one can change this file and sign with its identity.
 name: release
 on:
   push:
@@ -80,13 +81,18 @@ jobs:
     - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
       with: {name: dist, path: dist}
     - uses: sigstore/cosign-installer@6f9f17788090df1f26f669e9d70d6ae9567deba6 # v4.1.2
+    - name: Refuse what clusterctl would offer to users of the Go implementation, whose objects are not adopted yet
+      run: '[[ $GITHUB_REF_NAME == *-* ]] || { echo "only pre-releases can be published; see CONTRIBUTING.md"; exit 1; }'
     - name: Refuse a commit that is not on main, and a version whose image has other content
       run: |
         test "$(head -n 1 dist/images.txt)" = "$IMAGE"
         test "$(gh api "repos/$GITHUB_REPOSITORY/compare/main...$GITHUB_SHA" --jq .ahead_by)" = 0
         # The same files may be pushed again, after a later step has failed.
-        if published=$(skopeo inspect --config "docker://$IMAGE"); then
+        if published=$(skopeo inspect --config "docker://$IMAGE" 2>refusal); then
           test "$published" = "$(skopeo inspect --config oci-archive:dist/k0smotron-image-amd64.tar)"
+        else
+          cat refusal
+          grep --quiet 'manifest unknown' refusal
         fi
     - name: Push and sign images and charts
       id: push

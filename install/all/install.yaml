@@ -23,6 +23,7 @@ metadata:
     cluster.x-k8s.io/provider: k0sproject-k0smotron
     cluster.x-k8s.io/v1beta1: v1beta1
     cluster.x-k8s.io/v1beta2: v1beta2
+    clusterctl.cluster.x-k8s.io: ""
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
     app.kubernetes.io/component: crd
@@ -866,6 +867,7 @@ metadata:
     cluster.x-k8s.io/provider: k0sproject-k0smotron
     cluster.x-k8s.io/v1beta1: v1beta1
     cluster.x-k8s.io/v1beta2: v1beta2
+    clusterctl.cluster.x-k8s.io: ""
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
     app.kubernetes.io/component: crd
@@ -1581,6 +1583,7 @@ metadata:
     cluster.x-k8s.io/provider: k0sproject-k0smotron
     cluster.x-k8s.io/v1beta1: v1beta1
     cluster.x-k8s.io/v1beta2: v1beta2
+    clusterctl.cluster.x-k8s.io: ""
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
     app.kubernetes.io/component: crd
@@ -2212,6 +2215,7 @@ metadata:
     cluster.x-k8s.io/provider: k0sproject-k0smotron
     cluster.x-k8s.io/v1beta1: v1beta1
     cluster.x-k8s.io/v1beta2: v1beta2
+    clusterctl.cluster.x-k8s.io: ""
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
     app.kubernetes.io/component: crd
@@ -3966,6 +3970,7 @@ metadata:
     cluster.x-k8s.io/provider: k0sproject-k0smotron
     cluster.x-k8s.io/v1beta1: v1beta1
     cluster.x-k8s.io/v1beta2: v1beta2
+    clusterctl.cluster.x-k8s.io: ""
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
     app.kubernetes.io/component: crd
@@ -5171,6 +5176,7 @@ metadata:
     cluster.x-k8s.io/provider: k0sproject-k0smotron
     cluster.x-k8s.io/v1beta1: v1beta1
     cluster.x-k8s.io/v1beta2: v1beta2
+    clusterctl.cluster.x-k8s.io: ""
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
     app.kubernetes.io/component: crd
@@ -12085,6 +12091,7 @@ metadata:
     cluster.x-k8s.io/provider: k0sproject-k0smotron
     cluster.x-k8s.io/v1beta1: v1beta1
     cluster.x-k8s.io/v1beta2: v1beta2
+    clusterctl.cluster.x-k8s.io: ""
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
     app.kubernetes.io/component: crd
@@ -18727,6 +18734,7 @@ metadata:
     cluster.x-k8s.io/v1beta1: v1beta1
     cluster.x-k8s.io/v1beta2: v1beta2
     clusterctl.cluster.x-k8s.io/move: ""
+    clusterctl.cluster.x-k8s.io: ""
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
     app.kubernetes.io/component: crd
@@ -19240,6 +19248,7 @@ metadata:
     cluster.x-k8s.io/provider: k0sproject-k0smotron
     cluster.x-k8s.io/v1beta1: v1beta1
     cluster.x-k8s.io/v1beta2: v1beta2
+    clusterctl.cluster.x-k8s.io: ""
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
     app.kubernetes.io/component: crd
@@ -19571,6 +19580,7 @@ metadata:
     cluster.x-k8s.io/provider: k0sproject-k0smotron
     cluster.x-k8s.io/v1beta1: v1beta1
     cluster.x-k8s.io/v1beta2: v1beta2
+    clusterctl.cluster.x-k8s.io: ""
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
     app.kubernetes.io/component: crd
@@ -19754,6 +19764,7 @@ metadata:
     cluster.x-k8s.io/provider: k0sproject-k0smotron
     cluster.x-k8s.io/v1beta1: v1beta1
     cluster.x-k8s.io/v1beta2: v1beta2
+    clusterctl.cluster.x-k8s.io: ""
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
     app.kubernetes.io/component: crd
@@ -30276,6 +30287,7 @@ metadata:
     cluster.x-k8s.io/provider: k0sproject-k0smotron
     cluster.x-k8s.io/v1beta1: v1beta1
     cluster.x-k8s.io/v1beta2: v1beta2
+    clusterctl.cluster.x-k8s.io: ""
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
     app.kubernetes.io/component: crd
@@ -40254,6 +40266,7 @@ kind: CustomResourceDefinition
 metadata:
   labels:
     cluster.x-k8s.io/provider: k0sproject-k0smotron
+    clusterctl.cluster.x-k8s.io: ""
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
     app.kubernetes.io/component: crd
@@ -47331,6 +47344,7 @@ kind: CustomResourceDefinition
 metadata:
   labels:
     cluster.x-k8s.io/provider: k0sproject-k0smotron
+    clusterctl.cluster.x-k8s.io: ""
     app.kubernetes.io/name: k0smotron
     app.kubernetes.io/instance: k0smotron
     app.kubernetes.io/component: crd

@@ -10,9 +10,12 @@ use kube::api::ApiResource;
 use serde_json::Value;
 
 use crate::find::{Found, Target, find};
-use crate::management::{Management, kind};
+use crate::management::{Management, kind, refusal};
 use crate::object::{WORKER, condition, is_deleting, items, name, owner, text, uid};
 use crate::output::{self, Progress};
+
+/// A worker that takes longer is probably on a node that does not answer.
+const WORKER_ENDS: Duration = Duration::from_mins(2);
 
 #[derive(clap::Args)]
 pub struct Options {
@@ -91,13 +94,10 @@ pub async fn until_gone(
         }
         Ok(None)
     });
-    let gone = async {
-        gone.await?;
-        until_workers_are_gone(management, object).await
-    };
     tokio::time::timeout(limit, gone).await.ok().with_context(|| {
         format!("cluster {name} is still being deleted; `{}` shows why", management.command("describe", name))
     })??;
+    until_workers_are_gone(management, object).await?;
     output::note(&format!("Cluster {name} is deleted."));
     Ok(())
 }
@@ -106,9 +106,17 @@ pub async fn until_gone(
 async fn until_workers_are_gone(management: &Management, cluster: &Value) -> Result<()> {
     let (pods, workers) =
         (kind::<Pod>(), format!("app={WORKER},{}={}", api::records::CLUSTER_UID, uid(cluster)));
-    // Whoever may not list pods has not created any.
-    for pod in management.list(&pods, &workers).await.unwrap_or_default() {
-        management.watch(&pods, &pod, |state| Ok(state.is_none().then_some(()))).await?;
+    let left = match management.list(&pods, &workers).await {
+        // Whoever may not list pods has not created any.
+        Err(error) if refusal(&error) == Some(403) => Vec::new(),
+        other => other?,
+    };
+    for pod in left {
+        let gone = management.watch(&pods, &pod, |state| Ok(state.is_none().then_some(())));
+        tokio::time::timeout(WORKER_ENDS, gone).await.ok().with_context(|| {
+            let describe = management.kubectl("describe pod", name(&pod));
+            format!("cluster {} is deleted, but one of its workers is left; see `{describe}`", name(cluster))
+        })??;
     }
     Ok(())
 }

@@ -215,6 +215,21 @@ impl Process {
         bail!("{} ended; the end of its log:\n{end}", self.name)
     }
 
+    /// Waits until it accepts connections at this host and port.
+    pub async fn until_listening(&self, address: &str) -> Result<()> {
+        let began = Instant::now();
+        while std::net::TcpStream::connect(address).is_err() {
+            self.check()?;
+            anyhow::ensure!(
+                began.elapsed() < Duration::from_mins(1),
+                "{} does not listen at {address}",
+                self.name()
+            );
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+        Ok(())
+    }
+
     /// Sends SIGTERM, and SIGKILL if it has not ended after `timeout`.
     pub fn stop(&mut self, timeout: Duration) {
         if !timeout.is_zero() {

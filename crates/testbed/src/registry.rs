@@ -1,11 +1,10 @@
 //! A registry for images on the loopback interface, without TLS.
 
-use std::net::TcpStream;
 use std::path::{Path, PathBuf};
 use std::process::Command;
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use anyhow::{Result, ensure};
+use anyhow::Result;
 use serde_json::json;
 
 use crate::process::{Lifetime, Process, Program};
@@ -30,12 +29,7 @@ impl Registry {
         std::fs::write(&file, config.to_string())?;
         let program = Program::new("registry", &program()?, Lifetime::ThisProcess);
         let this = Self { process: program.args([Path::new("serve"), &file]).start(dir)?, port };
-        let began = Instant::now();
-        while TcpStream::connect(this.address()).is_err() {
-            this.process.check()?;
-            ensure!(began.elapsed() < Duration::from_mins(1), "the registry does not listen");
-            tokio::time::sleep(Duration::from_millis(50)).await;
-        }
+        this.process.until_listening(&this.address()).await?;
         Ok(this)
     }
 

@@ -84,7 +84,11 @@ fn p_37_licences_and_sboms_name_every_crate_in_the_programs() -> Result<()> {
         let read = |ending: &str| fs::read_to_string(dist(&format!("{program}.{ending}")));
         let of_sbom = |ending, list: &str, version: &str| -> Result<BTreeSet<String>> {
             let sbom: Value = serde_json::from_str(&read(ending)?)?;
-            let all = sbom[list].as_array().unwrap().iter().chain([&sbom["metadata"]["component"]]);
+            let all = sbom[list]
+                .as_array()
+                .unwrap()
+                .iter()
+                .chain([&sbom["metadata"]["component"]["components"][0]]);
             Ok(all
                 .filter_map(|it| Some(format!("{}-{}", it["name"].as_str()?, it[version].as_str()?)))
                 .collect())

@@ -46,7 +46,10 @@ async fn the_documented_commands_give_a_manager_that_makes_clusters() -> Result<
 }
 
 async fn remove_providers(user: &User) -> Result<()> {
-    user.runs("clusterctl delete --all --include-crd --include-namespace")?;
+    // With --include-crd, clusterctl may fail to list a kind that it has just deleted.
+    user.runs(
+        "clusterctl delete --all --include-namespace; kubectl delete crd -l clusterctl.cluster.x-k8s.io",
+    )?;
     user.runs("kubectl wait --for=delete namespace/k0smotron namespace/capi-system --timeout=4m")?;
     cluster_api::test_namespace_is_gone(&user.cluster).await
 }
@@ -143,7 +146,7 @@ fn finds_templates_and_the_latest_release(user: &User) -> Result<()> {
 fn the_control_plane_provider_works_alone(user: &User) -> Result<()> {
     user.follows(INSTALL, "Only the control plane provider")?;
     has_the_providers(user, &["control-plane"])?;
-    let template = "machineTemplate: {infrastructureRef: {apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: RemoteMachineTemplate, name: absent}}";
+    let template = "k0sConfigSpec: {}, machineTemplate: {infrastructureRef: {apiVersion: infrastructure.cluster.x-k8s.io/v1beta2, kind: RemoteMachineTemplate, name: absent}}";
     for (name, kind, spec) in
         [("hosted", "K0smotronControlPlane", "storage: {type: kine}"), ("metal", "K0sControlPlane", template)]
     {
@@ -163,7 +166,7 @@ kind: {kind}
 metadata: {{name: {name}}}
 spec: {{version: {}, {spec}}}
 END",
-            e2e::k0s::VERSION
+            api::defaults::K0S_VERSION
         ))?;
     }
     user.runs("kubectl wait k0smotroncontrolplane/hosted --for=condition=Available --timeout=4m")?;

@@ -9,7 +9,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 use anyhow::{Context, Result, ensure};
-use e2e::k0s::{self, K0s};
+use api::defaults::K0S_VERSION;
+use e2e::k0s::K0s;
 use e2e::progress::Progress;
 use e2e::{images, repo};
 use testbed::certificates::Ca;
@@ -44,7 +45,11 @@ impl User {
         testbed::debian::ensure(&["sudo", "buildah"])?;
         let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
         let programs = [Tool::Kubectl, Tool::Clusterctl, Tool::Helm];
-        let (paths, k0s) = (tools::ensure(&programs)?, K0s::find(k0s::VERSION)?);
+        let (paths, k0s) = (tools::ensure(&programs)?, K0s::find(K0S_VERSION)?);
+        ensure!(
+            k0s.version == K0S_VERSION,
+            "the commands name no version, so K0S_BINARY must be the default, {K0S_VERSION}"
+        );
         let state = std::env::temp_dir().join("k0smotron-release");
         let cluster = Cluster::start(ClusterOptions { state, keep: None }).await?;
         let (dir, listed) = (cluster.dir(), fs::read_to_string(dist("images.txt"))?);
@@ -55,9 +60,8 @@ impl User {
         }
 
         // The images of other projects cannot be pulled here.
+        ensure!(listed.contains(&images::k0s_name(&k0s.version)), "images.txt lacks k0s");
         images::import_k0s(&cluster, &k0s)?;
-        let default = listed.lines().find(|it| it.contains("/k0s:")).context("images.txt has no k0s")?;
-        cluster.tag(&images::k0s_name(&k0s.version), default)?;
         for image in [images::etcd()?, cluster_api::core_image()?] {
             cluster.import(&image)?;
         }
@@ -71,6 +75,7 @@ impl User {
 
         let pages = pages::serve(&publish(&dir)?, |_| Behaviour::Answer)?;
         let servers = (with_tls(&home, &pages)?, registry);
+        servers.0.until_listening(&format!("{GITHUB}:443")).await?;
         Ok(Self {
             _servers: servers,
             cluster,
@@ -88,7 +93,11 @@ impl User {
 
     /// The same while the release pages cannot be reached.
     pub fn follows_offline(&self, document: &str, heading: &str) -> Result<String> {
-        self.follows_after("export HTTPS_PROXY=http://127.0.0.1:1 GOPROXY=off\n", document, heading)
+        self.follows_after(
+            "export HTTPS_PROXY=http://127.0.0.1:1 NO_PROXY=10.0.0.0/8 GOPROXY=off\n",
+            document,
+            heading,
+        )
     }
 
     fn follows_after(&self, settings: &str, document: &str, heading: &str) -> Result<String> {
@@ -106,7 +115,7 @@ impl User {
     /// Runs a script in the user's home folder, and returns its standard output.
     pub fn runs(&self, script: &str) -> Result<String> {
         const ENTER: &str = "mount --bind hosts /etc/hosts && mount --bind bin /usr/local/bin && \
-            exec timeout 6m bash -euo pipefail -c \"$0\"";
+            exec timeout 5m bash -euo pipefail -c \"$0\"";
         let mut command = Command::new("unshare");
         command.args(["--mount", "sh", "-c", ENTER, script]).current_dir(&self.home).env_clear();
         command

@@ -18,6 +18,7 @@ mod standalone;
 mod storage;
 mod support;
 mod template;
+mod trials;
 mod troubles;
 mod versions;
 mod workers_in_pods;
@@ -118,7 +119,8 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
     )
     .await?;
     if testbed::is_long_run() {
-        for name in machines::LONG.into_iter().chain(sites::LONG).chain([workers_in_pods::NAME]) {
+        for name in machines::LONG.into_iter().chain(sites::LONG).chain([workers_in_pods::NAME, trials::NAME])
+        {
             long_scenarios(run, &[name]).await?;
         }
     }
@@ -176,6 +178,8 @@ async fn long_scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
     let each = names.iter().map(async |name| {
         let result = if sites::LONG.contains(name) {
             Box::pin(sites::long_scenario(run, name)).await
+        } else if *name == trials::NAME {
+            Box::pin(trials::the_host_of_an_expired_cluster_joins_another(run)).await
         } else if *name == workers_in_pods::NAME {
             Box::pin(workers_in_pods::run_a_deployment(run)).await
         } else {

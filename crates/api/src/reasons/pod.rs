@@ -10,7 +10,7 @@ reasons! {
         UNSCHEDULABLE "Unschedulable" {
             meaning: "No node of the management cluster can take the pod.",
             next: "The pod starts by itself as soon as a node fits.",
-            remedy: "Add a node, or lower the requests in spec.resources (for etcd: spec.storage.etcd.resources). \
+            remedy: "Add a node, or lower the requests in spec.resources (for etcd: spec.storage.etcd.resources), or use fewer --workers. \
                      If a volume is missing, provide a default StorageClass or name one in the spec.",
         }
         IMAGE_NOT_PULLED "ImageNotPulled" {

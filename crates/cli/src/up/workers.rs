@@ -18,6 +18,9 @@ const SUFFIX: &str = "-worker";
 /// The pods of a StatefulSet whose name has more than 52 characters get an invalid label.
 pub const LONGEST_NAME: usize = 52 - SUFFIX.len();
 
+/// What Pod Security and common policy engines say about a privileged pod.
+const REFUSALS: [&str; 3] = ["violates PodSecurity", "Privileged container", "Privileged mode"];
+
 const START: &str = include_str!("worker.sh");
 const IS_READY: &str = r#"k0s kubectl --kubeconfig /var/lib/k0s/kubelet.conf wait --for=condition=Ready --timeout=20s "node/$HOSTNAME""#;
 
@@ -98,7 +101,7 @@ impl Objects {
                 Some(409) => anyhow!("the name is taken, because namespace {namespace} has a {} for {name}; choose another one", kind.kind),
                 // The creation of the cluster says what is missing.
                 Some(404) => continue,
-                Some(..500) if output::cause(&error).to_lowercase().contains("privileged") => error.context(format!(
+                Some(..500) if REFUSALS.iter().any(|it| output::cause(&error).contains(it)) => error.context(format!(
                     "--workers needs privileged pods, which namespace {namespace} refuses. Choose one with the label \
                      pod-security.kubernetes.io/enforce=privileged, or let hosts join with `kubectl k0smotron token`"
                 )),
@@ -119,7 +122,10 @@ fn pod(image: &str, secret: &str, memory: &str) -> Value {
             "name": "worker", "image": image, "args": ["/bin/sh", "-c", START],
             "securityContext": {"privileged": true},
             // Without limits, a test could make the node kill or evict the control planes of other clusters.
-            "resources": {"requests": {"cpu": "100m", "memory": "512Mi"}, "limits": {"memory": memory}},
+            "resources": {
+                "requests": {"cpu": "100m", "memory": "512Mi", "ephemeral-storage": "1Gi"},
+                "limits": {"memory": memory, "ephemeral-storage": "20Gi"},
+            },
             "terminationMessagePolicy": "FallbackToLogsOnError",
             "startupProbe": {
                 "exec": {"command": ["/bin/sh", "-c", IS_READY]},
@@ -132,7 +138,7 @@ fn pod(image: &str, secret: &str, memory: &str) -> Value {
             ],
         }],
         "volumes": [
-            {"name": "data", "emptyDir": {"sizeLimit": "20Gi"}},
+            {"name": "data", "emptyDir": {}},
             {"name": "token", "secret": {"secretName": secret, "defaultMode": 0o400}},
         ],
     })

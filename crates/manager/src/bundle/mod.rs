@@ -138,6 +138,11 @@ pub fn objects(bundle: Bundle, image: &str) -> anyhow::Result<Vec<Value>> {
     for kind in bundle.runs().kinds() {
         let mut crd = serde_json::to_value(crd::crd(kind)?).context("cannot serialise a CRD")?;
         webhooks::convert_by_own_service(&mut crd, bundle);
+        if bundle == Bundle::Everything {
+            // `clusterctl init` would add this label. Without it, `clusterctl move` would take a Cluster and leave our objects
+            // behind, where the garbage collector would delete them, and the cluster with them (K-28).
+            crd["metadata"]["labels"]["clusterctl.cluster.x-k8s.io"] = "".into();
+        }
         all.push(crd);
     }
     all.extend(roles::objects(bundle));

@@ -168,7 +168,7 @@ impl Cluster {
     pub fn redirect(&self, registry: &str, url: &str) -> Result<()> {
         let folder = node::registries(&self.dir()).join(registry);
         std::fs::create_dir_all(&folder)?;
-        Ok(std::fs::write(folder.join("hosts.toml"), format!("server = \"{url}\"\n"))?)
+        Ok(std::fs::write(folder.join("hosts.toml"), format!("server = \"{url}\"\n[host.\"{url}\"]\n"))?)
     }
 
     /// The names of the node's images.
