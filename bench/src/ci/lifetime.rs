@@ -6,9 +6,10 @@ use anyhow::{Context as _, Result};
 use api::time_to_live::DELETE_AFTER;
 use jiff::{SignedDuration, Timestamp};
 use reconcile::clock::now;
+use testbed::certificates::write_private;
 
 use super::plug_in;
-use crate::ready::bed::{Bed, NAMESPACE};
+use crate::ready::bed::Bed;
 use crate::ready::by_hand;
 use crate::usage::Usage;
 
@@ -50,16 +51,16 @@ fn usage(name: &str) -> Result<(f64, f64)> {
 
 /// Its seconds and its requests.
 pub async fn describe(bed: &Bed, name: &str) -> Result<(f64, usize)> {
+    // The audit log leaves out what the administrator of the test bed reads.
+    const USER: &str = "describer";
+    let kubeconfig = bed.cluster.dir().join("describer.kubeconfig");
+    write_private(&kubeconfig, &bed.cluster.access(USER, &["system:masters"])?.kubeconfig())?;
     let (position, start) = (bed.cluster.audit_position()?, Instant::now());
-    plug_in(bed, &["describe", name]).await?;
+    plug_in(bed, &["describe", name, "--kubeconfig", &kubeconfig.to_string_lossy()]).await?;
     let took = start.elapsed().as_secs_f64();
     // The audit log is written after the answer.
     tokio::time::sleep(Duration::from_secs(2)).await;
-    let requests = bed.cluster.audit_since(position)?;
-    Ok((
-        took,
-        requests.iter().filter(|it| it.namespace == NAMESPACE && !it.user.starts_with("system:")).count(),
-    ))
+    Ok((took, bed.cluster.audit_since(position)?.iter().filter(|it| it.user == USER).count()))
 }
 
 /// Seconds from the end of its time until its deletion begins, and until nothing is left.

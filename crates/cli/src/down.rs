@@ -8,6 +8,7 @@ use futures::future::{join_all, try_join_all};
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::api::ApiResource;
 use serde_json::Value;
+use tokio::time::Instant;
 
 use crate::find::{Found, Target, find};
 use crate::management::{Management, kind, refusal};
@@ -94,26 +95,30 @@ pub async fn until_gone(
         }
         Ok(None)
     });
+    let began = Instant::now();
     tokio::time::timeout(limit, gone).await.ok().with_context(|| {
         format!("cluster {name} is still being deleted; `{}` shows why", management.command("describe", name))
     })??;
-    until_workers_are_gone(management, object).await?;
+    let rest = limit.saturating_sub(began.elapsed());
+    until_workers_are_gone(management, object, Instant::now() + rest.min(WORKER_ENDS)).await?;
     output::note(&format!("Cluster {name} is deleted."));
     Ok(())
 }
 
 /// Kubernetes deletes workers in pods after their Cluster. Until then the name cannot be used again.
-async fn until_workers_are_gone(management: &Management, cluster: &Value) -> Result<()> {
+async fn until_workers_are_gone(management: &Management, cluster: &Value, deadline: Instant) -> Result<()> {
     let (pods, workers) =
         (kind::<Pod>(), format!("app={WORKER},{}={}", api::records::CLUSTER_UID, uid(cluster)));
-    let left = match management.list(&pods, &workers).await {
+    let left = management.list(&pods, &workers).await.unwrap_or_else(|error| {
         // Whoever may not list pods has not created any.
-        Err(error) if refusal(&error) == Some(403) => Vec::new(),
-        other => other?,
-    };
+        if refusal(&error) != Some(403) {
+            output::note(&format!("Workers in pods may be left for a moment: {}", output::cause(&error)));
+        }
+        Vec::new()
+    });
     for pod in left {
         let gone = management.watch(&pods, &pod, |state| Ok(state.is_none().then_some(())));
-        tokio::time::timeout(WORKER_ENDS, gone).await.ok().with_context(|| {
+        tokio::time::timeout_at(deadline, gone).await.ok().with_context(|| {
             let describe = management.kubectl("describe pod", name(&pod));
             format!("cluster {} is deleted, but one of its workers is left; see `{describe}`", name(cluster))
         })??;

@@ -138,8 +138,9 @@ fn the_manager_of_all_controllers_has_the_rights_of_the_three_providers_and_no_o
 }
 
 #[test]
-fn k_28_clusterctl_move_sees_the_kinds_of_install_yaml() {
-    let crds = objects(Bundle::Everything).into_iter().filter(|it| it["kind"] == "CustomResourceDefinition");
-    let seen = crds.filter(|it| it["metadata"]["labels"]["clusterctl.cluster.x-k8s.io"] == "");
-    assert_eq!(seen.count(), api::kinds::KINDS.len());
+fn k_28_clusterctl_move_sees_the_kinds_of_install_yaml_and_of_crds_yaml() {
+    for file in [objects(Bundle::Everything), testbed::yaml::objects(&bundle::crds().unwrap()).unwrap()] {
+        let seen = file.iter().filter(|it| it["metadata"]["labels"]["clusterctl.cluster.x-k8s.io"] == "");
+        assert_eq!(seen.count(), api::kinds::KINDS.len());
+    }
 }

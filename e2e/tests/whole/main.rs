@@ -119,8 +119,8 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
     )
     .await?;
     if testbed::is_long_run() {
-        for name in machines::LONG.into_iter().chain(sites::LONG).chain([workers_in_pods::NAME, trials::NAME])
-        {
+        let others = [workers_in_pods::NAME, trials::NAME, plug_in::INTERRUPTED];
+        for name in machines::LONG.into_iter().chain(sites::LONG).chain(others) {
             long_scenarios(run, &[name]).await?;
         }
     }
@@ -180,6 +180,8 @@ async fn long_scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
             Box::pin(sites::long_scenario(run, name)).await
         } else if *name == trials::NAME {
             Box::pin(trials::the_host_of_an_expired_cluster_joins_another(run)).await
+        } else if *name == plug_in::INTERRUPTED {
+            Box::pin(plug_in::interrupted_jobs_leave_nothing(run)).await
         } else if *name == workers_in_pods::NAME {
             Box::pin(workers_in_pods::run_a_deployment(run)).await
         } else {

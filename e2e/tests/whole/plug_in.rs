@@ -6,9 +6,16 @@ use std::process::Stdio;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
+use api::time_to_live::DELETE_AFTER;
+use serde_json::{Value, json};
 use tokio::io::{AsyncBufReadExt as _, BufReader};
+use tokio::process::{Child, ChildStdin};
 
-use crate::support::{CLUSTER, PlugIn, TestRun, answer, kubectl, name};
+use crate::support::{
+    CLUSTER, PlugIn, TIMEOUT, TestRun, answer, kubectl, name, signal, with_the_manager_killed,
+};
+
+pub const INTERRUPTED: &str = "interrupted";
 
 /// Shorter ones could not be extended in time on a busy machine.
 const TIME_TO_LIVE: Duration = Duration::from_secs(40);
@@ -55,22 +62,31 @@ async fn a_job_gets_its_exit_code_and_leaves_nothing(run: &TestRun, plug_in: &Pl
     Ok(())
 }
 
-async fn the_cluster_of_a_killed_job_ends(run: &TestRun, plug_in: &PlugIn<'_>) -> Result<()> {
-    let time = format!("--ttl={}s", TIME_TO_LIVE.as_secs());
-    // The command ends when this test closes its input.
-    let mut job =
-        plug_in.command(&["up", "killed-job", &time, "--", "sh", "-c", "echo running; exec cat"])?;
+/// `up` whose command has begun. The command ends when its input is dropped.
+async fn running_job(
+    plug_in: &PlugIn<'_>,
+    cluster: &str,
+    ttl: Duration,
+) -> Result<(Child, Option<ChildStdin>)> {
+    let time = format!("--ttl={}s", ttl.as_secs());
+    let mut job = plug_in.command(&["up", cluster, &time, "--", "sh", "-c", "echo running; exec cat"])?;
     let mut job = job.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn()?;
-    let first_time_is_over = tokio::time::sleep(TIME_TO_LIVE * 5 / 4);
-    let _input = job.stdin.take();
+    let input = job.stdin.take();
     let first = BufReader::new(job.stdout.take().context("no output")?).lines().next_line().await?;
     ensure!(first.as_deref() == Some("running"), "the command has not begun");
+    Ok((job, input))
+}
+
+async fn is_kept(run: &TestRun, cluster: &str) -> Result<bool> {
+    let found = run.get(CLUSTER, cluster).await?;
+    Ok(name(&found) == cluster && found["metadata"]["deletionTimestamp"].is_null())
+}
+
+async fn the_cluster_of_a_killed_job_ends(run: &TestRun, plug_in: &PlugIn<'_>) -> Result<()> {
+    let first_time_is_over = tokio::time::sleep(TIME_TO_LIVE * 5 / 4);
+    let (mut job, _input) = running_job(plug_in, "killed-job", TIME_TO_LIVE).await?;
     first_time_is_over.await;
-    let cluster = run.get(CLUSTER, "killed-job").await?;
-    ensure!(
-        name(&cluster) == "killed-job" && cluster["metadata"]["deletionTimestamp"].is_null(),
-        "it was not extended"
-    );
+    ensure!(is_kept(run, "killed-job").await?, "it was not extended");
     job.kill().await?;
     let killed = Instant::now();
     run.until_deleted(CLUSTER, "killed-job").await?;
@@ -79,6 +95,36 @@ async fn the_cluster_of_a_killed_job_ends(run: &TestRun, plug_in: &PlugIn<'_>) -
         "a job outlived its time to live of {TIME_TO_LIVE:?}; {:.0?} after it was killed nothing is left",
         killed.elapsed()
     ));
+    Ok(())
+}
+
+/// It belongs to the long run, because no other scenario can do without the manager for so long.
+pub async fn interrupted_jobs_leave_nothing(shared: &TestRun) -> Result<()> {
+    let run = &shared.within(INTERRUPTED, shared.bed.k0s.clone())?;
+    run.apply(&[json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": INTERRUPTED}})]).await?;
+    let plug_in = &PlugIn::with_role(run, "edit").await?;
+    for (name, code) in [("TERM", 143), ("INT", 130)] {
+        let cluster = &name.to_lowercase();
+        let (mut job, _input) = running_job(plug_in, cluster, Duration::from_secs(3600)).await?;
+        signal(name, job.id().context("the job has ended")?)?;
+        let status = tokio::time::timeout(TIMEOUT, job.wait()).await??;
+        ensure!(status.code() == Some(code), "after SIG{name} it has ended with {status}");
+        ensure!(!is_kept(run, cluster).await?, "the cluster is left after SIG{name}");
+        nothing_is_left(run, cluster).await?;
+    }
+    run.log("SIGTERM and SIGINT end the command, and its cluster is deleted");
+
+    let (mut job, _input) = running_job(plug_in, "killed", TIME_TO_LIVE).await?;
+    job.kill().await?;
+    with_the_manager_killed(run, async {
+        tokio::time::sleep(TIME_TO_LIVE * 5 / 4).await;
+        ensure!(is_kept(run, "killed").await?, "the cluster was deleted while no manager was running");
+        Ok(())
+    })
+    .await?;
+    run.until_deleted(CLUSTER, "killed").await?;
+    nothing_is_left(run, "killed").await?;
+    run.log("a job and the manager were killed, and the next manager has deleted the overdue cluster");
     Ok(())
 }
 
@@ -113,6 +159,21 @@ async fn a_developer_uses_a_cluster(run: &TestRun, plug_in: &PlugIn<'_>) -> Resu
     }
     // This is how PEM begins in base64.
     ensure!(!content.contains("LS0tLS1CRUdJ") && !content.contains("PRIVATE KEY"), "the bundle has a key");
+
+    let described: Value = serde_json::from_str(&plug_in.output(&["describe", "mine", "-o", "json"]).await?)?;
+    ensure!(described["cluster"]["name"] == "mine", "{described}");
+    let mut watch = plug_in.command(&["describe", "mine", "--watch"])?.stdout(Stdio::piped()).spawn()?;
+    let mut lines = BufReader::new(watch.stdout.take().context("no output")?).lines();
+    let mut until_it_shows = async |part: &str| {
+        while !lines.next_line().await?.context("describe --watch has ended")?.contains(part) {}
+        anyhow::Ok(())
+    };
+    tokio::time::timeout(TIMEOUT, until_it_shows("Cluster")).await??;
+    run.annotate(CLUSTER, "mine", DELETE_AFTER, "soon").await?;
+    tokio::time::timeout(TIMEOUT, until_it_shows("soon"))
+        .await
+        .context("describe --watch misses a change")??;
+    watch.kill().await?;
 
     let notes = plug_in.ends_with(0, &["down", "mine"]).await?.1;
     ensure!(!path.exists() && notes.ends_with("Cluster mine is deleted.\n"), "{notes}");

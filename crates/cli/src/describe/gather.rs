@@ -1,6 +1,8 @@
 //! All reads of `describe`: at most thirteen requests in two rounds, however large the cluster is. None goes to the
 //! workload cluster.
 
+use std::collections::HashMap;
+
 use anyhow::Result;
 use api::kinds::Kind;
 use cluster_api::{Machine, MachineDeployment, MachinePool};
@@ -12,7 +14,7 @@ use serde_json::Value;
 
 use crate::find::{Target, find};
 use crate::management::{Management, kind, our_kind};
-use crate::object::{members_of, parts_of, text};
+use crate::object::{members_of, name, parts_of, text};
 use crate::output;
 
 /// What exists of a cluster.
@@ -33,11 +35,18 @@ impl Gathered {
         self.others.iter().filter(move |it| it["kind"] == kind)
     }
 
+    pub fn index(&self) -> Index<'_> {
+        Index(self.others.iter().map(|it| ((text(it, "/kind"), name(it)), it)).collect())
+    }
+}
+
+/// Objects by kind and name.
+pub struct Index<'a>(HashMap<(&'a str, &'a str), &'a Value>);
+
+impl<'a> Index<'a> {
     /// The object that a reference names.
-    pub fn referred(&self, reference: &Value) -> Option<&Value> {
-        self.others
-            .iter()
-            .find(|it| it["kind"] == reference["kind"] && it["metadata"]["name"] == reference["name"])
+    pub fn referred(&self, reference: &'a Value) -> Option<&'a Value> {
+        self.0.get(&(text(reference, "/kind"), text(reference, "/name"))).copied()
     }
 }
 

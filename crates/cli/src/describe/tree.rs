@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::{Value, from_value};
 
-use super::gather::Gathered;
+use super::gather::{Gathered, Index};
 use super::pods;
 use super::why::{self, Finding};
 use crate::object::{condition, is_deleting, label, name, text};
@@ -91,19 +91,20 @@ pub fn of(gathered: &Gathered) -> Report {
 }
 
 fn cluster(gathered: &Gathered, cluster: &Value, hosted: Option<Part>) -> Part {
+    let index = gathered.index();
     let mut machines: Vec<_> = gathered.of_kind("Machine").collect();
     let mut take = |belongs: &dyn Fn(&Value) -> bool| {
-        machines.extract_if(.., |it| belongs(it)).map(|it| machine(gathered, it)).collect::<Vec<_>>()
+        machines.extract_if(.., |it| belongs(it)).map(|it| machine(&index, it)).collect::<Vec<_>>()
     };
     let mut parts = Vec::new();
-    match gathered.referred(&cluster["spec"]["controlPlaneRef"]) {
+    match index.referred(&cluster["spec"]["controlPlaneRef"]) {
         Some(it) => {
             let controllers = take(&|machine| label(machine, LABEL_CONTROL_PLANE).is_some());
             parts.push(Part::new(it, hosted.into_iter().chain(controllers)));
         }
         None => parts.extend(hosted),
     }
-    parts.extend(gathered.referred(&cluster["spec"]["infrastructureRef"]).map(|it| Part::new(it, [])));
+    parts.extend(index.referred(&cluster["spec"]["infrastructureRef"]).map(|it| Part::new(it, [])));
     for (kind, key) in [("MachineDeployment", LABEL_DEPLOYMENT_NAME), ("MachinePool", LABEL_POOL_NAME)] {
         for set in gathered.of_kind(kind) {
             parts.push(Part::new(set, take(&|machine| label(machine, key) == Some(name(set)))));
@@ -114,9 +115,9 @@ fn cluster(gathered: &Gathered, cluster: &Value, hosted: Option<Part>) -> Part {
 }
 
 /// Its config and its host are shown only if they have something to say.
-fn machine(gathered: &Gathered, machine: &Value) -> Part {
+fn machine(index: &Index, machine: &Value) -> Part {
     let references = [&machine["spec"]["bootstrap"]["configRef"], &machine["spec"]["infrastructureRef"]];
-    let parts = references.into_iter().filter_map(|it| gathered.referred(it)).map(|it| Part::new(it, []));
+    let parts = references.into_iter().filter_map(|it| index.referred(it)).map(|it| Part::new(it, []));
     Part::new(machine, parts.filter(|it| !it.findings.is_empty()))
 }
 

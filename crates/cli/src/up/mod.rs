@@ -30,7 +30,8 @@ pub struct Options {
     /// The name of the cluster; without one, a random name is chosen
     #[arg(value_parser = manifest::name)]
     name: Option<String>,
-    /// The time after which the cluster is deleted. With a command it is extended while that runs, and the default is 10m
+    /// The time after which the cluster is deleted. Such a cluster has no volume, so its data is lost with its pod. With a
+    /// command the time is extended while that runs, and the default is 10m
     #[arg(long, value_parser = api::time_to_live::parse)]
     ttl: Option<Duration>,
     /// The number of workers, which run in privileged pods. Without workers the cluster has an API, but runs no pods

@@ -107,6 +107,8 @@ pub async fn missing_reference(
             "the CRD of K0sControllerConfig is missing; install the bootstrap provider of k0smotron".into(),
         ));
     }
+    // What is wrong with the template is known without a request, and is reported first.
+    let Ok(template) = &observed.template else { return Ok(None) };
     let (client, namespace) = (&controller.client, observed.namespace());
     for (field, source) in observed.object.spec.k0s_config_spec.host().sources("spec.k0sConfigSpec") {
         let (kind, reference) = match (&source.secret_ref, &source.config_map_ref) {
@@ -120,9 +122,9 @@ pub async fn missing_reference(
             return Ok(Some(missing(&field, &what)));
         }
     }
-    let Some(template) = observed.template.as_ref().ok().filter(|it| it.is_remote()) else {
+    if !template.is_remote() {
         return Ok(None);
-    };
+    }
     let pool = template.entry.fact["spec"]["pool"].as_str().unwrap_or_default();
     let resource = ApiResource::erase::<PooledRemoteMachine>(&());
     let hosts = Api::<DynamicObject>::namespaced_with(client.clone(), namespace, &resource);

@@ -13,7 +13,6 @@ use anyhow::{Context, bail};
 use serde_json::Value;
 
 use api::crd;
-use api::kinds::KINDS;
 
 use crate::mode::Mode;
 
@@ -91,13 +90,11 @@ impl Bundle {
     }
 }
 
-/// The YAML documents of all CRDs.
+/// The YAML documents of all CRDs. They are those of `install.yaml`, so that applying one after the other removes no label.
 pub fn crds() -> anyhow::Result<String> {
-    let mut documents = Vec::new();
-    for kind in KINDS {
-        documents.push(crd::yaml(&crd::crd(kind)?)?);
-    }
-    Ok(documents.concat())
+    let mut all = objects(Bundle::Everything, IMAGE)?;
+    all.retain(|it| it["kind"] == "CustomResourceDefinition");
+    documents(&all)
 }
 
 /// The images of all pods that a manager creates if their specs name no others.

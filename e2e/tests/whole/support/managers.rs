@@ -175,6 +175,24 @@ impl KillLoop {
     }
 }
 
+/// Kills the manager for control planes (SIGKILL), and keeps its pod away until `meanwhile` has ended.
+pub async fn with_the_manager_killed<T>(
+    run: &TestRun,
+    meanwhile: impl Future<Output = Result<T>>,
+) -> Result<T> {
+    let manager = costs()?.into_iter().find(|it| it.mode == "control-plane");
+    signal("KILL", manager.context("no manager for control planes is running")?.pid)?;
+    scale(run, 0).await?;
+    let result = meanwhile.await;
+    scale(run, 1).await.and(result)
+}
+
+/// Sends the signal with this name to a process.
+pub fn signal(name: &str, pid: impl std::fmt::Display) -> Result<()> {
+    testbed::run::output(std::process::Command::new("sh").args(["-c", &format!("kill -s {name} {pid}")]))
+        .map(drop)
+}
+
 /// Sends SIGKILL and waits until the process has ended.
 fn kill(process: &mut Process) {
     process.stop(Duration::ZERO);

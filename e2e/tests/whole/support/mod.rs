@@ -25,7 +25,9 @@ pub use extension::Extension;
 pub use faulty_manager::FaultyManager;
 pub use fleet::Fleet;
 pub use hosted::{hosted, hosted_ready, member, pods};
-pub use managers::{KillLoop, costs, upgrade_managers, with_other_namespaces_left_alone};
+pub use managers::{
+    KillLoop, costs, signal, upgrade_managers, with_other_namespaces_left_alone, with_the_manager_killed,
+};
 pub use objects::{
     CAPI_CLUSTER, CLUSTER, CONTROL_PLANE, CONTROLLER_CONFIG, HOSTED_CONTROL_PLANE, MACHINE, POD, POOLED,
     REMOTE_MACHINE, REQUEST, SECRET, SERVICE, condition, differences, name, objects_of, written,
@@ -35,7 +37,7 @@ pub use traffic::{Traffic, settle};
 pub use workload::{workload_client, workload_config};
 
 /// Much longer than any step takes, so a test that waits longer has failed.
-const TIMEOUT: Duration = Duration::from_mins(5);
+pub const TIMEOUT: Duration = Duration::from_mins(5);
 /// The interval between checks.
 const INTERVAL: Duration = Duration::from_millis(300);
 /// A check that takes long, such as a run of kubectl, waits as long again, up to this time.
