@@ -105,7 +105,7 @@ pub async fn interrupted_jobs_leave_nothing(shared: &TestRun) -> Result<()> {
     let plug_in = &PlugIn::with_role(run, "edit").await?;
     for (name, code) in [("TERM", 143), ("INT", 130)] {
         let cluster = &name.to_lowercase();
-        let (mut job, _input) = running_job(plug_in, cluster, Duration::from_secs(3600)).await?;
+        let (mut job, _input) = running_job(plug_in, cluster, Duration::from_hours(1)).await?;
         signal(name, job.id().context("the job has ended")?)?;
         let status = tokio::time::timeout(TIMEOUT, job.wait()).await??;
         ensure!(status.code() == Some(code), "after SIG{name} it has ended with {status}");
