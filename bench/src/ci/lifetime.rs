@@ -67,6 +67,9 @@ pub async fn describe(bed: &Bed, name: &str) -> Result<(f64, usize)> {
 pub async fn expiry(bed: &Bed, name: &str) -> Result<(f64, f64)> {
     let end = end_in(bed, name, 3)?;
     by_hand::until_gone(bed, name).await?;
+    let cluster = format!("clusters.k0smotron.io/{name}");
+    bed.kubectl(&["wait", "--for=delete", &cluster])?;
+    bed.kubectl(&["wait", "--for=delete", "secrets", "--selector", &format!("cluster={name}")])?;
     let gone = now().duration_since(end);
     Ok((deletion(bed, name)?.duration_since(end).as_secs_f64(), gone.as_secs_f64()))
 }

@@ -81,10 +81,10 @@ pub async fn remove(bed: &Bed, name: &str) -> Result<()> {
     until_gone(bed, name).await
 }
 
-/// Waits until the pods, PVCs and Services of a control plane no longer exist.
+/// Waits until the objects with the label of a control plane no longer exist.
 pub async fn until_gone(bed: &Bed, name: &str) -> Result<()> {
     let (start, selector) = (Instant::now(), format!("cluster={name}"));
-    let all = "pods,persistentvolumeclaims,statefulsets,services";
+    let all = "pods,persistentvolumeclaims,statefulsets,services,configmaps";
     while !bed.kubectl(&["get", all, "--selector", &selector, "--output", "name"])?.trim().is_empty() {
         if start.elapsed() > TIMEOUT {
             bail!("objects of {name} still exist after {TIMEOUT:?}");

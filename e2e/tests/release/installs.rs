@@ -137,11 +137,8 @@ fn finds_templates_and_the_latest_release(user: &User) -> Result<()> {
     let generate = "SSH_PRIVATE_KEY=a2V5 REMOTE_MACHINE_ADDRESS=192.0.2.10 clusterctl generate cluster a --config clusterctl.yaml \
          --infrastructure k0smotron --flavor hcp --kubernetes-version v1.36.3 | kubectl apply --dry-run=server -f -";
     user.runs(generate)?;
-    // Without our configuration, clusterctl knows the long name, and asks for the latest release, which is never a pre-release.
-    let version = if release::TAG.contains('-') { format!(":{}", release::TAG) } else { String::new() };
-    let latest = user.runs(&format!(
-        "clusterctl generate provider --control-plane k0sproject-k0smotron{version} --describe"
-    ))?;
+    // Without our configuration, clusterctl knows the long name, and asks for the latest release.
+    let latest = user.runs("clusterctl generate provider --control-plane k0sproject-k0smotron --describe")?;
     ensure!(latest.contains(&user.image.0), "{latest}");
     Ok(())
 }

@@ -143,11 +143,13 @@ fn publish(dir: &Path) -> Result<PathBuf> {
         (fs::read_to_string(repo::root().join("go.mod"))?, release::REPOSITORY.replace("https://", ""));
     let module =
         go_mod.lines().find_map(|line| line.strip_prefix("module ")).context("go.mod names no module")?;
-    // The first two are releases of the Go implementation.
-    for (module, tag) in
-        [(&*repository, "v1.10.0"), (&format!("{repository}/v2"), "v2.1.0"), (module, release::TAG)]
+    // The first two are releases of the Go implementation. They have no files here, and clusterctl tries them before a
+    // pre-release. The tag v3.99.0 has none either, so that it has to skip a version whatever ours is.
+    let ours = format!("{}\nv3.99.0", release::TAG);
+    for (module, tags) in
+        [(&*repository, "v1.10.0"), (&format!("{repository}/v2"), "v2.1.0"), (module, &ours)]
     {
-        files.add(&format!("{module}/@v/list"), tag);
+        files.add(&format!("{module}/@v/list"), tags);
     }
     files.write(&folder)?;
     Ok(folder)
@@ -156,7 +158,7 @@ fn publish(dir: &Path) -> Result<PathBuf> {
 /// Serves the pages as `https://github.com` for those who use the files `hosts` and `ca.crt` in this folder.
 fn with_tls(home: &Path, pages: &str) -> Result<Process> {
     let ca = Ca::new("release pages")?;
-    ca.server("github.com", &["github.com"])?.write(home, "pages")?;
+    ca.server("github.com", &["github.com", "api.github.com"])?.write(home, "pages")?;
     fs::write(home.join("ca.crt"), ca.certificate())?;
     fs::write(
         home.join("hosts"),

@@ -57,11 +57,9 @@ pub async fn collect(management: &Management, cluster: Option<&str>, manager_nam
     let (mut objects, mut of_others): (Vec<_>, Vec<_>) =
         lists.into_iter().flat_map(&mut or_note).partition(|it| belongs(it, cluster));
     if !knows_passwords {
-        let conditions =
-            objects.iter_mut().filter_map(|it| it.pointer_mut("/status/conditions")?.as_array_mut());
-        conditions.flatten().for_each(|it| it["message"] = Value::Null);
+        objects.iter_mut().filter_map(|it| it.get_mut("status")).for_each(remove_messages);
         unreadable.push(
-            "messages of conditions, events and logs, because passwords that are not known cannot be removed from them".to_owned(),
+            "messages in the status of objects, events and logs, because passwords that are not known cannot be removed from them".to_owned(),
         );
         return Collected { objects, of_others, logs: Vec::new(), unreadable };
     }
@@ -125,4 +123,16 @@ async fn log(
     let file = format!("{}/{container}{}", name(pod), if previous { ".previous" } else { "" });
     let text = pods.logs(name(pod), &which).await.with_context(|| format!("cannot read the log {file}"))?;
     Ok((file, text))
+}
+
+/// Containers and the deprecated conditions of Cluster API have messages too.
+pub fn remove_messages(status: &mut Value) {
+    match status {
+        Value::Array(items) => items.iter_mut().for_each(remove_messages),
+        Value::Object(fields) => {
+            fields.retain(|key, _| key != "message" && key != "failureMessage");
+            fields.values_mut().for_each(remove_messages);
+        }
+        _ => {}
+    }
 }

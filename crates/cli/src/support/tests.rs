@@ -76,3 +76,14 @@ fn passwords_in_secrets_commands_and_urls_are_removed_from_logs_and_the_rest_sta
     let text = all_text(&collected);
     assert!(text.contains("v1.36.3+k0s.0") && !text.contains("database"), "{text}");
 }
+
+#[test]
+fn messages_are_removed_at_any_depth() {
+    let mut status = json!({
+        "deprecated": {"v1beta1": {"failureMessage": PASSWORD, "conditions": [{"type": "Ready", "message": PASSWORD}]}},
+        "containerStatuses": [{"state": {"terminated": {"exitCode": 1, "message": PASSWORD}}}],
+    });
+    super::collect::remove_messages(&mut status);
+    let text = status.to_string();
+    assert!(!text.contains(PASSWORD) && text.contains("Ready") && text.contains("exitCode"), "{text}");
+}
