@@ -24,7 +24,12 @@ pub(crate) fn chain(error: &(dyn Error + 'static)) -> String {
 pub(crate) fn refusal(status: &Status) -> String {
     // This is how the client reports a body that it cannot read.
     if status.reason == "Failed to parse error data" {
-        return format!("HTTP status {} from a server that is not a Kubernetes API", status.code);
+        return match status.code {
+            // An API server answers so for a group whose CRDs k0s has not created yet.
+            404 => "HTTP status 404: the kind is not served yet, or the server is not a Kubernetes API"
+                .to_owned(),
+            code => format!("HTTP status {code} from a server that is not a Kubernetes API"),
+        };
     }
     format!("{} ({})", one_line(&status.message), status.code)
 }
@@ -42,9 +47,9 @@ mod tests {
     use super::*;
 
     /// The error for a request that gets this answer.
-    async fn error_for(body: &'static str) -> String {
+    async fn error_for(code: u16, body: &'static str) -> String {
         let service = tower::service_fn(move |_: http::Request<kube::client::Body>| async move {
-            let answer = http::Response::builder().status(403);
+            let answer = http::Response::builder().status(code);
             Ok::<_, std::convert::Infallible>(
                 answer.body(kube::client::Body::from(body.as_bytes().to_vec())).unwrap(),
             )
@@ -55,9 +60,11 @@ mod tests {
 
     #[tokio::test]
     async fn answers_of_other_services_are_not_quoted() {
-        let other = error_for("the password is hunter2").await;
+        let other = error_for(403, "the password is hunter2").await;
         assert_eq!(other, "HTTP status 403 from a server that is not a Kubernetes API");
         let refusal = r#"{"kind":"Status","apiVersion":"v1","status":"Failure","message":"no","code":403}"#;
-        assert_eq!(error_for(refusal).await, "no (403)");
+        assert_eq!(error_for(403, refusal).await, "no (403)");
+        let early = error_for(404, "404 page not found").await;
+        assert!(early.contains("not served yet") && !early.contains("page"), "{early}");
     }
 }
