@@ -117,6 +117,23 @@ impl Manager {
         self.unchanged(SETTLED, |counters| counters.writes + counters.reconciles).await
     }
 
+    /// Waits until it has used no CPU for five seconds, which is longer than the timers that matter here, and returns its
+    /// resources. The metrics are not read for this, because they cost more with each cluster.
+    pub async fn at_rest(&self) -> Result<Usage> {
+        /// Two ticks of the clock: watches are started again in that time.
+        const NEXT_TO_NOTHING: f64 = 0.025;
+        let (mut before, start) = (self.usage()?, Instant::now());
+        while start.elapsed() < SETTLE_TIMEOUT {
+            tokio::time::sleep(Duration::from_secs(5)).await;
+            let now = self.usage()?;
+            if now.cpu - before.cpu < NEXT_TO_NOTHING {
+                return Ok(now);
+            }
+            before = now;
+        }
+        bail!("the manager is still busy after {SETTLE_TIMEOUT:?}")
+    }
+
     async fn unchanged(&self, time: Duration, of: impl Fn(Counters) -> f64) -> Result<()> {
         let (mut last, mut since, start) = (-1.0, Instant::now(), Instant::now());
         while since.elapsed() < time {

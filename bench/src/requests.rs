@@ -11,6 +11,8 @@ pub struct Requests {
     pub writes: usize,
     /// `get` and `list`.
     pub reads: usize,
+    /// The reads of objects that do not exist.
+    pub not_found: usize,
     /// Watches that were started.
     pub watches: usize,
     /// Requests by `verb resource[/subresource][.group][ code]`. The code is included only if it is not a success.
@@ -28,6 +30,7 @@ impl Requests {
                 counts.watches += 1;
             } else {
                 counts.reads += 1;
+                counts.not_found += usize::from(entry.code == 404);
             }
             *counts.by_kind.entry(kind(entry)).or_default() += 1;
         }
@@ -87,6 +90,7 @@ mod tests {
         ];
         let counts = Requests::of(&entries);
         assert_eq!((counts.writes, counts.reads, counts.watches, counts.all()), (1, 2, 1, 3));
+        assert_eq!(counts.not_found, 1);
         let kinds: Vec<_> = counts.by_kind.keys().map(String::as_str).collect();
         assert_eq!(
             kinds,

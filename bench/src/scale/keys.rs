@@ -7,7 +7,7 @@ use crate::table::as_f64;
 use crate::usage::Usage;
 
 /// How often the keys are generated. The time for an RSA key varies, because it is found by trial.
-const TIMES: usize = 5;
+const TIMES: usize = 20;
 
 /// Number of certificates that the CA of etcd issues: server, peer, and clients for the API server and for the
 /// manager.
@@ -28,13 +28,13 @@ pub fn cost() -> Result<Keys> {
     let now = Timestamp::UNIX_EPOCH;
     let start = Usage::of(pid)?.cpu;
     for _ in 0..TIMES {
-        pki::generate_ca(pki::CaKind::Cluster, now)?;
-        pki::generate_ca(pki::CaKind::FrontProxy, now)?;
+        pki::generate_ca(pki::CaKind::Cluster, pki::KeyKind::EcdsaP256, now)?;
+        pki::generate_ca(pki::CaKind::FrontProxy, pki::KeyKind::EcdsaP256, now)?;
         pki::generate_service_account()?;
     }
     let middle = Usage::of(pid)?.cpu;
     for _ in 0..TIMES {
-        let etcd = pki::Ca::from_pair(&pki::generate_ca(pki::CaKind::Etcd, now)?)?;
+        let etcd = pki::Ca::from_pair(&pki::generate_ca(pki::CaKind::Etcd, pki::KeyKind::EcdsaP256, now)?)?;
         for _ in 0..ETCD_CERTIFICATES {
             etcd.issue(&pki::operator_etcd_client(), now)?;
         }

@@ -46,6 +46,9 @@ fn costs(outcomes: &[Outcome], keys: &Keys) -> Table {
     row("create: reads per cluster", &|outcome| {
         format!("{:.1}", per(outcome, as_f64(outcome.creation.requests.reads)))
     });
+    row("create: of them not found", &|outcome| {
+        format!("{:.1}", per(outcome, as_f64(outcome.creation.requests.not_found)))
+    });
     row("create: requests to the workload cluster and its etcd, per cluster", &|outcome| {
         format!("{:.1}", per(outcome, as_f64(outcome.creation.workload_requests)))
     });
@@ -85,10 +88,10 @@ fn costs(outcomes: &[Outcome], keys: &Keys) -> Table {
     row("restart: start to the finalizer of a new cluster, s", &|outcome| format!("{:.2}", outcome.probe));
     row("restart: writes", &|outcome| outcome.restart.requests.writes.to_string());
     row("restart: reads", &|outcome| outcome.restart.requests.reads.to_string());
-    row("restart: requests to workload clusters and their etcds, including the new one", &|outcome| {
+    row("restart: requests to workload clusters and their etcds", &|outcome| {
         outcome.restart.workload_requests.to_string()
     });
-    row("restart: CPU, s", &|outcome| format!("{:.2}", outcome.restart.cpu));
+    row("restart: CPU per cluster, ms", &|outcome| format!("{:.1}", 1e3 * per(outcome, outcome.restart.cpu)));
     row("restart: peak, MiB RSS", &|outcome| format!("{:.1}", outcome.restart.usage.peak));
     row("delete: all deleted, s", &|outcome| format!("{:.1}", outcome.deletion.seconds));
     table

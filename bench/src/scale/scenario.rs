@@ -4,19 +4,14 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Result;
-use testbed::control_plane::AuditEntry;
 
 use super::Storage;
 use super::population::{Created, Population};
-use crate::environment::{Environment, PROBE_NAMESPACE};
+use crate::environment::Environment;
 use crate::manager::{Counters, Manager, Start};
 use crate::requests::Requests;
 use crate::simulated::Simulated;
 use crate::usage::Usage;
-
-/// A phase ends when the manager has written nothing for this long. All timers of the controller that matter here are
-/// shorter.
-const QUIET: Duration = Duration::from_secs(5);
 
 /// The parameters of a run.
 pub struct Plan {
@@ -73,10 +68,10 @@ pub struct Outcome {
     pub ended: f64,
     /// Seconds from the start of the next manager until its caches are filled.
     pub synced: f64,
-    /// Seconds until a cluster that is created at that moment has its finalizer.
-    pub probe: f64,
-    /// From that start until the manager has settled, without requests for the new cluster.
+    /// From that start until the manager is at rest, without the CPU time of a start without clusters.
     pub restart: Cost,
+    /// Seconds until a cluster that is created at another start has its finalizer.
+    pub probe: f64,
     /// From the deletion until no cluster exists.
     pub deletion: Cost,
 }
@@ -97,8 +92,7 @@ pub async fn run(plan: &Plan) -> Result<Outcome> {
 
     let manager = Manager::start(&start)?;
     manager.synced().await?;
-    manager.quiet(QUIET).await?;
-    let empty = manager.usage()?;
+    let empty = manager.at_rest().await?;
 
     let phase = Phase::begin(&environment, &simulated, &manager).await?;
     let created = population.create().await?;
@@ -113,18 +107,26 @@ pub async fn run(plan: &Plan) -> Result<Outcome> {
 
     let (requests, workload_requests) = (environment.requests()?.len(), simulated.request_count());
     let ended = manager.stop();
-    let manager = Manager::start(&Start { program: next.clone(), ..start })?;
-    let (synced, probe) = tokio::join!(manager.synced(), population.probe());
-    let (synced, probe) = (synced?, probe?);
-    manager.quiet(QUIET).await?;
+    let start = Start { program: next.clone(), ..start };
+    let manager = Manager::start(&start)?;
+    let synced = manager.synced().await?;
+    manager.at_rest().await?;
     let restart = Phase {
         requests,
         workload_requests,
         seconds: 0.0,
-        usage: Usage::default(),
+        // What a start costs without clusters is left out.
+        usage: empty,
         counters: Counters::default(),
     };
     let restart = restart.end(&environment, &simulated, &manager).await?;
+
+    // The keys of the new cluster would be most of the cost of that restart, so it gets one of its own.
+    manager.stop();
+    let manager = Manager::start(&start)?;
+    let probe = population.probe().await?;
+    manager.synced().await?;
+    manager.at_rest().await?;
 
     let phase = Phase::begin(&environment, &simulated, &manager).await?;
     let deleted = population.delete().await?;
@@ -149,12 +151,13 @@ struct Phase {
 
 impl Phase {
     async fn begin(environment: &Environment, simulated: &Simulated, manager: &Manager) -> Result<Self> {
+        let counters = manager.counters().await?;
         Ok(Self {
             requests: environment.requests()?.len(),
             workload_requests: simulated.request_count(),
             seconds: manager.age(),
             usage: manager.usage()?,
-            counters: manager.counters().await?,
+            counters,
         })
     }
 
@@ -162,14 +165,13 @@ impl Phase {
         let (usage, counters) = (manager.usage()?, manager.counters().await?);
         let seconds = manager.age() - self.seconds;
         let requests = environment.requests()?;
-        let of_probe = |entry: &&AuditEntry| entry.namespace == PROBE_NAMESPACE;
         Ok(Cost {
             seconds,
             cpu: usage.cpu - self.usage.cpu,
             reconciles: counters.reconciles - self.counters.reconciles,
             errors: counters.errors - self.counters.errors,
             workload_requests: simulated.request_count() - self.workload_requests,
-            requests: Requests::of(requests.iter().skip(self.requests).filter(|entry| !of_probe(entry))),
+            requests: Requests::of(requests.iter().skip(self.requests)),
             usage,
         })
     }

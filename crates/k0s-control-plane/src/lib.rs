@@ -170,7 +170,7 @@ fn those(
 }
 
 fn of_cluster(all: &Cache<K0sControlPlane>, namespace: &str, cluster: &str) -> Vec<Key> {
-    those(all, namespace, |entry| cluster_api::cluster_name(&entry.meta) == Some(cluster))
+    those(all, namespace, |entry| cluster_api::cluster_name(&entry.fact.metadata) == Some(cluster))
 }
 
 /// A change that matters triggers the control plane of the Cluster whose label the object has.

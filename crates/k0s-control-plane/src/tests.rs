@@ -24,8 +24,8 @@ use crate::{FINALIZER, GROUP, KIND, objects};
 const CREATED: &str = "2026-01-01T00:00:00Z";
 const INFRASTRUCTURE: &str = "infrastructure.cluster.x-k8s.io";
 
-fn entry<F>(meta: ObjectMeta, fact: F) -> Arc<Entry<F>> {
-    Arc::new(Entry { meta, owned: Owned::default(), fact })
+fn entry<F>(meta: &ObjectMeta, fact: F) -> Arc<Entry<F>> {
+    Arc::new(Entry::new(meta, Owned::default(), fact))
 }
 
 fn edit(observed: &mut Observed, change: Value) {
@@ -79,7 +79,7 @@ fn with_controllers(count: usize) -> Observed {
             "RemoteMachineTemplate",
         )),
         entry: entry(
-            ObjectMeta { name: Some("t".into()), ..ObjectMeta::default() },
+            &ObjectMeta { name: Some("t".into()), ..ObjectMeta::default() },
             json!({"spec": {"pool": "p"}}),
         ),
     });
@@ -93,11 +93,11 @@ fn with_controllers(count: usize) -> Observed {
         machine.metadata.uid = Some(name.clone());
         observed.machines.push(OwnMachine {
             object: kept::machine(machine).unwrap().unwrap(),
-            config: Some(entry(ObjectMeta::default(), kept::config(config).unwrap())),
+            config: Some(entry(&ObjectMeta::default(), kept::config(config).unwrap())),
             infrastructure_read: true,
             config_read: true,
             infrastructure_kind: None,
-            infrastructure: Some(entry(clone.metadata, kept::Infrastructure::default())),
+            infrastructure: Some(entry(&clone.metadata, kept::Infrastructure::default())),
         });
         shown.leases.push(lease(format!("k0s-ctrl-{name}")));
         shown.members.get_or_insert_default().push(MemberFact {
@@ -322,7 +322,7 @@ fn a_host_whose_bootstrap_succeeds_late_has_its_full_time_to_join() {
         (json!({"phase": "Done", "finishTime": long_ago}), false),
     ] {
         let host = kept::infrastructure(from_value(json!({"metadata": {}, "status": {"run": run}})).unwrap());
-        observed.machines[1].infrastructure = Some(entry(ObjectMeta::default(), host.unwrap()));
+        observed.machines[1].infrastructure = Some(entry(&ObjectMeta::default(), host.unwrap()));
         assert_eq!(plan(&observed).effects.is_empty(), held, "{run}");
     }
     (observed.machines[1].infrastructure, observed.machines[1].infrastructure_read) = (None, false);

@@ -54,7 +54,7 @@ pub fn effects(observed: &Observed, facts: &Facts) -> Vec<Effect<Action>> {
 /// `clusterctl move` takes along what a Cluster owns.
 fn own_template(observed: &Observed, cluster: &Cluster) -> Option<Effect<Action>> {
     let template = observed.template.as_ref().ok()?;
-    let (meta, owner) = (&template.entry.meta, cluster.owner_ref(&())?);
+    let (meta, owner) = (&template.entry.meta(), cluster.owner_ref(&())?);
     let mut owners = meta.owner_references.clone().unwrap_or_default();
     if cluster.metadata.deletion_timestamp.is_some() || owners.iter().any(|known| known.uid == owner.uid) {
         return None;

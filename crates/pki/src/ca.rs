@@ -43,8 +43,8 @@ impl CaKind {
 }
 
 /// Generates a self-signed CA. With path length 0 it cannot sign further CAs.
-pub fn generate_ca(kind: CaKind, now: Timestamp) -> Result<PemPair, PkiError> {
-    let (pair, pem) = key::generate(KeyKind::Rsa2048)?;
+pub fn generate_ca(kind: CaKind, key: KeyKind, now: Timestamp) -> Result<PemPair, PkiError> {
+    let (pair, pem) = key::generate(key)?;
     let mut params = CertificateParams::default();
     params.distinguished_name = rcgen::DistinguishedName::new();
     params.distinguished_name.push(DnType::CommonName, kind.common_name());
@@ -52,11 +52,9 @@ pub fn generate_ca(kind: CaKind, now: Timestamp) -> Result<PemPair, PkiError> {
         certificate::moment(now.saturating_sub(certificate::BACKDATED).unwrap_or(Timestamp::MIN));
     params.not_after = certificate::moment(now.saturating_add(CA_LIFETIME).unwrap_or(Timestamp::MAX));
     params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
-    params.key_usages = vec![
-        KeyUsagePurpose::KeyEncipherment,
-        KeyUsagePurpose::DigitalSignature,
-        KeyUsagePurpose::KeyCertSign,
-    ];
+    params.key_usages = vec![KeyUsagePurpose::DigitalSignature, KeyUsagePurpose::KeyCertSign];
+    // An ECDSA key cannot encrypt.
+    params.key_usages.extend((key == KeyKind::Rsa2048).then_some(KeyUsagePurpose::KeyEncipherment));
     // rcgen makes the serial number from the hash of the key, so each CA has another one.
     let certificate = params.self_signed(&pair).map_err(|why| PkiError::crypto("sign a CA", why))?;
     Ok(PemPair { certificate: pem_blocks::encode_certificate(certificate.der()), key: pem })

@@ -8,7 +8,7 @@ use crate::{PkiError, SecretBytes, pem_blocks};
 /// The types of keys that are generated. Other types can be read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum KeyKind {
-    /// RSA with 2048 bits. k0s and Cluster API expect it of CAs and service account keys.
+    /// RSA with 2048 bits. k0s and Cluster API generate such keys themselves. One takes about 0.1 s.
     Rsa2048,
     /// ECDSA on the curve P-256. It is small and quick to generate.
     EcdsaP256,

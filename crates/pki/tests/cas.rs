@@ -31,7 +31,7 @@ fn a_generated_ca_has_the_names_usages_and_lifetime_that_k0s_and_kubernetes_expe
         (CaKind::FrontProxy, "CN=kubernetes-front-proxy-ca"),
         (CaKind::Etcd, "CN=etcd-ca"),
     ] {
-        let pair = generate_ca(kind, now()).unwrap();
+        let pair = generate_ca(kind, KeyKind::Rsa2048, now()).unwrap();
         let der = der(&pair.certificate);
         let (_, found) = X509Certificate::from_der(&der).unwrap();
         assert_eq!(found.subject().to_string(), name);
@@ -51,9 +51,20 @@ fn a_generated_ca_has_the_names_usages_and_lifetime_that_k0s_and_kubernetes_expe
 }
 
 #[test]
+fn a_ca_with_an_ecdsa_key_issues_such_keys_and_is_not_for_encryption() {
+    let pair = generate_ca(CaKind::Etcd, KeyKind::EcdsaP256, now()).unwrap();
+    let der = der(&pair.certificate);
+    let (_, found) = X509Certificate::from_der(&der).unwrap();
+    found.verify_signature(None).unwrap();
+    let usage = found.key_usage().unwrap().unwrap().value;
+    assert!(!usage.key_encipherment() && usage.digital_signature() && usage.key_cert_sign());
+    assert_eq!(Ca::from_pair(&pair).unwrap().issued_key_kind(), KeyKind::EcdsaP256);
+}
+
+#[test]
 fn each_ca_has_another_serial_number() {
     let serial = || {
-        let pair = generate_ca(CaKind::Cluster, now()).unwrap();
+        let pair = generate_ca(CaKind::Cluster, KeyKind::Rsa2048, now()).unwrap();
         X509Certificate::from_der(&der(&pair.certificate)).unwrap().1.serial.clone()
     };
     assert_ne!(serial(), serial());
@@ -86,7 +97,7 @@ fn h9_a_ca_that_a_user_provides_can_sign_whatever_its_format() {
     params.distinguished_name.push(DnType::OrganizationalUnitName, "platform");
     params.distinguished_name.push(DnType::CommonName, "Rötlich CA");
     let certificate = params.self_signed(&pair).unwrap().pem();
-    let stranger = generate_ca(CaKind::Cluster, now()).unwrap().certificate;
+    let stranger = generate_ca(CaKind::Cluster, KeyKind::Rsa2048, now()).unwrap().certificate;
     let chain = format!("# our root\n{stranger}\n{certificate}");
     for key in [
         pem::encode(&pem::Pem::new("EC PRIVATE KEY", sec1.as_ref())),
@@ -109,8 +120,8 @@ fn h9_a_ca_that_a_user_provides_can_sign_whatever_its_format() {
 
 #[test]
 fn a_ca_that_cannot_sign_is_refused_with_the_reason() {
-    let pair = generate_ca(CaKind::Cluster, now()).unwrap();
-    let other = generate_ca(CaKind::Cluster, now()).unwrap();
+    let pair = generate_ca(CaKind::Cluster, KeyKind::Rsa2048, now()).unwrap();
+    let other = generate_ca(CaKind::Cluster, KeyKind::Rsa2048, now()).unwrap();
     let certificate = pair.certificate.as_bytes();
 
     let mismatch = Ca::parse(certificate, Some(other.key.expose())).unwrap_err();
@@ -134,7 +145,7 @@ fn a_ca_that_cannot_sign_is_refused_with_the_reason() {
 
 #[test]
 fn digests_depend_on_certificates_and_not_on_blank_lines_order_or_private_keys() {
-    let ca = generate_ca(CaKind::Cluster, now()).unwrap();
+    let ca = generate_ca(CaKind::Cluster, KeyKind::Rsa2048, now()).unwrap();
     let sa = generate_service_account().unwrap();
     let spaced = format!("\n# comment\n{}\n{}\n", ca.certificate, ca.key.expose_str().unwrap());
     assert_eq!(

@@ -14,7 +14,7 @@ fn now() -> Timestamp {
 }
 
 fn etcd_ca() -> Ca {
-    Ca::from_pair(&generate_ca(CaKind::Etcd, now()).unwrap()).unwrap()
+    Ca::from_pair(&generate_ca(CaKind::Etcd, KeyKind::Rsa2048, now()).unwrap()).unwrap()
 }
 
 const NAMES: EtcdNames<'_> =

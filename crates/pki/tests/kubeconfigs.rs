@@ -11,7 +11,7 @@ fn now() -> Timestamp {
 }
 
 fn ca() -> Ca {
-    Ca::from_pair(&generate_ca(CaKind::Cluster, now()).unwrap()).unwrap()
+    Ca::from_pair(&generate_ca(CaKind::Cluster, pki::KeyKind::Rsa2048, now()).unwrap()).unwrap()
 }
 
 fn admin() -> ClientKubeconfig {

@@ -1,5 +1,6 @@
 //! Watch caches. There is one watch for each kind, which all controllers share, and it keeps only what they need.
 
+mod entries;
 mod fill;
 
 use std::collections::BTreeMap;
@@ -17,8 +18,9 @@ use tokio_util::sync::CancellationToken;
 use crate::clock;
 use crate::entry::{Change, Entry, Key, Unreadable};
 use crate::field_manager::FieldManager;
-use crate::owned::{Digest, Owned, Part};
+use crate::owned::{Digest, Part};
 use crate::stored::Stored;
+use entries::Entries;
 
 /// Which objects a cache contains.
 #[derive(Clone, Debug)]
@@ -48,7 +50,7 @@ struct Inner<F> {
     client: Client,
     select: Select,
     reduce: Box<Reduce<F>>,
-    entries: RwLock<BTreeMap<Key, Arc<Entry<F>>>>,
+    entries: RwLock<Entries<F>>,
     unreadable: RwLock<BTreeMap<Key, Arc<Unreadable>>>,
     /// When the watch sent its last request.
     asked: Mutex<Instant>,
@@ -115,22 +117,17 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
 
     /// One object.
     pub fn get(&self, key: &Key) -> Option<Arc<Entry<F>>> {
-        self.read().get(key).cloned()
+        self.read().by_key().get(key).cloned()
     }
 
     /// The objects of a namespace that have these labels, sorted by name.
     pub fn list(&self, namespace: &str, labels: &[(&str, &str)]) -> Vec<Arc<Entry<F>>> {
-        self.read()
-            .range(Key::new(namespace, "")..)
-            .take_while(|(key, _)| key.namespace == namespace)
-            .filter(|(_, entry)| entry.has(labels))
-            .map(|(_, entry)| entry.clone())
-            .collect()
+        self.read().list(namespace, labels)
     }
 
     /// All objects, sorted by namespace and name.
     pub fn all(&self) -> Vec<Arc<Entry<F>>> {
-        self.read().values().cloned().collect()
+        self.read().by_key().values().cloned().collect()
     }
 
     /// One object that exists but cannot be decoded.
@@ -158,7 +155,7 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
     /// The keys of all objects, including those that cannot be decoded.
     pub(crate) fn keys(&self) -> Vec<Key> {
         let unreadable = self.0.unreadable.read().unwrap_or_else(PoisonError::into_inner);
-        self.read().keys().chain(unreadable.keys()).cloned().collect()
+        self.read().by_key().keys().chain(unreadable.keys()).cloned().collect()
     }
 
     /// Every change from now on.
@@ -214,16 +211,13 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
 
     /// What is kept of an object.
     fn entry(&self, mut stored: Stored) -> Result<Entry<F>, Arc<Unreadable>> {
-        let owned = Owned::of(stored.object());
-        let meta = stored.meta_mut();
-        meta.managed_fields = None;
-        if let Some(annotations) = &mut meta.annotations {
+        if let Some(annotations) = &mut stored.meta_mut().annotations {
             annotations.remove(LAST_APPLIED);
         }
-        let meta = meta.clone();
+        let entry = Entry::new(stored.meta(), stored.owned().clone(), ());
         match stored.whole().and_then(|object| (self.0.reduce)(object)) {
-            Ok(fact) => Ok(Entry { meta, owned, fact }),
-            Err(why) => Err(Arc::new(Entry { meta, owned, fact: format!("{why:#}") })),
+            Ok(fact) => Ok(entry.with_fact(fact)),
+            Err(why) => Err(Arc::new(entry.with_fact(format!("{why:#}")))),
         }
     }
 
@@ -239,11 +233,11 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
         &self.0.select.resource.kind
     }
 
-    fn read(&self) -> RwLockReadGuard<'_, BTreeMap<Key, Arc<Entry<F>>>> {
+    fn read(&self) -> RwLockReadGuard<'_, Entries<F>> {
         self.0.entries.read().unwrap_or_else(PoisonError::into_inner)
     }
 
-    fn write(&self) -> RwLockWriteGuard<'_, BTreeMap<Key, Arc<Entry<F>>>> {
+    fn write(&self) -> RwLockWriteGuard<'_, Entries<F>> {
         self.0.entries.write().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -261,8 +255,7 @@ pub fn nothing(_: DynamicObject) -> anyhow::Result<()> {
 /// What the driver needs of any cache, whatever it keeps.
 pub(crate) trait AnyCache: Send + Sync {
     /// The version of an object, and the digest of what this field manager owns in it.
-    fn known(&self, key: &Key, manager: FieldManager, part: Part)
-    -> Option<(Option<String>, Option<Digest>)>;
+    fn known(&self, key: &Key, manager: FieldManager, part: Part) -> Option<(String, Option<Digest>)>;
     fn uid(&self, key: &Key) -> Option<String>;
     /// The newest version that the watch of this namespace has delivered; `None` if the namespace is not watched.
     fn seen(&self, namespace: &str) -> Option<watch::Receiver<u64>>;
@@ -277,17 +270,12 @@ pub(crate) trait AnyCache: Send + Sync {
 }
 
 impl<F: Clone + Send + Sync + 'static> AnyCache for Cache<F> {
-    fn known(
-        &self,
-        key: &Key,
-        manager: FieldManager,
-        part: Part,
-    ) -> Option<(Option<String>, Option<Digest>)> {
+    fn known(&self, key: &Key, manager: FieldManager, part: Part) -> Option<(String, Option<Digest>)> {
         let Some(entry) = self.get(key) else {
             // An object that cannot be decoded is not as wanted, so there is no digest that could be equal.
-            return self.unreadable(key).map(|entry| (entry.meta.resource_version.clone(), None));
+            return self.unreadable(key).map(|entry| (entry.version().to_owned(), None));
         };
-        Some((entry.meta.resource_version.clone(), entry.owned.digest(manager, part).cloned()))
+        Some((entry.version().to_owned(), entry.owned.digest(manager, part).cloned()))
     }
 
     fn uid(&self, key: &Key) -> Option<String> {

@@ -57,7 +57,7 @@ impl<C: Controller> Driver<C> {
         self.record_wait(key, (!changed && !failed && step != "Settled").then_some(step));
         explain_failures(&mut plan, &failures, C::FAILURE_CONDITION);
         let live = status_of(&entry.fact)?;
-        let object = reference::<C::Kind>(&entry.meta);
+        let object = reference::<C::Kind>(&entry.meta());
         self.publish_new(key, &object, &plan).await;
         if changed && !failed {
             self.publish_changes(&object, &plan).await;
@@ -203,11 +203,7 @@ impl<C: Controller> Driver<C> {
             if C::REPORTS_PAUSE && !all.iter().any(|condition| condition.type_ == conditions::PAUSED) {
                 all.push(pause::condition(None));
             }
-            set(
-                &mut wanted,
-                "conditions",
-                status::conditions(&all, live, entry.meta.generation, clock::now()),
-            );
+            set(&mut wanted, "conditions", status::conditions(&all, live, entry.generation(), clock::now()));
         }
         self.write_status(key, live, &wanted, writer).await
     }

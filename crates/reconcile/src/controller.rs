@@ -159,6 +159,18 @@ impl<K> Reconcile<K> {
         self.writer.create(object).await
     }
 
+    /// Creates an object on which the rest of the reconcile depends. If there is one with that name, the same happens as
+    /// with [`crate::if_absent`].
+    pub async fn create_new(&self, object: &kube::api::DynamicObject) -> anyhow::Result<()> {
+        if self.create(object).await? { Ok(()) } else { Err(self.writer.name_is_taken()) }
+    }
+
+    /// Whether a reconcile of this object has found an object where it wanted to create one. The caches may lack that
+    /// object for good, so the controller has to read by name what they lack.
+    pub fn found_name_taken(&self) -> bool {
+        self.writer.found_name_taken()
+    }
+
     /// Deletes an object; `false` if it is gone already, even if there is another one with that name.
     pub async fn delete(&self, what: &crate::ObjectId, uid: &str) -> anyhow::Result<bool> {
         self.writer.delete(what, uid, None).await
@@ -175,7 +187,7 @@ impl<K> Reconcile<K> {
             // Both reads must find the same, so this one leaves out what the cache does not contain.
             Reads::Live => {
                 let found = cache.get_live(key).await?;
-                Ok(found.filter(|entry| cache.selects(entry.meta.labels.as_ref())))
+                Ok(found.filter(|entry| cache.selects(Some(&entry.labels().to_map()))))
             }
         }
     }

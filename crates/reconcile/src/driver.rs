@@ -240,10 +240,10 @@ impl<C: Controller> Driver<C> {
             let result = self.look(key, &entry, &writer).await;
             self.publish_restored(&entry, writer.restored()).await;
             self.remember(key, |memory| memory.applied = writer.applied());
-            self.after(key, due, &reference::<C::Kind>(&entry.meta), result).await
+            self.after(key, due, &reference::<C::Kind>(&entry.meta()), result).await
         } else if let Some(unreadable) = self.primary.unreadable(key) {
             let result = self.report_unreadable(key, &unreadable, &writer).await;
-            self.after(key, due, &reference::<C::Kind>(&unreadable.meta), result).await
+            self.after(key, due, &reference::<C::Kind>(&unreadable.meta()), result).await
         } else {
             self.forget(key);
             Outcome::Success
@@ -303,7 +303,7 @@ impl<C: Controller> Driver<C> {
             }
             let live = status_of(&entry.fact)?;
             let paused = pause::condition(Some(why));
-            self.write_condition(key, &live, entry.meta.generation, &paused, writer).await?;
+            self.write_condition(key, &live, entry.generation(), &paused, writer).await?;
             return Ok(Next::OnChange);
         }
         let live;
@@ -366,10 +366,16 @@ impl<C: Controller> Driver<C> {
     /// Why an object is paused, if it is.
     pub(crate) fn paused(&self, entry: &Entry<C::Kind>) -> Option<String> {
         let name = self.controller.cluster_of(&entry.fact);
-        let cluster = self.context.clusters().zip(name.as_deref()).and_then(|(clusters, name)| {
-            clusters.get(&Key::new(entry.meta.namespace.clone().unwrap_or_default(), name))
-        });
-        pause::why_paused(&entry.meta, name.as_deref(), cluster.is_some_and(|cluster| cluster.fact))
+        let cluster = self
+            .context
+            .clusters()
+            .zip(name.as_deref())
+            .and_then(|(clusters, name)| clusters.get(&Key::new(entry.namespace(), name)));
+        pause::why_paused(
+            kube::Resource::meta(&entry.fact),
+            name.as_deref(),
+            cluster.is_some_and(|cluster| cluster.fact),
+        )
     }
 
     /// Counts the object in the metric of waiting objects, with the step that it waits in.

@@ -3,10 +3,12 @@
 use std::fmt;
 use std::sync::Arc;
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use jiff::Timestamp;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference, Time};
 use kube::ResourceExt;
 
 use crate::owned::Owned;
+use crate::pairs::Pairs;
 
 /// Namespace and name. The namespace of a cluster-scoped object is empty.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
@@ -42,51 +44,142 @@ impl fmt::Display for Key {
 /// What a cache keeps of one object.
 #[derive(Clone, Debug)]
 pub struct Entry<F> {
-    /// Its metadata without managed fields.
-    pub meta: ObjectMeta,
+    meta: Meta,
     /// What the field managers of k0smotron own in it.
     pub owned: Owned,
     /// The part of the object that controllers need.
     pub fact: F,
 }
 
+/// The metadata that controllers read, in a third of the memory of an `ObjectMeta`.
+#[derive(Clone, Debug)]
+struct Meta {
+    namespace: Box<str>,
+    name: Box<str>,
+    uid: Box<str>,
+    version: Box<str>,
+    generation: Option<i64>,
+    created: Option<Timestamp>,
+    deleted: Option<Timestamp>,
+    labels: Pairs,
+    annotations: Pairs,
+    owners: Box<[OwnerReference]>,
+}
+
 /// An object that cannot be decoded, and why.
 pub(crate) type Unreadable = Entry<String>;
 
 impl<F> Entry<F> {
+    /// The entry of an object with this metadata.
+    pub fn new(meta: &ObjectMeta, owned: Owned, fact: F) -> Self {
+        let text = |text: &Option<String>| text.as_deref().unwrap_or_default().into();
+        let meta = Meta {
+            namespace: text(&meta.namespace),
+            name: text(&meta.name),
+            uid: text(&meta.uid),
+            version: text(&meta.resource_version),
+            generation: meta.generation,
+            created: meta.creation_timestamp.as_ref().map(|time| time.0),
+            deleted: meta.deletion_timestamp.as_ref().map(|time| time.0),
+            labels: meta.labels.as_ref().map(Pairs::from).unwrap_or_default(),
+            annotations: meta.annotations.as_ref().map(Pairs::from).unwrap_or_default(),
+            owners: meta.owner_references.as_deref().unwrap_or_default().into(),
+        };
+        Self { meta, owned, fact }
+    }
+
+    /// The same entry with another fact.
+    pub fn with_fact<G>(self, fact: G) -> Entry<G> {
+        Entry { meta: self.meta, owned: self.owned, fact }
+    }
+
+    /// A copy of the metadata, without finalizers and managed fields.
+    pub fn meta(&self) -> ObjectMeta {
+        let text = |text: &str| (!text.is_empty()).then(|| text.to_owned());
+        let map = |pairs: &Pairs| Some(pairs.to_map()).filter(|map| !map.is_empty());
+        ObjectMeta {
+            namespace: text(self.namespace()),
+            name: text(self.name()),
+            uid: text(self.uid()),
+            resource_version: text(self.version()),
+            generation: self.generation(),
+            creation_timestamp: self.created().map(Time),
+            deletion_timestamp: self.meta.deleted.map(Time),
+            labels: map(self.labels()),
+            annotations: map(self.annotations()),
+            owner_references: Some(self.owners().to_vec()).filter(|owners| !owners.is_empty()),
+            ..ObjectMeta::default()
+        }
+    }
+
     /// Namespace and name.
     pub fn key(&self) -> Key {
-        Key::new(self.meta.namespace.clone().unwrap_or_default(), self.name())
+        Key::new(self.namespace(), self.name())
+    }
+
+    /// Its namespace, which is empty if it is cluster-scoped.
+    pub fn namespace(&self) -> &str {
+        &self.meta.namespace
     }
 
     /// Its name.
     pub fn name(&self) -> &str {
-        self.meta.name.as_deref().unwrap_or_default()
+        &self.meta.name
     }
 
     /// Its uid.
     pub fn uid(&self) -> &str {
-        self.meta.uid.as_deref().unwrap_or_default()
+        &self.meta.uid
+    }
+
+    /// Its `resourceVersion`.
+    pub fn version(&self) -> &str {
+        &self.meta.version
+    }
+
+    /// Its generation.
+    pub fn generation(&self) -> Option<i64> {
+        self.meta.generation
+    }
+
+    /// When it was created.
+    pub fn created(&self) -> Option<Timestamp> {
+        self.meta.created
+    }
+
+    /// Its labels.
+    pub fn labels(&self) -> &Pairs {
+        &self.meta.labels
     }
 
     /// The value of a label.
     pub fn label(&self, key: &str) -> Option<&str> {
-        self.meta.labels.as_ref()?.get(key).map(String::as_str)
+        self.labels().get(key)
+    }
+
+    /// Its annotations.
+    pub fn annotations(&self) -> &Pairs {
+        &self.meta.annotations
     }
 
     /// The value of an annotation.
     pub fn annotation(&self, key: &str) -> Option<&str> {
-        self.meta.annotations.as_ref()?.get(key).map(String::as_str)
+        self.annotations().get(key)
+    }
+
+    /// Its owner references.
+    pub fn owners(&self) -> &[OwnerReference] {
+        &self.meta.owners
     }
 
     /// Whether it is being deleted.
     pub fn deleting(&self) -> bool {
-        self.meta.deletion_timestamp.is_some()
+        self.meta.deleted.is_some()
     }
 
     /// The name of the owner that is its controller, if that has this group and kind. The version does not matter.
     pub fn controller(&self, group: &str, kind: &str) -> Option<&str> {
-        self.meta.owner_references.iter().flatten().find_map(|owner| {
+        self.owners().iter().find_map(|owner| {
             let same =
                 owner.kind == kind && owner.api_version.split_once('/').map_or("", |(g, _)| g) == group;
             (owner.controller == Some(true) && same).then_some(owner.name.as_str())

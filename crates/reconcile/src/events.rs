@@ -81,7 +81,7 @@ impl<C: Controller> Driver<C> {
         let message =
             format!("restored after an edit or a deletion by somebody else: {}", restored.join(", "));
         let event = Event::normal(reason::RESTORED, message);
-        self.send(&reference::<C::Kind>(&entry.meta), "Restore", &event).await;
+        self.send(&reference::<C::Kind>(&entry.meta()), "Restore", &event).await;
     }
 
     /// Reports a failure, unless the last event was about the same one.

@@ -17,6 +17,17 @@ pub fn part_of(what: &ObjectId, uid: &str, body: Value) -> DynamicObject {
     object
 }
 
+/// A `resourceVersion` that no object has, because etcd begins with it. The API server ignores the version of an object
+/// that an apply creates, and compares it otherwise.
+pub(crate) const NO_VERSION: &str = "1";
+
+/// Marks an object so that an apply can only create it. That saves the read which would show that nobody else has an
+/// object of this name, and leaves no time between that read and the write. If there is one, the reconcile ends and is
+/// repeated, and [`crate::Reconcile::found_name_taken`] is true from then on.
+pub fn if_absent(object: &mut DynamicObject) {
+    object.metadata.resource_version = Some(NO_VERSION.to_owned());
+}
+
 /// A Secret with its data, which no cache keeps; `None` if it does not exist.
 pub async fn read_secret(client: &Client, namespace: &str, name: &str) -> anyhow::Result<Option<Secret>> {
     let found = Api::namespaced(client.clone(), namespace).get_opt(name).await;

@@ -7,7 +7,6 @@
 use std::fmt;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::ManagedFieldsEntry;
 use kube::api::DynamicObject;
 use serde_json::{Map, Value};
 use sha2::{Digest as _, Sha256};
@@ -38,22 +37,15 @@ pub(crate) enum Part {
 pub struct Owned(Box<[(u64, Digest)]>);
 
 impl Owned {
-    pub(crate) fn of(object: &DynamicObject) -> Self {
-        let ours = |entry: &&ManagedFieldsEntry| {
-            entry.operation.as_deref() == Some("Apply")
-                && entry.manager.as_deref().is_some_and(FieldManager::is_ours)
+    /// `entries` is the `metadata.managedFields` of the object.
+    pub(crate) fn of(object: &Value, entries: &Value) -> Self {
+        let digest = |entry: &Value| {
+            let manager = entry["manager"].as_str().filter(|name| FieldManager::is_ours(name))?;
+            let fields = entry["fieldsV1"].as_object().filter(|_| entry["operation"] == "Apply")?;
+            let part = if entry["subresource"] == "status" { Part::Status } else { Part::Main };
+            Some((owner(manager, part), digest(object, Some(fields))))
         };
-        let mut entries = object.metadata.managed_fields.iter().flatten().filter(ours).peekable();
-        if entries.peek().is_none() {
-            return Self::default();
-        }
-        let Ok(live) = serde_json::to_value(object) else { return Self::default() };
-        let digest = |entry: &ManagedFieldsEntry| {
-            let part = if entry.subresource.as_deref() == Some("status") { Part::Status } else { Part::Main };
-            let fields = entry.fields_v1.as_ref()?.0.as_object()?;
-            Some((owner(entry.manager.as_deref()?, part), digest(&owned(&live, fields))))
-        };
-        Self(entries.filter_map(digest).collect())
+        Self(entries.as_array().into_iter().flatten().filter_map(digest).collect())
     }
 
     pub(crate) fn digest(&self, manager: FieldManager, part: Part) -> Option<&Digest> {
@@ -89,89 +81,102 @@ pub(crate) fn wanted_digest(object: &DynamicObject) -> Digest {
             }
         }
     }
-    digest(&value)
+    digest(&value, None)
 }
 
 /// Whether this is the digest of an object that has nothing but a name.
 pub(crate) fn is_empty(digest: &Digest) -> bool {
-    *digest == self::digest(&Value::Object(Map::new()))
+    *digest == self::digest(&Value::Object(Map::new()), None)
 }
 
-/// The part of `live` that is listed in `fields`, which has the format FieldsV1.
-fn owned(live: &Value, fields: &Map<String, Value>) -> Value {
-    if fields.is_empty() {
-        return live.clone();
-    }
-    match live {
-        Value::Object(members) => {
-            let mut kept = Map::new();
-            for (key, below) in fields {
-                let Some(name) = key.strip_prefix("f:") else { continue };
-                let (Some(member), Some(below)) = (members.get(name), below.as_object()) else { continue };
-                kept.insert(name.to_owned(), owned(member, below));
-            }
-            Value::Object(kept)
-        }
-        Value::Array(items) => Value::Array(
-            items
-                .iter()
-                .enumerate()
-                .filter_map(|(index, item)| {
-                    let (_, below) = fields.iter().find(|(key, _)| names_item(key, index, item))?;
-                    Some(owned(item, below.as_object()?))
-                })
-                .collect(),
-        ),
-        scalar => scalar.clone(),
-    }
+/// The fields of a value that count, in the format FieldsV1; `None` for all.
+type Fields<'a> = Option<&'a Map<String, Value>>;
+
+fn digest(value: &Value, fields: Fields<'_>) -> Digest {
+    let mut text = Vec::with_capacity(1024);
+    write(value, fields, &mut text);
+    Digest(Sha256::digest(text).into())
 }
 
-/// Whether a key in FieldsV1 (`k:{"name":"x"}`, `v:"x"` or `i:0`) stands for this item of a list.
-fn names_item(key: &str, index: usize, item: &Value) -> bool {
-    if let Some(keys) = key.strip_prefix("k:") {
-        let Ok(Value::Object(keys)) = serde_json::from_str::<Value>(keys) else { return false };
-        keys.iter().all(|(name, value)| item.get(name) == Some(value))
-    } else if let Some(value) = key.strip_prefix("v:") {
-        serde_json::from_str::<Value>(value).is_ok_and(|value| value == *item)
-    } else if let Some(place) = key.strip_prefix("i:") {
-        place.parse() == Ok(index)
-    } else {
-        false
-    }
-}
-
-fn digest(value: &Value) -> Digest {
-    let mut hasher = Sha256::new();
-    feed(value, &mut hasher);
-    Digest(hasher.finalize().into())
-}
-
-/// Adds a value to the digest. The order of the members of an object does not matter.
-fn feed(value: &Value, hasher: &mut Sha256) {
+/// Writes these fields of a value so that equal ones have the same text, whatever the order of members is.
+fn write(value: &Value, fields: Fields<'_>, text: &mut Vec<u8>) {
+    // A field below which nothing is listed is owned as a whole.
+    let fields = fields.filter(|fields| !fields.is_empty());
     match value {
         Value::Object(members) => {
-            let mut names: Vec<&String> = members.keys().collect();
-            names.sort();
-            hasher.update(b"{");
-            for name in names {
-                if members[name].is_null() {
-                    continue; // for the API server, null is the same as a missing member
-                }
-                feed(&Value::String(name.clone()), hasher);
-                feed(&members[name], hasher);
+            let mut members: Vec<_> = match fields {
+                None => members.iter().map(|(name, member)| (name.as_str(), member, None)).collect(),
+                Some(fields) => fields
+                    .iter()
+                    .filter_map(|(key, below)| {
+                        let name = key.strip_prefix("f:")?;
+                        Some((name, members.get(name)?, Some(below.as_object()?)))
+                    })
+                    .collect(),
+            };
+            // For the API server, null is the same as a missing member.
+            members.retain(|(_, member, _)| !member.is_null());
+            members.sort_unstable_by_key(|(name, ..)| *name);
+            text.push(b'{');
+            for (name, member, below) in members {
+                write_text(name, text);
+                write(member, below, text);
             }
-            hasher.update(b"}");
+            text.push(b'}');
         }
         Value::Array(items) => {
-            hasher.update(b"[");
-            for item in items {
-                feed(item, hasher);
+            let listed: Option<Vec<_>> = fields.map(|fields| {
+                fields.iter().filter_map(|(key, below)| Some((Item::of(key)?, below.as_object()?))).collect()
+            });
+            text.push(b'[');
+            for (index, item) in items.iter().enumerate() {
+                match &listed {
+                    None => write(item, None, text),
+                    Some(listed) => {
+                        if let Some((_, below)) = listed.iter().find(|(named, _)| named.is(index, item)) {
+                            write(item, Some(below), text);
+                        }
+                    }
+                }
             }
-            hasher.update(b"]");
+            text.push(b']');
         }
-        scalar => {
-            hasher.update(scalar.to_string().as_bytes());
-            hasher.update(b",");
+        Value::String(string) => write_text(string, text),
+        scalar => text.extend(format!("{scalar},").bytes()),
+    }
+}
+
+fn write_text(string: &str, text: &mut Vec<u8>) {
+    text.push(b'"');
+    text.extend(string.len().to_le_bytes());
+    text.extend(string.bytes());
+}
+
+/// How FieldsV1 names an item of a list.
+enum Item {
+    /// `k:{"name":"x"}`
+    Keys(Map<String, Value>),
+    /// `v:"x"`
+    Value(Value),
+    /// `i:0`
+    Index(usize),
+}
+
+impl Item {
+    fn of(key: &str) -> Option<Self> {
+        match key.split_once(':')? {
+            ("k", keys) => serde_json::from_str(keys).ok().map(Self::Keys),
+            ("v", value) => serde_json::from_str(value).ok().map(Self::Value),
+            ("i", index) => index.parse().ok().map(Self::Index),
+            _ => None,
+        }
+    }
+
+    fn is(&self, index: usize, item: &Value) -> bool {
+        match self {
+            Self::Keys(keys) => keys.iter().all(|(name, value)| item.get(name) == Some(value)),
+            Self::Value(value) => value == item,
+            Self::Index(place) => *place == index,
         }
     }
 }
@@ -186,7 +191,11 @@ mod tests {
     }
 
     fn owned_digest(object: &DynamicObject) -> Option<Digest> {
-        Owned::of(object).digest(FieldManager::OPERATOR, Part::Main).cloned()
+        owned(object).digest(FieldManager::OPERATOR, Part::Main).cloned()
+    }
+
+    fn owned(object: &DynamicObject) -> Owned {
+        Owned::of(&json!(object), &json!(object.metadata.managed_fields))
     }
 
     #[test]
@@ -238,7 +247,7 @@ mod tests {
                 json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": "a"}, "data": data}),
             ))
         };
-        let owned = Owned::of(&stored);
+        let owned = owned(&stored);
         let of = |name| owned.digest(FieldManager::new(name), Part::Main).cloned();
         assert_eq!(of("k0s-one"), Some(wanted(json!({"a": "1"}))));
         assert_eq!(of("k0s-two"), Some(wanted(json!({"b": "2"}))));

@@ -79,7 +79,7 @@ impl<C: Controller> Driver<C> {
         let event = Event::warning(reason::WATCH_MISSING, format!("the controller has not begun: {missing}"));
         for entry in self.primary.all() {
             if reported.insert(entry.key()) {
-                self.send(&reference::<C::Kind>(&entry.meta), "Start", &event).await;
+                self.send(&reference::<C::Kind>(&entry.meta()), "Start", &event).await;
             }
         }
     }

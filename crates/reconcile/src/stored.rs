@@ -16,6 +16,8 @@ use serde::de::{DeserializeOwned, DeserializeSeed, Error as _, IgnoredAny, MapAc
 use serde::{Deserialize, Deserializer};
 use serde_json::{Map, Value};
 
+use crate::owned::Owned;
+
 /// The number of levels of an object that are read. serde_json refuses to read more than 127, and some of these are
 /// needed for the list that contains the object.
 const LEVELS: u8 = 100;
@@ -25,7 +27,9 @@ const NAMED: usize = 4;
 /// An object of any kind.
 #[derive(Clone, Debug)]
 pub(crate) struct Stored {
+    /// Without its managed fields.
     object: DynamicObject,
+    owned: Owned,
     /// The path of the field that is nested too deeply. In `object` its lower levels are null.
     too_deep: Option<String>,
 }
@@ -45,6 +49,11 @@ impl Stored {
     /// The object without what is nested too deeply.
     pub(crate) fn object(&self) -> &DynamicObject {
         &self.object
+    }
+
+    /// What its managed fields say.
+    pub(crate) fn owned(&self) -> &Owned {
+        &self.owned
     }
 }
 
@@ -112,10 +121,11 @@ impl Resource for Stored {
 impl<'de> Deserialize<'de> for Stored {
     fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
         let mut cut = Cut::default();
-        let Value::Object(mut fields) = (Levels { left: LEVELS, cut: &mut cut }).deserialize(deserializer)?
-        else {
-            return Err(D::Error::custom("not an object"));
-        };
+        let mut object = Levels { left: LEVELS, cut: &mut cut }.deserialize(deserializer)?;
+        let metadata = object.get_mut("metadata").and_then(Value::as_object_mut);
+        let managed = metadata.and_then(|metadata| metadata.swap_remove("managedFields"));
+        let owned = Owned::of(&object, &managed.unwrap_or_default());
+        let Value::Object(mut fields) = object else { return Err(D::Error::custom("not an object")) };
         let mut text = |name| match fields.shift_remove(name) {
             Some(Value::String(text)) => Some(text),
             _ => None,
@@ -127,7 +137,7 @@ impl<'de> Deserialize<'de> for Stored {
             metadata: serde_json::from_value(metadata).map_err(D::Error::custom)?,
             data: Value::Object(fields),
         };
-        Ok(Self { object, too_deep: cut.field() })
+        Ok(Self { object, owned, too_deep: cut.field() })
     }
 }
 
@@ -148,11 +158,15 @@ impl Cut {
     }
 
     /// Reads one member. If something in it was left out, its name is added to the path.
-    fn within<T, E>(&mut self, name: &str, read: impl FnOnce(&mut Self) -> Result<T, E>) -> Result<T, E> {
+    fn within<T, E>(
+        &mut self,
+        name: impl fmt::Display,
+        read: impl FnOnce(&mut Self) -> Result<T, E>,
+    ) -> Result<T, E> {
         let before = self.times;
         let value = read(self)?;
         if self.times > before {
-            self.path.push(name.to_owned());
+            self.path.push(name.to_string());
         }
         Ok(value)
     }
@@ -213,7 +227,7 @@ impl<'de> Visitor<'de> for Levels<'_> {
         let (left, mut all) = (self.left - 1, Vec::new());
         loop {
             let next = |cut: &mut Cut| items.next_element_seed(Levels { left, cut });
-            match self.cut.within(&all.len().to_string(), next)? {
+            match self.cut.within(all.len(), next)? {
                 Some(item) => all.push(item),
                 None => return Ok(Value::Array(all)),
             }

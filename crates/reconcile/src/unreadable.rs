@@ -28,10 +28,10 @@ impl<C: Controller> Driver<C> {
         let type_ = C::FAILURE_CONDITION.unwrap_or(conditions::RECONCILED);
         let condition = Condition::new(type_, ConditionStatus::False, reason::INVALID_SPEC, message);
         if status::message_changed(&condition, &live) {
-            let reference = crate::events::reference::<C::Kind>(&object.meta);
+            let reference = crate::events::reference::<C::Kind>(&object.meta());
             self.send(&reference, "Reject", &Event::of(&condition, true)).await;
         }
-        self.write_condition(key, &live, object.meta.generation, &condition, writer).await?;
+        self.write_condition(key, &live, object.generation(), &condition, writer).await?;
         Ok(Next::OnChange)
     }
 }

@@ -22,6 +22,7 @@ use crate::effect::{Guard, ObjectId};
 use crate::entry::Key;
 use crate::errors::code;
 use crate::field_manager::FieldManager;
+use crate::objects::NO_VERSION;
 use crate::owned::{Part, is_empty, wanted_digest};
 use crate::stored::Stored;
 
@@ -80,9 +81,15 @@ pub(crate) struct Writer {
     restored: Mutex<Vec<String>>,
 }
 
-/// The wanted state of each object when it was last as wanted. If it is not, although the same is still wanted,
-/// somebody else has changed the object. Only hashes are kept, because there are many objects.
-pub(crate) type Applied = BTreeMap<u64, u64>;
+/// What the writes of former reconciles have shown.
+#[derive(Default)]
+pub(crate) struct Applied {
+    /// The wanted state of each object when it was last as wanted. If it is not, although the same is still wanted,
+    /// somebody else has changed the object. Only hashes are kept, because there are many objects.
+    states: BTreeMap<u64, u64>,
+    /// An object that had to be new existed already.
+    name_taken: bool,
+}
 
 fn hash(what: impl std::hash::Hash) -> u64 {
     use std::hash::{DefaultHasher, Hasher as _};
@@ -122,6 +129,16 @@ impl Writer {
     /// What the writer of the next reconcile needs.
     pub(crate) fn applied(&self) -> Applied {
         std::mem::take(&mut *lock(&self.applied))
+    }
+
+    /// Records that an object which had to be new exists already. Returns the error that repeats the reconcile.
+    pub(crate) fn name_is_taken(&self) -> anyhow::Error {
+        lock(&self.applied).name_taken = true;
+        Outdated.into()
+    }
+
+    pub(crate) fn found_name_taken(&self) -> bool {
+        lock(&self.applied).name_taken
     }
 
     /// What the next reconcile has to wait for.
@@ -179,7 +196,7 @@ impl Writer {
             None => is_empty(&wanted),
         });
         if as_wanted {
-            lock(&self.applied).insert(name, wanted_hash);
+            lock(&self.applied).states.insert(name, wanted_hash);
             return Ok(false);
         }
         let api: Api<DynamicObject> = api(self.context.client(), &resource, &key.namespace);
@@ -190,6 +207,11 @@ impl Writer {
         };
         let written = match sent {
             Ok(written) => written,
+            Err(error)
+                if code(&error) == Some(409) && object.resource_version().as_deref() == Some(NO_VERSION) =>
+            {
+                return Err(self.name_is_taken());
+            }
             // The object with this uid is gone.
             Err(error)
                 if (code(&error) == Some(409) || is_another(&error)) && object.metadata.uid.is_some() =>
@@ -201,8 +223,10 @@ impl Writer {
             }
         };
         self.wrote("apply", &resource, &written);
-        let before = lock(&self.applied).insert(name, wanted_hash);
-        let changed = known.as_ref().is_none_or(|(version, _)| *version != written.metadata.resource_version);
+        let before = lock(&self.applied).states.insert(name, wanted_hash);
+        let changed = known
+            .as_ref()
+            .is_none_or(|(version, _)| Some(version) != written.metadata.resource_version.as_ref());
         // Without a cache it is not known what the object was before. One with a uid is created by somebody else.
         let restorable = part == Part::Main && !caches.is_empty() && object.metadata.uid.is_none();
         if changed && restorable && before == Some(wanted_hash) {
@@ -234,7 +258,7 @@ impl Writer {
     ) -> anyhow::Result<bool> {
         let namespace = what.namespace.clone().unwrap_or_default();
         let key = Key::new(namespace.as_str(), &*what.name);
-        lock(&self.applied).remove(&hash((&what.resource.kind, &key, self.manager, Part::Main)));
+        lock(&self.applied).states.remove(&hash((&what.resource.kind, &key, self.manager, Part::Main)));
         let how = DeleteParams::background().preconditions(Preconditions {
             uid: Some(uid.to_owned()),
             resource_version: version.map(str::to_owned),

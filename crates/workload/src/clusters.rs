@@ -84,7 +84,8 @@ impl WorkloadClusters {
     pub async fn of(&self, cluster: &Key, hosted: bool) -> anyhow::Result<Reach<WorkloadCluster>> {
         let name = format!("{}-kubeconfig", cluster.name);
         let secret = Key::new(&*cluster.namespace, &*name);
-        let watched = self.0.secrets.get(&secret).and_then(|entry| entry.fact.digests.get("value").cloned());
+        let watched =
+            self.0.secrets.get(&secret).and_then(|entry| entry.fact.digests.get("value").map(str::to_owned));
         let by_service = hosted && self.0.inside;
         if let Some(digest) = watched
             && let Some(workload) = self.opened(cluster, &digest)

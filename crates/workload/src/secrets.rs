@@ -1,13 +1,11 @@
 //! A watch of the Secrets of Clusters. Only digests and dates are kept, never the values.
 
-use std::collections::BTreeMap;
-
 use jiff::Timestamp;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt as _;
 use kube::api::{ApiResource, DynamicObject};
-use reconcile::{Cache, Context};
+use reconcile::{Cache, Context, Pairs};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
@@ -18,7 +16,7 @@ pub struct SecretFact {
     /// Its type.
     pub type_: String,
     /// The digest of each value, by key.
-    pub digests: BTreeMap<String, String>,
+    pub digests: Pairs,
     /// Digest of its data.
     pub digest: String,
     /// Digest of the certificate or public key in `tls.crt`.

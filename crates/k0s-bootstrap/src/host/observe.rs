@@ -160,13 +160,12 @@ impl From<&Cluster> for ClusterFacts {
 
 impl DataFacts {
     fn new(secret: &Entry<SecretFact>, config_uid: &str) -> Self {
-        let controller =
-            secret.meta.owner_references.iter().flatten().find(|owner| owner.controller == Some(true));
+        let controller = secret.owners().iter().find(|owner| owner.controller == Some(true));
         Self {
             uid: secret.uid().to_owned(),
             ours: controller.is_none_or(|owner| owner.uid == config_uid),
             complete: secret.fact.digests.contains_key(SECRET_KEY_VALUE),
-            token: TokenRecord::from_annotations(secret.meta.annotations.as_ref()),
+            token: TokenRecord::from_annotations(Some(&secret.annotations().to_map())),
         }
     }
 }

@@ -27,7 +27,7 @@ esac
 
 pub async fn no_second_cluster(world: &World) -> Result<()> {
     let plane = ControlPlane::new(world, "host").await?;
-    let ca = pki::generate_ca(pki::CaKind::Cluster, reconcile::clock::now())?;
+    let ca = pki::generate_ca(pki::CaKind::Cluster, pki::KeyKind::EcdsaP256, reconcile::clock::now())?;
     plane.keys().await?;
     plane.key("c1-ca", &ca.certificate, ca.key.expose_str().unwrap()).await?;
     let spec = json!({

@@ -78,7 +78,7 @@ fn part<F>(owner: &K0sControlPlane, lookup: Lookup<F>) -> anyhow::Result<Option<
         Lookup::Unknown(why) => anyhow::bail!(why),
         Lookup::Absent | Lookup::NoCrd(_) => return Ok(None),
     };
-    let owners = entry.meta.owner_references.iter().flatten();
+    let owners = entry.owners().iter();
     Ok(Some(Part {
         id: ObjectId { resource, namespace: owner.namespace(), name: entry.name().to_owned() },
         uid: entry.uid().to_owned(),

@@ -22,20 +22,20 @@ fn service(object: &DynamicObject) -> Arc<Entry<ServiceFact>> {
     if object.data["spec"]["type"] == "LoadBalancer" {
         fact.balancers.push("balancer".into());
     }
-    entry(object.metadata.clone(), fact)
+    entry(&object.metadata, fact)
 }
 
 fn settle(observed: &mut Observed) {
     for _ in 0..5 {
         for effect in tunnel::effects(observed) {
-            let meta = observed.tunnel.public.as_ref().map(|it| it.meta.clone()).unwrap_or_default();
+            let meta = observed.tunnel.public.as_ref().map(|it| it.meta()).unwrap_or_default();
             let facts = &mut observed.tunnel;
             match effect {
                 Effect::Apply(it) if it.data["spec"]["replicas"] == 1 => {
-                    facts.server.get_or_insert(entry(it.metadata, false));
+                    facts.server.get_or_insert(entry(&it.metadata, false));
                 }
                 Effect::Apply(it) if it.name_any() == "cp-frps-config" => {
-                    facts.config = Some(entry(it.metadata, SecretFact::default()));
+                    facts.config = Some(entry(&it.metadata, SecretFact::default()));
                 }
                 Effect::Apply(it) if it.name_any() == "cp-frps" => facts.public = Some(service(&it)),
                 Effect::Apply(it) if it.name_any() == "cp-frps-internal" => {
@@ -44,8 +44,8 @@ fn settle(observed: &mut Observed) {
                 Effect::Act(Action::Tunnel(tunnel::Action::WriteSecret(record))) => {
                     let keys =
                         ["value", "server.crt", "server.key", "client.crt", "client.key", TUNNEL_MANIFEST];
-                    let digests = keys.map(|key| (key.to_owned(), String::new())).into();
-                    facts.secret = Some(entry(meta, SecretFact { digests, ..SecretFact::default() }));
+                    let digests = keys.into_iter().map(|key| (key.to_owned(), String::new())).collect();
+                    facts.secret = Some(entry(&meta, SecretFact { digests, ..SecretFact::default() }));
                     facts.record = Some(record);
                 }
                 _ => {}
@@ -66,7 +66,7 @@ fn replace_machines(observed: &mut Observed) {
 }
 
 fn connect(observed: &mut Observed) {
-    observed.tunnel.server = Some(entry(observed.tunnel.server.as_ref().unwrap().meta.clone(), true));
+    observed.tunnel.server = Some(entry(&observed.tunnel.server.as_ref().unwrap().meta(), true));
 }
 
 fn tunnelled(tunneling: &Value) -> Observed {
@@ -98,7 +98,7 @@ fn reached_through(way: &str) -> Observed {
     let mut observed = tunnelled(&json!({}));
     let annotations = Some([("k0smotron.io/reached-through".into(), way.into())].into());
     observed.tunnel.kubeconfig =
-        Some(entry(ObjectMeta { annotations, ..ObjectMeta::default() }, SecretFact::default()));
+        Some(entry(&ObjectMeta { annotations, ..ObjectMeta::default() }, SecretFact::default()));
     observed
 }
 
@@ -195,7 +195,7 @@ fn c46_the_kubeconfig_of_cluster_api_keeps_the_way_that_has_answered_first() {
     let mut observed = tunnelled(&json!({}));
     let wanted = |observed: &mut Observed, annotations| {
         observed.tunnel.kubeconfig =
-            Some(entry(ObjectMeta { annotations, ..ObjectMeta::default() }, SecretFact::default()));
+            Some(entry(&ObjectMeta { annotations, ..ObjectMeta::default() }, SecretFact::default()));
         tunnel::for_cluster_api(observed, objects::wanted_keys(observed, observed.cluster.as_ref().unwrap()))
     };
     let direct = wanted(&mut observed, None);
@@ -219,7 +219,7 @@ fn the_name_of_the_kubeconfig_of_another_cluster_is_given_up() {
         "name": "c-proxy-kubeconfig", "annotations": {"k0smotron.io/issued-for": ""},
         "ownerReferences": [{"apiVersion": "cluster.x-k8s.io/v1beta2", "kind": "Cluster", "name": "c", "uid": "c"}],
     });
-    observed.tunnel.user_kubeconfigs.push(entry(from_value(meta).unwrap(), SecretFact::default()));
+    observed.tunnel.user_kubeconfigs.push(entry(&from_value(meta).unwrap(), SecretFact::default()));
     let deletes =
         |observed: &Observed| tunnel::effects(observed).iter().any(|it| matches!(it, Effect::Delete { .. }));
     assert!(!deletes(&observed));
@@ -236,13 +236,11 @@ fn what_would_lock_clients_out_or_harm_others_is_reported_and_nothing_is_written
     assert_condition(&lost, "CredentialsLost", "c-frp-token");
     let mut taken = tunnelled(&json!({}));
     let meta = ObjectMeta { name: Some("cp-frps".into()), ..ObjectMeta::default() };
-    taken.tunnel.server = Some(entry(meta, true));
+    taken.tunnel.server = Some(entry(&meta, true));
     assert_condition(&taken, "NameTaken", "Deployment cp-frps");
     let mut changed = tunnelled(&json!({}));
-    Arc::make_mut(changed.tunnel.secret.as_mut().unwrap())
-        .fact
-        .digests
-        .insert("value".into(), "other".into());
+    let digests = &mut Arc::make_mut(changed.tunnel.secret.as_mut().unwrap()).fact.digests;
+    *digests = digests.to_map().into_iter().chain([("value".into(), "other".into())]).collect();
     assert_condition(&changed, "CredentialsLost", "restore it");
     let mut swapped = tunnelled(&json!({}));
     set(&mut swapped, &json!({"serverNodePort": 31443, "tunnelingNodePort": 31700}));
@@ -352,8 +350,10 @@ fn a_server_of_another_release_stays_until_the_user_changes_it() {
         tunnel::effects(observed).iter().filter(|it| matches!(it, Effect::Apply(_))).count()
     };
     assert_eq!(applies(&observed), 4);
-    let meta = &mut Arc::make_mut(observed.tunnel.server.as_mut().unwrap()).meta;
+    let server = observed.tunnel.server.take().unwrap();
+    let mut meta = server.meta();
     meta.annotations.as_mut().unwrap().insert("k0smotron.io/template-output".into(), "other".into());
+    observed.tunnel.server = Some(entry(&meta, server.fact));
     assert_eq!(applies(&observed), 2);
     set(&mut observed, &json!({"serverImage": "frps"}));
     assert_eq!(applies(&observed), 4);

@@ -250,20 +250,20 @@ pub(super) fn is_ours(observed: &Observed, meta: &ObjectMeta) -> bool {
 /// Users may provide the token in a Secret without an owner, and a restore may drop the owners of our own objects.
 fn taken_name(observed: &Observed) -> Option<String> {
     let facts = &observed.tunnel;
-    let owned = |meta: &&ObjectMeta| meta.owner_references.iter().flatten().next().is_some();
+    let owned = |meta: &ObjectMeta| meta.owner_references.iter().flatten().next().is_some();
     let all = [
-        ("Secret", facts.secret.as_ref().map(|it| &it.meta).filter(owned)),
-        ("Secret", facts.config.as_ref().map(|it| &it.meta)),
-        ("Deployment", facts.server.as_ref().map(|it| &it.meta)),
-        ("Service", facts.public.as_ref().map(|it| &it.meta)),
-        ("Service", facts.internal.as_ref().map(|it| &it.meta)),
+        ("Secret", facts.secret.as_ref().map(|it| it.meta()).filter(owned)),
+        ("Secret", facts.config.as_ref().map(|it| it.meta())),
+        ("Deployment", facts.server.as_ref().map(|it| it.meta())),
+        ("Service", facts.public.as_ref().map(|it| it.meta())),
+        ("Service", facts.internal.as_ref().map(|it| it.meta())),
     ];
     let labels = super::labels(observed);
     all.into_iter().find_map(|(kind, meta)| {
         let meta = meta?;
         let has_our_labels =
             labels.iter().all(|(key, value)| meta.labels.iter().any(|it| it.get(key) == Some(value)));
-        let is_free = is_ours(observed, meta) || (!owned(&meta) && has_our_labels);
+        let is_free = is_ours(observed, &meta) || (!owned(&meta) && has_our_labels);
         (!is_free).then(|| format!("{kind} {}", meta.name.as_deref().unwrap_or_default()))
     })
 }

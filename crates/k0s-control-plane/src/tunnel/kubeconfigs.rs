@@ -71,7 +71,7 @@ pub fn for_cluster_api(observed: &Observed, mut wanted: Wanted) -> Wanted {
 
 /// The address works without the DNS of the management cluster.
 pub(super) fn internal_server(observed: &Observed) -> Option<String> {
-    let internal = observed.tunnel.internal.as_ref().filter(|it| is_ours(observed, &it.meta))?;
+    let internal = observed.tunnel.internal.as_ref().filter(|it| is_ours(observed, &it.meta()))?;
     Some(format!(
         "https://{}",
         ApiEndpoint { host: internal.fact.cluster_ip.clone()?, port: API_PORT.into() }

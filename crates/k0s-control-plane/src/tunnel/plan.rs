@@ -28,7 +28,7 @@ pub fn effects(observed: &Observed) -> Vec<Effect<act::Action>> {
     match decide(observed) {
         Step::Keep | Step::Refuse(..) => return effects,
         Step::Remove => {
-            let secret = facts.secret.as_ref().filter(|it| is_ours(observed, &it.meta));
+            let secret = facts.secret.as_ref().filter(|it| is_ours(observed, &it.meta()));
             let can_ask = observed.controllers().is_some() || !observed.is_initialized();
             effects.extend(secret.filter(|_| can_ask).map(|it| act(Action::Remove(it.uid().to_owned()))));
             effects.extend(delete_own::<Deployment, _>(observed, facts.server.as_deref()));
@@ -42,7 +42,7 @@ pub fn effects(observed: &Observed) -> Vec<Effect<act::Action>> {
             if has_manifest(observed, &record) {
                 effects.extend(server::objects(observed, tunnel, &record).into_iter().map(Effect::apply));
             }
-            let is_owned = facts.secret.as_ref().is_some_and(|it| is_ours(observed, &it.meta));
+            let is_owned = facts.secret.as_ref().is_some_and(|it| is_ours(observed, &it.meta()));
             if !(is_owned && has_manifest(observed, &record) && facts.record.as_ref() == Some(&record)) {
                 effects.push(act(Action::WriteSecret(record)));
             } else if clients_need_correction(observed, &record) {
@@ -61,7 +61,7 @@ fn other_kubeconfigs(observed: &Observed) -> impl Iterator<Item = Effect<act::Ac
     let wanted = kubeconfigs::wanted_names(observed);
     let cluster = observed.cluster.as_ref().and_then(|it| it.metadata.uid.as_deref());
     observed.tunnel.user_kubeconfigs.iter().filter_map(move |it| {
-        let is_ours = cluster_api::cluster_owner(&it.meta).is_some_and(|owner| Some(owner.uid) == cluster)
+        let is_ours = cluster_api::cluster_owner(&it.meta()).is_some_and(|owner| Some(owner.uid) == cluster)
             && it.annotation(keys::ISSUED_FOR).is_some();
         (is_ours && !wanted.iter().any(|name| name == it.name())).then(|| delete::<Secret, _>(observed, it))
     })
@@ -71,7 +71,7 @@ fn delete_own<K: Resource<DynamicType = ()>, F>(
     observed: &Observed,
     found: Option<&Entry<F>>,
 ) -> Option<Effect<act::Action>> {
-    found.filter(|it| is_ours(observed, &it.meta) && !it.deleting()).map(|it| delete::<K, F>(observed, it))
+    found.filter(|it| is_ours(observed, &it.meta()) && !it.deleting()).map(|it| delete::<K, F>(observed, it))
 }
 
 fn delete<K: Resource<DynamicType = ()>, F>(observed: &Observed, found: &Entry<F>) -> Effect<act::Action> {

@@ -55,7 +55,7 @@ pub fn objects(observed: &Observed, tunnel: &Tunneling, record: &Record) -> Vec<
     let (inputs, output) =
         (k0s::digest(&json!([tunnel.own_server_image(), record.credentials])), k0s::digest(&deployment.data));
     let is_of_other_release = observed.tunnel.server.as_ref().is_some_and(|it| {
-        is_ours(observed, &it.meta)
+        is_ours(observed, &it.meta())
             && it.annotation(INPUTS) == Some(&inputs)
             && it.annotation(OUTPUT) != Some(&output)
     });

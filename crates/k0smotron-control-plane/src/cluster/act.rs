@@ -7,7 +7,9 @@ use api::defaults::KineSource;
 use api::hosted::{CertificateType, DynamicConfigStatus, StorageType};
 use cluster_api::ValidationError;
 use k8s_openapi::api::core::v1::Secret;
-use pki::Ca;
+use kube::ResourceExt as _;
+use kube::api::DynamicObject;
+use pki::{Ca, KeyKind};
 use reconcile::Reconcile;
 use workload::keys::{self, Purpose};
 
@@ -61,7 +63,7 @@ pub(super) async fn act(
         .map_err(|errors| anyhow!("the spec is invalid: {}", ValidationError::join(&errors)))?;
     match action {
         Action::MakeKeys { cas, certificates } => {
-            hosted.make_keys(reconcile, &situation.wanted, cas, certificates).await
+            hosted.make_keys(reconcile, &situation, cas, certificates).await
         }
         Action::WriteConfig(name) => hosted.write_config(reconcile, &situation, name).await,
         Action::RecordSpec => reconcile.apply(&accepted::record(&situation.wanted)).await,
@@ -74,23 +76,26 @@ pub(super) async fn act(
 }
 
 impl Hosted {
-    /// Keys are generated on threads for blocking work, all at the same time, because an RSA key takes a good part of a
-    /// second.
+    /// New CAs have ECDSA keys, and so have their certificates. RSA keys would be nearly all that a new cluster costs.
+    /// The certificates of an RSA CA still need them, so they are issued on threads for blocking work.
     async fn make_keys(
         &self,
         reconcile: &Reconcile<HostedCluster>,
-        wanted: &Wanted<'_>,
+        situation: &Situation<'_>,
         cas: &[CertificateType],
         certificates: &[EtcdCertificate],
     ) -> anyhow::Result<bool> {
-        let now = reconcile.now;
-        let cas = cas.iter().map(|ca| (purpose(*ca), wanted.certificate_secret(*ca))).collect();
-        let mut changed =
-            keys::create_cas(reconcile, cas, |name, pair| secrets::pair(wanted, name, pair, None)).await?;
+        let (now, wanted) = (reconcile.now, &situation.wanted);
+        let purposes: Vec<_> = cas.iter().copied().map(purpose).collect();
+        for (ca, pair) in cas.iter().zip(keys::generate_cas(purposes, KeyKind::EcdsaP256, now).await?) {
+            reconcile
+                .create_new(&secrets::pair(wanted, &wanted.certificate_secret(*ca), &pair, None))
+                .await?;
+        }
+        let mut changed = !cas.is_empty();
         if certificates.is_empty() {
             return Ok(changed);
         }
-        // The CA is read from its Secret, because another process may have created that first.
         let name = wanted.certificate_secret(CertificateType::Etcd);
         let (ca, key) = keys::read_ca(self.context.client(), &wanted.origin.namespace, &name).await?;
         let ca_digest = pki::certificates_digest(&ca)?;
@@ -104,9 +109,8 @@ impl Hosted {
         for (certificate, pair) in futures::future::join_all(issuing).await {
             let pair = pair.context("a certificate could not be issued")??;
             let issued_for = certificate.issued_for(wanted, &ca_digest);
-            changed |= reconcile
-                .apply(&secrets::pair(wanted, &certificate.secret(wanted), &pair, Some(&issued_for)))
-                .await?;
+            let secret = secrets::pair(wanted, &certificate.secret(wanted), &pair, Some(&issued_for));
+            changed |= write_secret(reconcile, situation.seen, secret).await?;
         }
         Ok(changed)
     }
@@ -178,9 +182,8 @@ impl Hosted {
         let ca = wanted.certificate_secret(CertificateType::Ca);
         let (text, ca) = keys::issue_kubeconfig(self.context.client(), reconcile, &ca, &kubeconfig).await?;
         let issued_for = kubeconfig_issued_for(wanted, &server, &ca);
-        reconcile
-            .apply(&secrets::kubeconfig(wanted, &wanted.names.secret("kubeconfig"), &text, &issued_for))
-            .await
+        let secret = secrets::kubeconfig(wanted, &wanted.names.secret("kubeconfig"), &text, &issued_for);
+        write_secret(reconcile, situation.seen, secret).await
     }
 
     async fn change_members(&self, situation: &Situation<'_>, action: &Action) -> anyhow::Result<bool> {
@@ -229,6 +232,18 @@ impl Hosted {
             | Action::PushConfig(_) => Ok(false),
         }
     }
+}
+
+/// Applies a Secret. If none of this name was observed, one that exists all the same is not replaced (H-7).
+async fn write_secret(
+    reconcile: &Reconcile<HostedCluster>,
+    seen: &Observed,
+    mut secret: DynamicObject,
+) -> anyhow::Result<bool> {
+    if seen.secret(&secret.name_any()).is_none() {
+        reconcile::if_absent(&mut secret);
+    }
+    reconcile.apply(&secret).await
 }
 
 fn purpose(ca: CertificateType) -> Purpose {

@@ -8,7 +8,8 @@
 //!    finalizer (H-56). With `--cascade=orphan`, only remove the finalizer.
 //! 2. The spec is invalid: follow the last valid one (H-3). Without one, write nothing.
 //! 3. Objects of a deleted cluster of this name still exist, or an object of somebody else has a name that is needed
-//!    (H-7): write nothing.
+//!    (H-7): write nothing. An object without our labels is found only when a new cluster tries to create it, so the
+//!    objects before it may exist by then.
 //! 4. There are PVCs of a deleted cluster of this name: write nothing (H-36).
 //! 5. The Service has no address yet: write the finalizer, the Service and the CAs, because the rest needs the address.
 //! 6. A pod does not work and runs an outdated revision: restart it at once, etcd first (H-24).

@@ -231,18 +231,17 @@ pub struct Seen<F> {
 impl<F: Clone> Seen<F> {
     /// From an entry of a watch cache.
     pub fn of(entry: &reconcile::Entry<F>) -> Self {
-        let meta = &entry.meta;
-        let controller = meta.owner_references.iter().flatten().find(|owner| owner.controller == Some(true));
-        let annotations = meta.annotations.clone().unwrap_or_default();
+        let controller = entry.owners().iter().find(|owner| owner.controller == Some(true));
+        let annotations = entry.annotations().iter().filter(|(key, _)| key.starts_with(OURS));
         Self {
             name: entry.name().to_owned(),
             uid: entry.uid().to_owned(),
-            version: meta.resource_version.clone().unwrap_or_default(),
-            created: meta.creation_timestamp.as_ref().map(|time| time.0),
+            version: entry.version().to_owned(),
+            created: entry.created(),
             deleting: entry.deleting(),
-            labels: meta.labels.clone().unwrap_or_default(),
-            annotations: annotations.into_iter().filter(|(key, _)| key.starts_with(OURS)).collect(),
-            owners: meta.owner_references.clone().unwrap_or_default(),
+            labels: entry.labels().to_map(),
+            annotations: annotations.map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
+            owners: entry.owners().to_vec(),
             controller: controller.map(|owner| owner.uid.clone()),
             controller_name: controller.map(|owner| format!("{} {}", owner.kind, owner.name)),
             cluster: controller.and_then(hosted_cluster),

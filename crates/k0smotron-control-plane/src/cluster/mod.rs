@@ -108,8 +108,6 @@ struct Memory {
     push_failed: Option<PushFailure>,
     /// What the API server answered about the last changed spec.
     trial: Option<Trial>,
-    /// When it was last found that nobody else uses the names that the cluster needs.
-    names_checked: Option<Timestamp>,
     /// How often etcd has been asked without an answer since the last one.
     etcd_tries: u32,
     /// A number of Ready replicas, and how often the workload cluster has been asked without an answer since there were
@@ -177,8 +175,7 @@ impl Hosted {
 /// The cluster that a label of a changed object names. A change of what no decision uses does not count.
 fn labelled<F: PartialEq + Clone>(change: &Change<F>, label: &str) -> Vec<Key> {
     let facts = |entry: &Entry<F>| {
-        let meta = &entry.meta;
-        (entry.fact.clone(), meta.labels.clone(), meta.annotations.clone(), entry.deleting())
+        (entry.fact.clone(), entry.labels().clone(), entry.annotations().clone(), entry.deleting())
     };
     if !change.differs(facts) {
         return Vec::new();
@@ -199,7 +196,7 @@ impl Controller for Hosted {
     const FAILURE_CONDITION: Option<&'static str> = Some(reconciled::TYPE);
 
     async fn observe(&self, reconcile: &Reconcile<HostedCluster>) -> anyhow::Result<Observed> {
-        observe::observe(self, reconcile).await
+        Box::pin(observe::observe(self, reconcile)).await
     }
 
     fn plan(&self, observed: &Observed) -> Plan<HostedClusterStatus, Action> {

@@ -1,7 +1,8 @@
 //! What is known of a cluster in one reconcile.
 //!
-//! Nearly everything comes from the caches. Requests are made only for Secrets that the caches lack, for the names of
-//! objects that are about to be created, and, while something changes there, to etcd and to the workload cluster.
+//! Nearly everything comes from the caches. Requests are made only for objects that the caches lack, and, while
+//! something changes there, to etcd and to the workload cluster. The objects of a new cluster are not looked for: they
+//! are written so that they can only be created, and are read if that fails.
 
 mod foreign_objects;
 pub(super) mod former;
@@ -16,17 +17,18 @@ use api::{HostedCluster, JoinTokenRequest};
 use cluster_api::ValidationError;
 use cluster_api::names::FINALIZER_ORPHAN;
 use jiff::Timestamp;
+use kube::api::DynamicObject;
 use kube::{Resource as _, ResourceExt as _};
 use reconcile::{Controller, Entry, Reconcile};
 use serde::{Deserialize, Serialize};
 use workload::{PushFailure, Reach};
 
-use super::Hosted;
 use super::etcd::MemberList;
 use super::facts::{ClaimFact, ConfigMapFact, NodeFact, PodFact, SecretFact, Seen, ServiceFact, SetFact};
 use super::labels::{CLUSTER_UID, Origin};
 use super::names::Names;
 use super::wanted::Operator;
+use super::{Hosted, claims};
 
 pub(super) use members::targets;
 pub(super) use secrets::SOURCE_KEY;
@@ -87,6 +89,8 @@ pub struct Observed {
     pub former: Vec<String>,
     /// Objects of others under names that this cluster needs (H-7).
     pub foreign: Vec<ForeignObject>,
+    /// Kind and name of the Services, ConfigMaps and StatefulSets that it needs and that were not found.
+    pub absent: Vec<(String, String)>,
     /// The answer of etcd, if it was asked.
     pub members: Option<Reach<MemberList>>,
     /// How often etcd has been asked without an answer since the last one.
@@ -170,6 +174,28 @@ impl Observed {
             || self.control_plane.iter().chain(&self.etcd).any(|set| is_orphaned(set, &self.origin.uid))
     }
 
+    /// Whether pods may have run. None can have before there was a StatefulSet. That may be missing too, for example
+    /// after a restore of only the custom resources, so the other traces count as well.
+    pub fn has_run(&self) -> bool {
+        self.secret(&Names::new(&self.origin.name).secret("kubeconfig")).is_some()
+            || self.ready() > 0
+            || claims::any_used(self)
+            || self.status.version.is_some()
+            || self.control_plane.is_some()
+    }
+
+    /// Whether nothing shows that a cluster of this name has run. Only then are objects created without looking for
+    /// them first.
+    fn is_new(&self) -> bool {
+        !self.has_run() && self.claims.is_empty()
+    }
+
+    /// Whether this object is among those that were not found.
+    pub fn lacks(&self, object: &DynamicObject) -> bool {
+        let kind = object.types.as_ref().map_or("", |types| &types.kind);
+        self.absent.iter().any(|absent| absent.0 == kind && Some(&absent.1) == object.metadata.name.as_ref())
+    }
+
     /// How many control plane pods are Ready.
     pub fn ready(&self) -> i32 {
         count(self.pods.iter().filter(|pod| pod.fact.ready_since.is_some() && !pod.deleting).count())
@@ -208,7 +234,7 @@ pub(super) async fn observe(
     let names = Names::new(&seen.origin.name);
     hosted.replace_invalid_spec(&mut seen, reconcile).await?;
     read_nodes(hosted, &mut seen);
-    hosted.read_secrets(&mut seen, &names, &reconcile.key).await?;
+    hosted.read_secrets(reconcile, &mut seen, &names).await?;
     hosted.read_foreign_objects(reconcile, &mut seen, &names).await?;
     hosted.read_members(&mut seen, &reconcile.key).await?;
     hosted.read_workload_cluster(&mut seen, &reconcile.key).await?;
@@ -275,7 +301,7 @@ fn read_nodes(hosted: &Hosted, seen: &mut Observed) {
 /// Join token requests for the cluster with this uid, in all namespaces.
 fn requests_for(hosted: &Hosted, uid: &str) -> Vec<Request> {
     let belongs = |entry: &&Arc<Entry<JoinTokenRequest>>| {
-        let mut owners = entry.meta.owner_references.iter().flatten();
+        let mut owners = entry.owners().iter();
         !entry.deleting() && (entry.label(CLUSTER_UID) == Some(uid) || owners.any(|owner| owner.uid == uid))
     };
     let request = |entry: &Arc<Entry<JoinTokenRequest>>| Request {

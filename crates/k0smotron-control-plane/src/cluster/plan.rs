@@ -78,6 +78,14 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
         }
         Step::Settled => declare(&mut plan, situation, None),
     }
+    for effect in plan.effects.iter_mut().chain(&mut plan.independent) {
+        if let Effect::Apply(object) = effect
+            && seen.lacks(object)
+        {
+            // Somebody else may have an object of this name that the caches lack (H-7).
+            reconcile::if_absent(object);
+        }
+    }
     plan.events.extend(events::of_pruned(&plan.effects, plan.disruptive));
     plan
 }

@@ -16,7 +16,7 @@ use super::observe::{Observed, Source, count};
 use super::rollout::Rollout;
 use super::template::{self, Candidate, INPUTS, TRUSTED_CAS, Template};
 use super::wanted::Wanted;
-use super::{claims, upgrade, validation};
+use super::{upgrade, validation};
 
 /// What the observation of a cluster means that is not being deleted.
 pub struct Situation<'a> {
@@ -65,15 +65,8 @@ impl<'a> Situation<'a> {
         };
         let former_addresses = former_addresses(seen, &exposure);
         let trusted = seen.control_plane.as_ref().and_then(|set| set.annotation(TRUSTED_CAS));
-        // No pod can have run before there was a StatefulSet. It may be missing too, for example after a restore of only
-        // the custom resources, so the other traces count as well.
-        let has_run = seen.secret(&wanted.names.secret("kubeconfig")).is_some()
-            || seen.ready() > 0
-            || claims::any_used(seen)
-            || seen.status.version.is_some()
-            || seen.control_plane.is_some();
         let secret = |name: &str| seen.secret(name).cloned();
-        let certificates = certificates::check(&wanted, &secret, has_run, trusted, seen.now);
+        let certificates = certificates::check(&wanted, &secret, seen.has_run(), trusted, seen.now);
         let blocked = upgrade::blocked(seen, &wanted, image.as_deref(), etcd_image.as_deref());
         let mut situation = Self {
             seen,

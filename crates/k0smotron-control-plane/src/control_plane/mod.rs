@@ -63,7 +63,7 @@ pub async fn run(context: Context, concurrency: usize) {
         move |namespace: &str, cluster: &str| -> Vec<Key> {
             let all = primary.list(namespace, &[]);
             let owned = |entry: &Arc<Entry<K0smotronControlPlane>>| {
-                cluster_api::cluster_owner(&entry.meta).is_some_and(|owner| owner.name == cluster)
+                cluster_api::cluster_owner(&entry.fact.metadata).is_some_and(|owner| owner.name == cluster)
             };
             all.iter().filter(|entry| owned(entry)).map(|entry| entry.key()).collect()
         }
@@ -129,7 +129,7 @@ fn is_control_plane(machine: DynamicObject) -> anyhow::Result<bool> {
 /// The control planes that own a `k0smotron.io` Cluster. They are plain owners, not its controller.
 fn owners(change: &Change<HostedCluster>) -> Vec<Key> {
     let Some(entry) = change.entry() else { return Vec::new() };
-    let ours = entry.meta.owner_references.iter().flatten().filter(|owner| owner.kind == KIND);
+    let ours = entry.owners().iter().filter(|owner| owner.kind == KIND);
     ours.map(|owner| Key::new(&*change.key.namespace, &*owner.name)).collect()
 }
 
@@ -137,10 +137,7 @@ fn owners(change: &Change<HostedCluster>) -> Vec<Key> {
 fn of_deleted<F>(change: &Change<F>, of_cluster: &impl Fn(&str, &str) -> Vec<Key>) -> Vec<Key> {
     match (&change.before, &change.after) {
         (Some(before), None) => before
-            .meta
-            .labels
-            .as_ref()
-            .and_then(|labels| labels.get(LABEL_CLUSTER_NAME))
+            .label(LABEL_CLUSTER_NAME)
             .map_or_else(Vec::new, |cluster| of_cluster(&change.key.namespace, cluster)),
         _ => Vec::new(),
     }

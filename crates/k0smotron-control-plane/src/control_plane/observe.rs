@@ -130,7 +130,7 @@ pub(super) async fn observe(
             found = controller.hosted.get_live(&Key::new(&*reconcile.key.namespace, &*cluster.name)).await?;
         }
         hosted = found.map(|entry| {
-            let owners = entry.meta.owner_references.iter().flatten();
+            let owners = entry.owners().iter();
             let mut owners = owners.filter(|owner| owner.kind == KIND && owner.name == object.name_any());
             let ours = owners.clone().any(|owner| Some(&owner.uid) == object.metadata.uid.as_ref());
             HostedFacts {

@@ -107,7 +107,7 @@ impl JoinTokens {
         }
         if let Some(entry) = self.clusters.unreadable_with_uid(uid) {
             let fact = HostedCluster::new(entry.name(), HostedControlPlaneSpec::default());
-            let without_spec = Entry { meta: entry.meta.clone(), owned: entry.owned.clone(), fact };
+            let without_spec = Arc::unwrap_or_clone(entry).with_fact(fact);
             return request.deleting_since.map(|_| Arc::new(without_spec));
         }
         self.clusters.all().into_iter().find(|entry| entry.uid() == uid).or(named)
@@ -125,7 +125,7 @@ impl JoinTokens {
             None => self.secrets.get_live(&key).await?,
             watched => watched,
         };
-        Ok(found.and_then(|entry| entry.fact.digests.get(SECRET_KEY_CERTIFICATE).cloned()))
+        Ok(found.and_then(|entry| entry.fact.digests.get(SECRET_KEY_CERTIFICATE).map(str::to_owned)))
     }
 
     /// The id of the token is in an annotation. The Go implementation wrote none, so it is read from the token itself.
@@ -134,8 +134,8 @@ impl JoinTokens {
         entry: &Entry<SecretFact>,
         request: &RequestFacts,
     ) -> anyhow::Result<TokenSecretFacts> {
-        let ours = entry.meta.owner_references.iter().flatten().any(|owner| owner.uid == request.uid);
-        let text = entry.fact.digests.get("token").cloned();
+        let ours = entry.owners().iter().any(|owner| owner.uid == request.uid);
+        let text = entry.fact.digests.get("token").map(str::to_owned);
         let mut id = entry.annotation(ID_ANNOTATION).map(str::to_owned);
         if id.is_none() && ours && text.is_some() {
             id = self.token_in_secret(request).await?.map(|token| token.id().to_owned());

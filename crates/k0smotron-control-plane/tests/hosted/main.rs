@@ -8,6 +8,7 @@ mod killed_manager;
 mod lifecycle;
 mod maintenance;
 mod members;
+mod names;
 mod pruning;
 mod runs;
 mod snapshot;

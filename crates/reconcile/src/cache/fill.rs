@@ -100,10 +100,9 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
         match self.entry(object) {
             Ok(entry) => {
                 let entry = Arc::new(entry);
-                let before = self.write().insert(key.clone(), entry.clone());
+                let before = self.write().insert(entry.clone());
                 self.write_unreadable().remove(&key);
-                let same =
-                    before.as_ref().is_some_and(|b| b.meta.resource_version == entry.meta.resource_version);
+                let same = before.as_ref().is_some_and(|b| b.version() == entry.version());
                 if !same {
                     // An error means that nobody has subscribed.
                     let _ = self.0.changes.send(Change { key, before, after: Some(entry) });

@@ -49,8 +49,12 @@ fn of_cluster(remotes: &Remotes, change: &Change<Cluster>) -> Vec<Key> {
 /// The one that has a pooled host, and those that wait for one. The conditions of the host do not matter to them.
 fn of_host(remotes: &Remotes, change: &Change<PooledRemoteMachine>) -> Vec<Key> {
     let matters = change.differs(|host| {
-        let meta = &host.meta;
-        (meta.uid.clone(), meta.generation, meta.annotations.clone(), reservation(&host.fact).cloned())
+        (
+            host.uid().to_owned(),
+            host.generation(),
+            host.annotations().clone(),
+            reservation(&host.fact).cloned(),
+        )
     });
     if !matters {
         return Vec::new();

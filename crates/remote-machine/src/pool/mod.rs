@@ -56,7 +56,7 @@ struct Pools {
 
 impl Pools {
     fn of_remote(&self, change: &Change<RemoteMachine>) -> Vec<Key> {
-        if !change.differs(|one| (one.meta.uid.clone(), Endpoint::of(&one.fact.spec), is_bound(&one.fact))) {
+        if !change.differs(|one| (one.uid().to_owned(), Endpoint::of(&one.fact.spec), is_bound(&one.fact))) {
             return Vec::new();
         }
         self.hosts_that(&change.key, |host| {

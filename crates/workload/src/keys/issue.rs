@@ -7,43 +7,38 @@ use cluster_api::names::{SECRET_KEY_CERTIFICATE, SECRET_KEY_PRIVATE_KEY, SECRET_
 use jiff::Timestamp;
 use k8s_openapi::ByteString;
 use kube::Client;
-use kube::api::DynamicObject;
-use pki::{Ca, CaKind, ClientKubeconfig, PemPair, SecretBytes};
+use pki::{Ca, CaKind, ClientKubeconfig, KeyKind, PemPair, SecretBytes};
 use reconcile::Reconcile;
 use serde_json::{Value, json};
 
 use super::rules::{ISSUED_FOR, Purpose, issued};
 use crate::data_digest;
 
-/// Generates CAs into the Secrets of these names, which `secret` builds; `true` if one was created.
+/// Generates a key pair for each purpose. The key for service accounts is always RSA, because the identity services of some
+/// clouds accept no other tokens.
 ///
-/// Keys are generated on threads for blocking work, all at the same time, because an RSA key takes a good part of a
+/// All keys are generated at the same time on threads for blocking work, because an RSA key takes a good part of a
 /// second.
-pub async fn create_cas<K>(
-    reconcile: &Reconcile<K>,
-    cas: Vec<(Purpose, String)>,
-    secret: impl Fn(&str, &PemPair) -> DynamicObject,
-) -> anyhow::Result<bool> {
-    let now = reconcile.now;
-    let mut generating = Vec::new();
-    for (purpose, name) in cas {
-        generating.push((name, tokio::task::spawn_blocking(move || generate(purpose, now))));
+pub async fn generate_cas(
+    purposes: impl IntoIterator<Item = Purpose>,
+    key: KeyKind,
+    now: Timestamp,
+) -> anyhow::Result<Vec<PemPair>> {
+    let spawn = |purpose| tokio::task::spawn_blocking(move || generate(purpose, key, now));
+    let generating: Vec<_> = purposes.into_iter().map(spawn).collect();
+    let mut pairs = Vec::new();
+    for pair in generating {
+        pairs.push(pair.await.context("a key could not be generated")??);
     }
-    let mut changed = false;
-    for (name, pair) in generating {
-        let pair = pair.await.context("a key could not be generated")??;
-        // Created and not applied, so that a CA which exists by now is not replaced.
-        changed |= reconcile.create(&secret(&name, &pair)).await?;
-    }
-    Ok(changed)
+    Ok(pairs)
 }
 
-fn generate(purpose: Purpose, now: Timestamp) -> Result<PemPair, pki::PkiError> {
+fn generate(purpose: Purpose, key: KeyKind, now: Timestamp) -> Result<PemPair, pki::PkiError> {
     match purpose {
-        Purpose::Ca => pki::generate_ca(CaKind::Cluster, now),
-        Purpose::Proxy => pki::generate_ca(CaKind::FrontProxy, now),
+        Purpose::Ca => pki::generate_ca(CaKind::Cluster, key, now),
+        Purpose::Proxy => pki::generate_ca(CaKind::FrontProxy, key, now),
         Purpose::Sa => pki::generate_service_account(),
-        Purpose::Etcd => pki::generate_ca(CaKind::Etcd, now),
+        Purpose::Etcd => pki::generate_ca(CaKind::Etcd, key, now),
     }
 }
 

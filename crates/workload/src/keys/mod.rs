@@ -22,7 +22,7 @@ use reconcile::{Cache, Context, Key, Reads, Reconcile, Triggers};
 
 use crate::{References, SecretFact};
 
-pub use issue::{create_cas, issue_kubeconfig, pair_data, read_ca, secret_body};
+pub use issue::{generate_cas, issue_kubeconfig, pair_data, read_ca, secret_body};
 pub use rules::{CaState, ISSUED_FOR, KubeconfigState, Purpose, check_ca, check_expiry, issued};
 pub use verdict::{Action, KeyFacts, Verdict, check};
 pub use wanted::{Route, Wanted};
@@ -77,10 +77,10 @@ impl Keys {
                 _ => self.secrets.get_live(&key).await?,
             };
             let Some(found) = found else { continue };
-            if cluster_api::cluster_name_label(&found.meta).is_none() {
+            if cluster_api::cluster_name_label(&found.meta()).is_none() {
                 unlabelled.push(name.clone());
             }
-            facts.0.insert(name, (found.meta.clone(), found.fact.clone()));
+            facts.0.insert(name, (found.meta(), found.fact.clone()));
         }
         self.unlabelled.follow(&reconcile.key, unlabelled);
         Ok(facts)
@@ -96,9 +96,14 @@ impl Keys {
         let namespace = &reconcile.key.namespace;
         match action {
             Action::GenerateCas(purposes) => {
-                let cas =
-                    purposes.iter().map(|purpose| (*purpose, purpose.secret(&wanted.cluster))).collect();
-                create_cas(reconcile, cas, |name, pair| wanted.ca_secret(name, pair).within(namespace)).await
+                let pairs = generate_cas(purposes.clone(), pki::KeyKind::Rsa2048, reconcile.now).await?;
+                let mut changed = false;
+                for (purpose, pair) in purposes.iter().zip(pairs) {
+                    let secret = wanted.ca_secret(&purpose.secret(&wanted.cluster), &pair);
+                    // Created and not applied, so that a CA which exists by now is not replaced.
+                    changed |= reconcile.create(&secret.within(namespace)).await?;
+                }
+                Ok(changed)
             }
             Action::WriteKubeconfig(names) => {
                 let kubeconfig = wanted.kubeconfig().context("the Cluster has no endpoint")?;

@@ -11,7 +11,8 @@ use kube::api::ObjectMeta;
 use super::*;
 
 const NOW: Timestamp = Timestamp::constant(1_800_000_000, 0);
-static CA: LazyLock<pki::PemPair> = LazyLock::new(|| pki::generate_ca(pki::CaKind::Cluster, NOW).unwrap());
+static CA: LazyLock<pki::PemPair> =
+    LazyLock::new(|| pki::generate_ca(pki::CaKind::Cluster, pki::KeyKind::EcdsaP256, NOW).unwrap());
 
 fn after(days: i64) -> Timestamp {
     NOW + SignedDuration::from_hours(24 * days)
@@ -89,7 +90,7 @@ fn a_ca_of_the_user_needs_no_label_but_its_key() {
     wanted.in_use = false;
     facts.0.get_mut("c-ca").unwrap().0 = ObjectMeta::default();
     assert!(check(&wanted, &facts, NOW).available);
-    facts.0.get_mut("c-ca").unwrap().1.digests.remove("tls.key");
+    facts.0.get_mut("c-ca").unwrap().1.digests = reconcile::Pairs::default();
     let verdict = check(&wanted, &facts, after(200));
     assert_eq!((verdict.available, verdict.action), (false, None));
 }

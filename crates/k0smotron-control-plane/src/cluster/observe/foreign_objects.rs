@@ -2,7 +2,6 @@
 
 use api::HostedCluster;
 use api::hosted::StorageType;
-use jiff::SignedDuration;
 use kube::api::DynamicObject;
 use kube::core::PartialObjectMeta;
 use kube::{Api, ResourceExt as _};
@@ -13,12 +12,16 @@ use crate::cluster::Hosted;
 use crate::cluster::facts::Seen;
 use crate::cluster::names::Names;
 
-/// How long it counts that a check has found no such object. The reconciles that create a cluster follow each other
-/// within that time.
-const CHECKED_FOR: SignedDuration = SignedDuration::from_secs(5);
+/// What has a name that the cluster needs.
+enum Found {
+    Ours,
+    Foreign(ForeignObject),
+    /// Kind and name.
+    Nothing(String, String),
+}
 
 impl Hosted {
-    /// Finds them. Objects that the caches know are not read again.
+    /// Finds them, and the objects that are missing. Those that the caches know are not read again.
     pub(super) async fn read_foreign_objects(
         &self,
         reconcile: &Reconcile<HostedCluster>,
@@ -35,8 +38,8 @@ impl Hosted {
                 *set = None;
             }
         }
-        let checked = self.remember(&reconcile.key, |memory| memory.names_checked);
-        let ask = checked.is_none_or(|at| reconcile.now.duration_since(at) > CHECKED_FOR);
+        let ask = reconcile.found_name_taken() || !seen.is_new();
+        let mut found = Vec::new();
         let etcd = seen.spec.storage_type() == StorageType::Etcd;
         let mut services = vec![names.service(seen.spec.service_type())];
         let mut maps = vec![names.config(), names.telemetry(), names.endpoint()];
@@ -45,53 +48,59 @@ impl Hosted {
             maps.push(names.etcd_members());
         }
         for name in services {
-            foreign.extend(self.foreign_at(reconcile, ask, &self.services, &name).await?);
+            found.push(self.find(reconcile, ask, &self.services, &name).await?);
         }
         for name in maps {
-            foreign.extend(self.foreign_at(reconcile, ask, &self.config_maps, &name).await?);
+            found.push(self.find(reconcile, ask, &self.config_maps, &name).await?);
         }
         let sets = [Some(names.control_plane()), etcd.then(|| names.etcd())];
         for name in sets.into_iter().flatten() {
-            foreign.extend(self.foreign_at(reconcile, ask, &self.sets, &name).await?);
+            found.push(self.find(reconcile, ask, &self.sets, &name).await?);
+        }
+        for one in found {
+            match one {
+                Found::Ours => {}
+                Found::Foreign(object) => foreign.push(object),
+                Found::Nothing(kind, name) => seen.absent.push((kind, name)),
+            }
         }
         foreign.dedup();
-        if ask && foreign.is_empty() {
-            self.remember(&reconcile.key, |memory| memory.names_checked = Some(reconcile.now));
-        }
         seen.foreign = foreign;
         Ok(())
     }
 
-    /// The object of this name, if it is somebody else's. `ask`: the API server may be asked.
-    async fn foreign_at<F: Clone + Send + Sync + 'static>(
+    /// What has this name. `ask`: the API server may be asked.
+    async fn find<F: Clone + Send + Sync + 'static>(
         &self,
         reconcile: &Reconcile<HostedCluster>,
         ask: bool,
         cache: &Cache<F>,
         name: &str,
-    ) -> anyhow::Result<Option<ForeignObject>> {
+    ) -> anyhow::Result<Found> {
         let uid = reconcile.object.uid().unwrap_or_default();
         let kind = &cache.resource().kind;
         if let Some(entry) = reconcile.get_here(cache, name).await? {
-            return Ok(foreign_object(&Seen::of(&entry), &uid, &reconcile.key.name, kind));
+            let foreign = foreign_object(&Seen::of(&entry), &uid, &reconcile.key.name, kind);
+            return Ok(foreign.map_or(Found::Ours, Found::Foreign));
         }
+        let nothing = Found::Nothing(kind.clone(), name.to_owned());
         if !ask {
-            return Ok(None);
+            return Ok(nothing);
         }
         // The watch does not select it: it does not exist, or somebody else has created it.
         let api: Api<PartialObjectMeta<DynamicObject>> =
             Api::namespaced_with(self.context.client().clone(), &reconcile.key.namespace, cache.resource());
-        let Some(found) = api.get_metadata_opt(name).await? else { return Ok(None) };
+        let Some(found) = api.get_metadata_opt(name).await? else { return Ok(nothing) };
         let labels = found.labels();
         let ours = labels.get("app").is_some_and(|app| app == "k0smotron")
             && labels.get("cluster") == Some(&reconcile.key.name);
         let belongs = found.owner_references().iter().any(|owner| owner.uid == uid);
         if ours || belongs {
-            return Ok(None);
+            return Ok(Found::Ours);
         }
         let controller = found.owner_references().iter().find(|owner| owner.controller == Some(true));
         let owner = controller.map(|owner| format!("{} {}", owner.kind, owner.name));
-        Ok(Some(ForeignObject { object: format!("{kind} {name}"), owner }))
+        Ok(Found::Foreign(ForeignObject { object: format!("{kind} {name}"), owner }))
     }
 }
 

@@ -1,10 +1,11 @@
 //! Secrets that the cache lacks, because users or other tools have created them without our label.
 
+use api::HostedCluster;
 use api::defaults::KineSource;
 use api::hosted::{CertificateType, StorageType};
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt as _;
-use reconcile::Key;
+use reconcile::Reconcile;
 
 use super::{Observed, Source};
 use crate::cluster::Hosted;
@@ -28,10 +29,11 @@ impl Hosted {
     /// the cluster is reconciled when one of them changes.
     pub(super) async fn read_secrets(
         &self,
+        reconcile: &Reconcile<HostedCluster>,
         seen: &mut Observed,
         names: &Names,
-        key: &Key,
     ) -> anyhow::Result<()> {
+        let key = &reconcile.key;
         let purposes = [
             CertificateType::Ca,
             CertificateType::Proxy,
@@ -42,14 +44,20 @@ impl Hosted {
             CertificateType::EtcdPeer,
         ];
         let etcd = seen.spec.storage_type() == StorageType::Etcd;
-        let mut needed: Vec<String> = purposes
-            .into_iter()
-            .take(if etcd { purposes.len() } else { 3 })
-            .map(|purpose| seen.spec.certificate_secret(&key.name, purpose))
-            .collect();
-        needed.extend(etcd.then(|| names.secret("etcd-client")));
-        // The kubeconfig cannot be written before a replica is Ready, so it does not matter until then.
-        needed.extend((seen.ready() > 0).then(|| names.secret("kubeconfig")));
+        let purposes = &purposes[..if etcd { purposes.len() } else { 3 }];
+        let secret = |purpose: &CertificateType| seen.spec.certificate_secret(&key.name, *purpose);
+        let names_others = purposes.iter().any(|purpose| secret(purpose) != names.secret(purpose.as_str()));
+        let mut needed = Vec::new();
+        // Otherwise this reconcile creates all of them, which shows whether one exists.
+        if reconcile.found_name_taken() || !seen.is_new() || !seen.secrets.is_empty() || names_others {
+            needed.extend(purposes.iter().map(secret));
+            needed.extend(etcd.then(|| names.secret("etcd-client")));
+        }
+        // The kubeconfig does not matter before a replica is Ready, and the reconcile that sees the first one creates it.
+        let was_ready = seen.status.version.is_some() || seen.status.ready_replicas.unwrap_or_default() > 0;
+        if seen.ready() > 0 && (was_ready || reconcile.found_name_taken()) {
+            needed.push(names.secret("kubeconfig"));
+        }
         let mut followed = Vec::new();
         for name in needed {
             if seen.secret(&name).is_some() {

@@ -33,8 +33,15 @@ pub(super) fn open(situation: &Situation<'_>) -> Vec<Effect<Action>> {
 pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, members: Option<&MemberStep>) {
     plan.effects = for_pods(situation, members);
     let wanted = &situation.wanted;
-    let endpoint = situation.endpoint().map(|endpoint| Effect::apply(manifests::endpoint(wanted, endpoint)));
-    plan.independent = endpoint.into_iter().collect();
+    let endpoint = situation.endpoint().map(|endpoint| manifests::endpoint(wanted, endpoint));
+    match endpoint {
+        // The first pod must not mount a ConfigMap of somebody else, which is only found when this one is created.
+        Some(endpoint) if situation.seen.lacks(&endpoint) && !situation.seen.has_run() => {
+            let after_finalizer = 1;
+            plan.effects.insert(after_finalizer, Effect::apply(endpoint));
+        }
+        endpoint => plan.independent.extend(endpoint.map(Effect::apply)),
+    }
     let unlabelled = claims::unlabelled(situation.seen, wanted);
     plan.independent.extend(unlabelled.into_iter().map(|claim| Effect::apply(label(situation.seen, claim))));
 }

@@ -139,7 +139,7 @@ fn certificates_of_etcd_are_renewed_although_another_ca_has_no_key() {
         seen.secrets
             .iter_mut()
             .filter(|secret| secret.name == name)
-            .for_each(|secret| secret.fact.digests.clear());
+            .for_each(|secret| secret.fact.digests = reconcile::Pairs::default());
         seen
     };
     assert!(renewed(&seen) && renewed(&without_key(&seen, "one-ca")));

@@ -316,7 +316,8 @@ fn h_9_a_rollout_does_not_go_on_while_a_ca_is_lost_or_altered() {
 fn pods_restart_although_the_ca_of_etcd_has_no_key() {
     let mut seen = settled(ETCD);
     seen.pods[2].fact.revision = "former".into();
-    seen.secrets.iter_mut().find(|secret| secret.name == "one-etcd").unwrap().fact.digests.clear();
+    seen.secrets.iter_mut().find(|secret| secret.name == "one-etcd").unwrap().fact.digests =
+        reconcile::Pairs::default();
     assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-2"]);
     seen.secrets.retain(|secret| secret.name != "one-apiserver-etcd-client");
     assert!(!plan(&seen).disruptive, "pods mount this certificate, and it cannot be issued");

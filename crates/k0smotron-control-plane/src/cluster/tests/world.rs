@@ -95,7 +95,7 @@ pub fn with_keys(mut seen: Observed) -> Observed {
     for purpose in cas(&wanted) {
         let name = wanted.certificate_secret(purpose);
         let fact = SecretFact {
-            digests: ["tls.crt", "tls.key"].map(|key| (key.into(), String::new())).into(),
+            digests: ["tls.crt", "tls.key"].into_iter().map(|key| (key.into(), String::new())).collect(),
             certificate: Some(format!("digest of {name}")),
             validity,
             ..SecretFact::default()
