@@ -3160,9 +3160,9 @@ spec:
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
-                description: >-
-                  Image of k0s without a tag; the tag is made from `version`. Default
-                  `quay.io/k0sproject/k0s`.
+                description: |-
+                  Image of k0s without a tag; the tag is made from `version`. It may end with a digest (`@sha256:...`), which
+                  must then change together with `version`. Default `quay.io/k0sproject/k0s`.
                 type: string
               ingress:
                 description: |-
@@ -6156,7 +6156,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet.
+                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -6443,7 +6443,9 @@ spec:
                             - type: integer
                             - type: string
                             default: 1Gi
-                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            description: >-
+                              Size. Volumes that exist grow if their storage class allows it, and never
+                              shrink. Default `1Gi`.
                             pattern: >-
                               ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
@@ -6452,7 +6454,9 @@ spec:
                             type: string
                         type: object
                       podTemplate:
-                        description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                        description: |-
+                          Part of a pod template that is merged into the etcd pods. Not supported yet, except for
+                          `spec.imagePullSecrets`, whose default is that of the control plane pods.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -6567,7 +6571,9 @@ spec:
                             - type: integer
                             - type: string
                             default: 1Gi
-                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            description: >-
+                              Size. Volumes that exist grow if their storage class allows it, and never
+                              shrink. Default `1Gi`.
                             pattern: >-
                               ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
@@ -6973,7 +6979,9 @@ spec:
                         - type: integer
                         - type: string
                         default: 1Gi
-                        description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                        description: >-
+                          Size. Volumes that exist grow if their storage class allows it, and never
+                          shrink. Default `1Gi`.
                         pattern: >-
                           ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
@@ -6982,7 +6990,9 @@ spec:
                         type: string
                     type: object
                   podTemplate:
-                    description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                    description: |-
+                      Part of a pod template that is merged into the etcd pods. Not supported yet, except for
+                      `spec.imagePullSecrets`, whose default is that of the control plane pods.
                     properties:
                       metadata:
                         description: Labels and annotations of the pods.
@@ -7136,9 +7146,9 @@ spec:
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
-                description: >-
-                  Image of k0s without a tag; the tag is made from `version`. Default
-                  `quay.io/k0sproject/k0s`.
+                description: |-
+                  Image of k0s without a tag; the tag is made from `version`. It may end with a digest (`@sha256:...`), which
+                  must then change together with `version`. Default `quay.io/k0sproject/k0s`.
                 type: string
               ingress:
                 description: |-
@@ -9407,7 +9417,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet.
+                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -9634,7 +9644,9 @@ spec:
                             - type: integer
                             - type: string
                             default: 1Gi
-                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            description: >-
+                              Size. Volumes that exist grow if their storage class allows it, and never
+                              shrink. Default `1Gi`.
                             pattern: >-
                               ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
@@ -10077,9 +10089,9 @@ spec:
                         type: boolean
                       image:
                         default: quay.io/k0sproject/k0s
-                        description: >-
-                          Image of k0s without a tag; the tag is made from `version`. Default
-                          `quay.io/k0sproject/k0s`.
+                        description: |-
+                          Image of k0s without a tag; the tag is made from `version`. It may end with a digest (`@sha256:...`), which
+                          must then change together with `version`. Default `quay.io/k0sproject/k0s`.
                         type: string
                       ingress:
                         description: |-
@@ -13073,7 +13085,7 @@ spec:
                       podTemplate:
                         description: |-
                           Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                          selector, security context, pull secrets, sidecars. Not supported yet.
+                          selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -13359,7 +13371,9 @@ spec:
                                     - type: integer
                                     - type: string
                                     default: 1Gi
-                                    description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                                    description: >-
+                                      Size. Volumes that exist grow if their storage class allows it, and never
+                                      shrink. Default `1Gi`.
                                     pattern: >-
                                       ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                     x-kubernetes-int-or-string: true
@@ -13368,7 +13382,9 @@ spec:
                                     type: string
                                 type: object
                               podTemplate:
-                                description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                                description: |-
+                                  Part of a pod template that is merged into the etcd pods. Not supported yet, except for
+                                  `spec.imagePullSecrets`, whose default is that of the control plane pods.
                                 properties:
                                   metadata:
                                     description: Labels and annotations of the pods.
@@ -13483,7 +13499,9 @@ spec:
                                     - type: integer
                                     - type: string
                                     default: 1Gi
-                                    description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                                    description: >-
+                                      Size. Volumes that exist grow if their storage class allows it, and never
+                                      shrink. Default `1Gi`.
                                     pattern: >-
                                       ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                     x-kubernetes-int-or-string: true
@@ -13751,7 +13769,9 @@ spec:
                                 - type: integer
                                 - type: string
                                 default: 1Gi
-                                description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                                description: >-
+                                  Size. Volumes that exist grow if their storage class allows it, and never
+                                  shrink. Default `1Gi`.
                                 pattern: >-
                                   ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
@@ -13760,7 +13780,9 @@ spec:
                                 type: string
                             type: object
                           podTemplate:
-                            description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                            description: |-
+                              Part of a pod template that is merged into the etcd pods. Not supported yet, except for
+                              `spec.imagePullSecrets`, whose default is that of the control plane pods.
                             properties:
                               metadata:
                                 description: Labels and annotations of the pods.
@@ -13914,9 +13936,9 @@ spec:
                         type: boolean
                       image:
                         default: quay.io/k0sproject/k0s
-                        description: >-
-                          Image of k0s without a tag; the tag is made from `version`. Default
-                          `quay.io/k0sproject/k0s`.
+                        description: |-
+                          Image of k0s without a tag; the tag is made from `version`. It may end with a digest (`@sha256:...`), which
+                          must then change together with `version`. Default `quay.io/k0sproject/k0s`.
                         type: string
                       ingress:
                         description: |-
@@ -16185,7 +16207,7 @@ spec:
                       podTemplate:
                         description: |-
                           Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                          selector, security context, pull secrets, sidecars. Not supported yet.
+                          selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -16411,7 +16433,9 @@ spec:
                                     - type: integer
                                     - type: string
                                     default: 1Gi
-                                    description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                                    description: >-
+                                      Size. Volumes that exist grow if their storage class allows it, and never
+                                      shrink. Default `1Gi`.
                                     pattern: >-
                                       ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                     x-kubernetes-int-or-string: true
@@ -16702,9 +16726,9 @@ spec:
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
-                description: >-
-                  Image of k0s without a tag; the tag is made from `version`. Default
-                  `quay.io/k0sproject/k0s`.
+                description: |-
+                  Image of k0s without a tag; the tag is made from `version`. It may end with a digest (`@sha256:...`), which
+                  must then change together with `version`. Default `quay.io/k0sproject/k0s`.
                 type: string
               ingress:
                 description: |-
@@ -19698,7 +19722,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet.
+                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -19985,7 +20009,9 @@ spec:
                             - type: integer
                             - type: string
                             default: 1Gi
-                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            description: >-
+                              Size. Volumes that exist grow if their storage class allows it, and never
+                              shrink. Default `1Gi`.
                             pattern: >-
                               ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
@@ -19994,7 +20020,9 @@ spec:
                             type: string
                         type: object
                       podTemplate:
-                        description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                        description: |-
+                          Part of a pod template that is merged into the etcd pods. Not supported yet, except for
+                          `spec.imagePullSecrets`, whose default is that of the control plane pods.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -20109,7 +20137,9 @@ spec:
                             - type: integer
                             - type: string
                             default: 1Gi
-                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            description: >-
+                              Size. Volumes that exist grow if their storage class allows it, and never
+                              shrink. Default `1Gi`.
                             pattern: >-
                               ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
@@ -20454,8 +20484,11 @@ spec:
                   claim:
                     description: The PVC template whose size changes.
                     type: string
+                  recordDigest:
+                    description: Digest of the Secret from which the StatefulSet is created again.
+                    type: string
                   step:
-                    description: The current step.
+                    description: "The current step: `Requesting`, `GrowingVolumes`, `GrowingFileSystems` or `ReplacingStatefulSet`."
                     type: string
                 required:
                 - claim
@@ -20600,7 +20633,9 @@ spec:
                         - type: integer
                         - type: string
                         default: 1Gi
-                        description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                        description: >-
+                          Size. Volumes that exist grow if their storage class allows it, and never
+                          shrink. Default `1Gi`.
                         pattern: >-
                           ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
@@ -20609,7 +20644,9 @@ spec:
                         type: string
                     type: object
                   podTemplate:
-                    description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                    description: |-
+                      Part of a pod template that is merged into the etcd pods. Not supported yet, except for
+                      `spec.imagePullSecrets`, whose default is that of the control plane pods.
                     properties:
                       metadata:
                         description: Labels and annotations of the pods.
@@ -20763,9 +20800,9 @@ spec:
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
-                description: >-
-                  Image of k0s without a tag; the tag is made from `version`. Default
-                  `quay.io/k0sproject/k0s`.
+                description: |-
+                  Image of k0s without a tag; the tag is made from `version`. It may end with a digest (`@sha256:...`), which
+                  must then change together with `version`. Default `quay.io/k0sproject/k0s`.
                 type: string
               ingress:
                 description: |-
@@ -23034,7 +23071,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet.
+                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -23261,7 +23298,9 @@ spec:
                             - type: integer
                             - type: string
                             default: 1Gi
-                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            description: >-
+                              Size. Volumes that exist grow if their storage class allows it, and never
+                              shrink. Default `1Gi`.
                             pattern: >-
                               ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
@@ -23569,8 +23608,11 @@ spec:
                   claim:
                     description: The PVC template whose size changes.
                     type: string
+                  recordDigest:
+                    description: Digest of the Secret from which the StatefulSet is created again.
+                    type: string
                   step:
-                    description: The current step.
+                    description: "The current step: `Requesting`, `GrowingVolumes`, `GrowingFileSystems` or `ReplacingStatefulSet`."
                     type: string
                 required:
                 - claim

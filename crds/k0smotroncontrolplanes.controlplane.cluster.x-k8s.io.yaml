@@ -184,9 +184,9 @@ spec:
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
-                description: >-
-                  Image of k0s without a tag; the tag is made from `version`. Default
-                  `quay.io/k0sproject/k0s`.
+                description: |-
+                  Image of k0s without a tag; the tag is made from `version`. It may end with a digest (`@sha256:...`), which
+                  must then change together with `version`. Default `quay.io/k0sproject/k0s`.
                 type: string
               ingress:
                 description: |-
@@ -3180,7 +3180,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet.
+                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -3467,7 +3467,9 @@ spec:
                             - type: integer
                             - type: string
                             default: 1Gi
-                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            description: >-
+                              Size. Volumes that exist grow if their storage class allows it, and never
+                              shrink. Default `1Gi`.
                             pattern: >-
                               ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
@@ -3476,7 +3478,9 @@ spec:
                             type: string
                         type: object
                       podTemplate:
-                        description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                        description: |-
+                          Part of a pod template that is merged into the etcd pods. Not supported yet, except for
+                          `spec.imagePullSecrets`, whose default is that of the control plane pods.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -3591,7 +3595,9 @@ spec:
                             - type: integer
                             - type: string
                             default: 1Gi
-                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            description: >-
+                              Size. Volumes that exist grow if their storage class allows it, and never
+                              shrink. Default `1Gi`.
                             pattern: >-
                               ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
@@ -3997,7 +4003,9 @@ spec:
                         - type: integer
                         - type: string
                         default: 1Gi
-                        description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                        description: >-
+                          Size. Volumes that exist grow if their storage class allows it, and never
+                          shrink. Default `1Gi`.
                         pattern: >-
                           ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
@@ -4006,7 +4014,9 @@ spec:
                         type: string
                     type: object
                   podTemplate:
-                    description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                    description: |-
+                      Part of a pod template that is merged into the etcd pods. Not supported yet, except for
+                      `spec.imagePullSecrets`, whose default is that of the control plane pods.
                     properties:
                       metadata:
                         description: Labels and annotations of the pods.
@@ -4160,9 +4170,9 @@ spec:
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
-                description: >-
-                  Image of k0s without a tag; the tag is made from `version`. Default
-                  `quay.io/k0sproject/k0s`.
+                description: |-
+                  Image of k0s without a tag; the tag is made from `version`. It may end with a digest (`@sha256:...`), which
+                  must then change together with `version`. Default `quay.io/k0sproject/k0s`.
                 type: string
               ingress:
                 description: |-
@@ -6431,7 +6441,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet.
+                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -6658,7 +6668,9 @@ spec:
                             - type: integer
                             - type: string
                             default: 1Gi
-                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            description: >-
+                              Size. Volumes that exist grow if their storage class allows it, and never
+                              shrink. Default `1Gi`.
                             pattern: >-
                               ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true

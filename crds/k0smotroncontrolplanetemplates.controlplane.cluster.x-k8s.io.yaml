@@ -189,9 +189,9 @@ spec:
                         type: boolean
                       image:
                         default: quay.io/k0sproject/k0s
-                        description: >-
-                          Image of k0s without a tag; the tag is made from `version`. Default
-                          `quay.io/k0sproject/k0s`.
+                        description: |-
+                          Image of k0s without a tag; the tag is made from `version`. It may end with a digest (`@sha256:...`), which
+                          must then change together with `version`. Default `quay.io/k0sproject/k0s`.
                         type: string
                       ingress:
                         description: |-
@@ -3185,7 +3185,7 @@ spec:
                       podTemplate:
                         description: |-
                           Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                          selector, security context, pull secrets, sidecars. Not supported yet.
+                          selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -3471,7 +3471,9 @@ spec:
                                     - type: integer
                                     - type: string
                                     default: 1Gi
-                                    description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                                    description: >-
+                                      Size. Volumes that exist grow if their storage class allows it, and never
+                                      shrink. Default `1Gi`.
                                     pattern: >-
                                       ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                     x-kubernetes-int-or-string: true
@@ -3480,7 +3482,9 @@ spec:
                                     type: string
                                 type: object
                               podTemplate:
-                                description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                                description: |-
+                                  Part of a pod template that is merged into the etcd pods. Not supported yet, except for
+                                  `spec.imagePullSecrets`, whose default is that of the control plane pods.
                                 properties:
                                   metadata:
                                     description: Labels and annotations of the pods.
@@ -3595,7 +3599,9 @@ spec:
                                     - type: integer
                                     - type: string
                                     default: 1Gi
-                                    description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                                    description: >-
+                                      Size. Volumes that exist grow if their storage class allows it, and never
+                                      shrink. Default `1Gi`.
                                     pattern: >-
                                       ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                     x-kubernetes-int-or-string: true
@@ -3863,7 +3869,9 @@ spec:
                                 - type: integer
                                 - type: string
                                 default: 1Gi
-                                description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                                description: >-
+                                  Size. Volumes that exist grow if their storage class allows it, and never
+                                  shrink. Default `1Gi`.
                                 pattern: >-
                                   ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
@@ -3872,7 +3880,9 @@ spec:
                                 type: string
                             type: object
                           podTemplate:
-                            description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                            description: |-
+                              Part of a pod template that is merged into the etcd pods. Not supported yet, except for
+                              `spec.imagePullSecrets`, whose default is that of the control plane pods.
                             properties:
                               metadata:
                                 description: Labels and annotations of the pods.
@@ -4026,9 +4036,9 @@ spec:
                         type: boolean
                       image:
                         default: quay.io/k0sproject/k0s
-                        description: >-
-                          Image of k0s without a tag; the tag is made from `version`. Default
-                          `quay.io/k0sproject/k0s`.
+                        description: |-
+                          Image of k0s without a tag; the tag is made from `version`. It may end with a digest (`@sha256:...`), which
+                          must then change together with `version`. Default `quay.io/k0sproject/k0s`.
                         type: string
                       ingress:
                         description: |-
@@ -6297,7 +6307,7 @@ spec:
                       podTemplate:
                         description: |-
                           Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                          selector, security context, pull secrets, sidecars. Not supported yet.
+                          selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -6523,7 +6533,9 @@ spec:
                                     - type: integer
                                     - type: string
                                     default: 1Gi
-                                    description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                                    description: >-
+                                      Size. Volumes that exist grow if their storage class allows it, and never
+                                      shrink. Default `1Gi`.
                                     pattern: >-
                                       ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                     x-kubernetes-int-or-string: true

@@ -13,7 +13,7 @@ use crate::k0s::K0s;
 use crate::{run, stand_in};
 
 /// The default etcd image of hosted control planes.
-const ETCD: &str = "quay.io/k0sproject/etcd:v3.7.1";
+pub const ETCD: &str = "quay.io/k0sproject/etcd:v3.7.1";
 /// The default k0s image of hosted control planes, without its tag.
 const K0S: &str = "quay.io/k0sproject/k0s";
 

@@ -5363,9 +5363,9 @@ spec:
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
-                description: >-
-                  Image of k0s without a tag; the tag is made from `version`. Default
-                  `quay.io/k0sproject/k0s`.
+                description: |-
+                  Image of k0s without a tag; the tag is made from `version`. It may end with a digest (`@sha256:...`), which
+                  must then change together with `version`. Default `quay.io/k0sproject/k0s`.
                 type: string
               ingress:
                 description: |-
@@ -8359,7 +8359,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet.
+                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -8646,7 +8646,9 @@ spec:
                             - type: integer
                             - type: string
                             default: 1Gi
-                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            description: >-
+                              Size. Volumes that exist grow if their storage class allows it, and never
+                              shrink. Default `1Gi`.
                             pattern: >-
                               ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
@@ -8655,7 +8657,9 @@ spec:
                             type: string
                         type: object
                       podTemplate:
-                        description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                        description: |-
+                          Part of a pod template that is merged into the etcd pods. Not supported yet, except for
+                          `spec.imagePullSecrets`, whose default is that of the control plane pods.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -8770,7 +8774,9 @@ spec:
                             - type: integer
                             - type: string
                             default: 1Gi
-                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            description: >-
+                              Size. Volumes that exist grow if their storage class allows it, and never
+                              shrink. Default `1Gi`.
                             pattern: >-
                               ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
@@ -9176,7 +9182,9 @@ spec:
                         - type: integer
                         - type: string
                         default: 1Gi
-                        description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                        description: >-
+                          Size. Volumes that exist grow if their storage class allows it, and never
+                          shrink. Default `1Gi`.
                         pattern: >-
                           ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
@@ -9185,7 +9193,9 @@ spec:
                         type: string
                     type: object
                   podTemplate:
-                    description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                    description: |-
+                      Part of a pod template that is merged into the etcd pods. Not supported yet, except for
+                      `spec.imagePullSecrets`, whose default is that of the control plane pods.
                     properties:
                       metadata:
                         description: Labels and annotations of the pods.
@@ -9339,9 +9349,9 @@ spec:
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
-                description: >-
-                  Image of k0s without a tag; the tag is made from `version`. Default
-                  `quay.io/k0sproject/k0s`.
+                description: |-
+                  Image of k0s without a tag; the tag is made from `version`. It may end with a digest (`@sha256:...`), which
+                  must then change together with `version`. Default `quay.io/k0sproject/k0s`.
                 type: string
               ingress:
                 description: |-
@@ -11610,7 +11620,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet.
+                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -11837,7 +11847,9 @@ spec:
                             - type: integer
                             - type: string
                             default: 1Gi
-                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            description: >-
+                              Size. Volumes that exist grow if their storage class allows it, and never
+                              shrink. Default `1Gi`.
                             pattern: >-
                               ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
@@ -12283,9 +12295,9 @@ spec:
                         type: boolean
                       image:
                         default: quay.io/k0sproject/k0s
-                        description: >-
-                          Image of k0s without a tag; the tag is made from `version`. Default
-                          `quay.io/k0sproject/k0s`.
+                        description: |-
+                          Image of k0s without a tag; the tag is made from `version`. It may end with a digest (`@sha256:...`), which
+                          must then change together with `version`. Default `quay.io/k0sproject/k0s`.
                         type: string
                       ingress:
                         description: |-
@@ -15279,7 +15291,7 @@ spec:
                       podTemplate:
                         description: |-
                           Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                          selector, security context, pull secrets, sidecars. Not supported yet.
+                          selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -15565,7 +15577,9 @@ spec:
                                     - type: integer
                                     - type: string
                                     default: 1Gi
-                                    description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                                    description: >-
+                                      Size. Volumes that exist grow if their storage class allows it, and never
+                                      shrink. Default `1Gi`.
                                     pattern: >-
                                       ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                     x-kubernetes-int-or-string: true
@@ -15574,7 +15588,9 @@ spec:
                                     type: string
                                 type: object
                               podTemplate:
-                                description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                                description: |-
+                                  Part of a pod template that is merged into the etcd pods. Not supported yet, except for
+                                  `spec.imagePullSecrets`, whose default is that of the control plane pods.
                                 properties:
                                   metadata:
                                     description: Labels and annotations of the pods.
@@ -15689,7 +15705,9 @@ spec:
                                     - type: integer
                                     - type: string
                                     default: 1Gi
-                                    description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                                    description: >-
+                                      Size. Volumes that exist grow if their storage class allows it, and never
+                                      shrink. Default `1Gi`.
                                     pattern: >-
                                       ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                     x-kubernetes-int-or-string: true
@@ -15957,7 +15975,9 @@ spec:
                                 - type: integer
                                 - type: string
                                 default: 1Gi
-                                description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                                description: >-
+                                  Size. Volumes that exist grow if their storage class allows it, and never
+                                  shrink. Default `1Gi`.
                                 pattern: >-
                                   ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                 x-kubernetes-int-or-string: true
@@ -15966,7 +15986,9 @@ spec:
                                 type: string
                             type: object
                           podTemplate:
-                            description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                            description: |-
+                              Part of a pod template that is merged into the etcd pods. Not supported yet, except for
+                              `spec.imagePullSecrets`, whose default is that of the control plane pods.
                             properties:
                               metadata:
                                 description: Labels and annotations of the pods.
@@ -16120,9 +16142,9 @@ spec:
                         type: boolean
                       image:
                         default: quay.io/k0sproject/k0s
-                        description: >-
-                          Image of k0s without a tag; the tag is made from `version`. Default
-                          `quay.io/k0sproject/k0s`.
+                        description: |-
+                          Image of k0s without a tag; the tag is made from `version`. It may end with a digest (`@sha256:...`), which
+                          must then change together with `version`. Default `quay.io/k0sproject/k0s`.
                         type: string
                       ingress:
                         description: |-
@@ -18391,7 +18413,7 @@ spec:
                       podTemplate:
                         description: |-
                           Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                          selector, security context, pull secrets, sidecars. Not supported yet.
+                          selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -18617,7 +18639,9 @@ spec:
                                     - type: integer
                                     - type: string
                                     default: 1Gi
-                                    description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                                    description: >-
+                                      Size. Volumes that exist grow if their storage class allows it, and never
+                                      shrink. Default `1Gi`.
                                     pattern: >-
                                       ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                                     x-kubernetes-int-or-string: true
@@ -40446,9 +40470,9 @@ spec:
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
-                description: >-
-                  Image of k0s without a tag; the tag is made from `version`. Default
-                  `quay.io/k0sproject/k0s`.
+                description: |-
+                  Image of k0s without a tag; the tag is made from `version`. It may end with a digest (`@sha256:...`), which
+                  must then change together with `version`. Default `quay.io/k0sproject/k0s`.
                 type: string
               ingress:
                 description: |-
@@ -43442,7 +43466,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet.
+                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -43729,7 +43753,9 @@ spec:
                             - type: integer
                             - type: string
                             default: 1Gi
-                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            description: >-
+                              Size. Volumes that exist grow if their storage class allows it, and never
+                              shrink. Default `1Gi`.
                             pattern: >-
                               ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
@@ -43738,7 +43764,9 @@ spec:
                             type: string
                         type: object
                       podTemplate:
-                        description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                        description: |-
+                          Part of a pod template that is merged into the etcd pods. Not supported yet, except for
+                          `spec.imagePullSecrets`, whose default is that of the control plane pods.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -43853,7 +43881,9 @@ spec:
                             - type: integer
                             - type: string
                             default: 1Gi
-                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            description: >-
+                              Size. Volumes that exist grow if their storage class allows it, and never
+                              shrink. Default `1Gi`.
                             pattern: >-
                               ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
@@ -44198,8 +44228,11 @@ spec:
                   claim:
                     description: The PVC template whose size changes.
                     type: string
+                  recordDigest:
+                    description: Digest of the Secret from which the StatefulSet is created again.
+                    type: string
                   step:
-                    description: The current step.
+                    description: "The current step: `Requesting`, `GrowingVolumes`, `GrowingFileSystems` or `ReplacingStatefulSet`."
                     type: string
                 required:
                 - claim
@@ -44344,7 +44377,9 @@ spec:
                         - type: integer
                         - type: string
                         default: 1Gi
-                        description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                        description: >-
+                          Size. Volumes that exist grow if their storage class allows it, and never
+                          shrink. Default `1Gi`.
                         pattern: >-
                           ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
@@ -44353,7 +44388,9 @@ spec:
                         type: string
                     type: object
                   podTemplate:
-                    description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                    description: |-
+                      Part of a pod template that is merged into the etcd pods. Not supported yet, except for
+                      `spec.imagePullSecrets`, whose default is that of the control plane pods.
                     properties:
                       metadata:
                         description: Labels and annotations of the pods.
@@ -44507,9 +44544,9 @@ spec:
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
-                description: >-
-                  Image of k0s without a tag; the tag is made from `version`. Default
-                  `quay.io/k0sproject/k0s`.
+                description: |-
+                  Image of k0s without a tag; the tag is made from `version`. It may end with a digest (`@sha256:...`), which
+                  must then change together with `version`. Default `quay.io/k0sproject/k0s`.
                 type: string
               ingress:
                 description: |-
@@ -46778,7 +46815,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet.
+                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -47005,7 +47042,9 @@ spec:
                             - type: integer
                             - type: string
                             default: 1Gi
-                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            description: >-
+                              Size. Volumes that exist grow if their storage class allows it, and never
+                              shrink. Default `1Gi`.
                             pattern: >-
                               ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
@@ -47313,8 +47352,11 @@ spec:
                   claim:
                     description: The PVC template whose size changes.
                     type: string
+                  recordDigest:
+                    description: Digest of the Secret from which the StatefulSet is created again.
+                    type: string
                   step:
-                    description: The current step.
+                    description: "The current step: `Requesting`, `GrowingVolumes`, `GrowingFileSystems` or `ReplacingStatefulSet`."
                     type: string
                 required:
                 - claim

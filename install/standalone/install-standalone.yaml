@@ -199,9 +199,9 @@ spec:
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
-                description: >-
-                  Image of k0s without a tag; the tag is made from `version`. Default
-                  `quay.io/k0sproject/k0s`.
+                description: |-
+                  Image of k0s without a tag; the tag is made from `version`. It may end with a digest (`@sha256:...`), which
+                  must then change together with `version`. Default `quay.io/k0sproject/k0s`.
                 type: string
               ingress:
                 description: |-
@@ -3195,7 +3195,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet.
+                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -3482,7 +3482,9 @@ spec:
                             - type: integer
                             - type: string
                             default: 1Gi
-                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            description: >-
+                              Size. Volumes that exist grow if their storage class allows it, and never
+                              shrink. Default `1Gi`.
                             pattern: >-
                               ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
@@ -3491,7 +3493,9 @@ spec:
                             type: string
                         type: object
                       podTemplate:
-                        description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                        description: |-
+                          Part of a pod template that is merged into the etcd pods. Not supported yet, except for
+                          `spec.imagePullSecrets`, whose default is that of the control plane pods.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -3606,7 +3610,9 @@ spec:
                             - type: integer
                             - type: string
                             default: 1Gi
-                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            description: >-
+                              Size. Volumes that exist grow if their storage class allows it, and never
+                              shrink. Default `1Gi`.
                             pattern: >-
                               ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
@@ -3951,8 +3957,11 @@ spec:
                   claim:
                     description: The PVC template whose size changes.
                     type: string
+                  recordDigest:
+                    description: Digest of the Secret from which the StatefulSet is created again.
+                    type: string
                   step:
-                    description: The current step.
+                    description: "The current step: `Requesting`, `GrowingVolumes`, `GrowingFileSystems` or `ReplacingStatefulSet`."
                     type: string
                 required:
                 - claim
@@ -4097,7 +4106,9 @@ spec:
                         - type: integer
                         - type: string
                         default: 1Gi
-                        description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                        description: >-
+                          Size. Volumes that exist grow if their storage class allows it, and never
+                          shrink. Default `1Gi`.
                         pattern: >-
                           ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                         x-kubernetes-int-or-string: true
@@ -4106,7 +4117,9 @@ spec:
                         type: string
                     type: object
                   podTemplate:
-                    description: Part of a pod template that is merged into the etcd pods. Not supported yet.
+                    description: |-
+                      Part of a pod template that is merged into the etcd pods. Not supported yet, except for
+                      `spec.imagePullSecrets`, whose default is that of the control plane pods.
                     properties:
                       metadata:
                         description: Labels and annotations of the pods.
@@ -4260,9 +4273,9 @@ spec:
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
-                description: >-
-                  Image of k0s without a tag; the tag is made from `version`. Default
-                  `quay.io/k0sproject/k0s`.
+                description: |-
+                  Image of k0s without a tag; the tag is made from `version`. It may end with a digest (`@sha256:...`), which
+                  must then change together with `version`. Default `quay.io/k0sproject/k0s`.
                 type: string
               ingress:
                 description: |-
@@ -6531,7 +6544,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet.
+                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -6758,7 +6771,9 @@ spec:
                             - type: integer
                             - type: string
                             default: 1Gi
-                            description: Size. It cannot change while the volumes exist. Default `1Gi`.
+                            description: >-
+                              Size. Volumes that exist grow if their storage class allows it, and never
+                              shrink. Default `1Gi`.
                             pattern: >-
                               ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                             x-kubernetes-int-or-string: true
@@ -7066,8 +7081,11 @@ spec:
                   claim:
                     description: The PVC template whose size changes.
                     type: string
+                  recordDigest:
+                    description: Digest of the Secret from which the StatefulSet is created again.
+                    type: string
                   step:
-                    description: The current step.
+                    description: "The current step: `Requesting`, `GrowingVolumes`, `GrowingFileSystems` or `ReplacingStatefulSet`."
                     type: string
                 required:
                 - claim

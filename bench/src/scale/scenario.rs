@@ -137,7 +137,7 @@ pub async fn run(plan: &Plan) -> Result<Outcome> {
         environment.keep_audit(&folder.join(format!("{count}-{}.audit.log", storage.name())))?;
     }
     let (count, storage) = (*count, *storage);
-    Ok(Outcome { count, storage, empty, created, creation, idle, ended, synced, probe, restart, deletion })
+    Ok(Outcome { count, storage, empty, created, creation, idle, ended, synced, restart, probe, deletion })
 }
 
 /// The values at the beginning of a phase.

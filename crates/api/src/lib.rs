@@ -18,6 +18,7 @@ pub mod defaults;
 mod duration;
 mod free_form;
 pub mod hosted;
+mod image;
 pub mod join_token_request;
 pub mod kinds;
 pub mod pooled_remote_machine;
@@ -42,6 +43,7 @@ pub use hosted::{
     HostedCluster, HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlane,
     K0smotronControlPlaneStatus, K0smotronControlPlaneTemplate,
 };
+pub use image::Image;
 pub use join_token_request::{JoinTokenRequest, JoinTokenRequestSpec, JoinTokenRequestStatus};
 pub use pooled_remote_machine::{PooledRemoteMachine, PooledRemoteMachineSpec, PooledRemoteMachineStatus};
 pub use remote_cluster::{RemoteCluster, RemoteClusterSpec, RemoteClusterStatus, RemoteClusterTemplate};

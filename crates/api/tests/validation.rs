@@ -173,10 +173,13 @@ fn a_field_without_effect_is_refused_unless_it_asks_for_what_happens_anyway() {
             json!({"patches": [{"target": {"kind": "Service", "component": "c"}, "patch": {"type": "json", "content": ""}}]}),
             "spec.patches: has no effect in this release yet; remove it",
         ),
-        (json!({"podTemplate": {}}), "spec.podTemplate: has no effect in this release yet; remove it"),
         (
-            json!({"storage": {"etcd": {"podTemplate": {}}}}),
-            "spec.storage.etcd.podTemplate: has no effect in this release yet; remove it",
+            json!({"podTemplate": {"metadata": {}}}),
+            "spec.podTemplate: has no effect in this release yet; remove all of it but spec.imagePullSecrets",
+        ),
+        (
+            json!({"storage": {"etcd": {"podTemplate": {"spec": {"hostNetwork": true}}}}}),
+            "spec.storage.etcd.podTemplate: has no effect in this release yet; remove all of it but spec.imagePullSecrets",
         ),
         (
             json!({"storage": {"etcd": {"defragJob": {"enabled": true}}}}),

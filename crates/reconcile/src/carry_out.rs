@@ -154,6 +154,7 @@ impl<C: Controller> Driver<C> {
             Effect::Create(object) => writer.create(object).await,
             Effect::Delete { what, uid } => writer.delete(what, uid, None).await,
             Effect::DeleteUnchanged { what, uid, version } => writer.delete(what, uid, Some(version)).await,
+            Effect::Orphan { what, uid, version } => writer.orphan(what, uid, version).await,
             Effect::Patch { what, guard, patch } => writer.patch(what, None, guard, patch).await,
             Effect::PatchStatus { what, version, patch } => {
                 writer.patch(what, Some("status"), &Guard::Version(version.clone()), patch).await

@@ -154,6 +154,14 @@ impl<K> Reconcile<K> {
         self.writer.refusal(object).await
     }
 
+    /// The same for its creation, even if an object of its name exists now.
+    pub async fn refusal_of_creation(
+        &self,
+        object: &kube::api::DynamicObject,
+    ) -> anyhow::Result<Option<Box<kube::core::Status>>> {
+        self.writer.refusal_of_creation(object).await
+    }
+
     /// Creates an object; `false` if there is one with that name.
     pub async fn create(&self, object: &kube::api::DynamicObject) -> anyhow::Result<bool> {
         self.writer.create(object).await

@@ -40,6 +40,15 @@ pub enum Effect<Action = Infallible> {
         /// The `resourceVersion` that was observed.
         version: String,
     },
+    /// The same, but the objects that it owns stay. It exists until garbage collection has made them independent.
+    Orphan {
+        /// Which object.
+        what: ObjectId,
+        /// The uid that was observed.
+        uid: String,
+        /// The `resourceVersion` that was observed.
+        version: String,
+    },
     /// Merge patch, for what a server-side apply cannot do: to remove fields of other field managers, or to change an
     /// object only if nobody else has changed it. If the object is gone already, that is no failure.
     Patch {

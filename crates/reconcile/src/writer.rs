@@ -91,6 +91,16 @@ pub(crate) struct Applied {
     name_taken: bool,
 }
 
+fn refusal_in(dry_run: kube::Result<DynamicObject>) -> kube::Result<Option<Box<Status>>> {
+    match dry_run {
+        Ok(_) => Ok(None),
+        // A webhook does not support this, so only a real write shows whether it refuses the object.
+        Err(kube::Error::Api(status)) if status.message.contains("does not support dry run") => Ok(None),
+        Err(kube::Error::Api(status)) => Ok(Some(status)),
+        Err(error) => Err(error),
+    }
+}
+
 fn hash(what: impl std::hash::Hash) -> u64 {
     use std::hash::{DefaultHasher, Hasher as _};
     let mut hasher = DefaultHasher::new();
@@ -168,13 +178,22 @@ impl Writer {
         let key = Key::of(object);
         let api: Api<DynamicObject> = api(self.context.client(), &resource, &key.namespace);
         let how = PatchParams::apply(self.manager.name()).force().dry_run();
-        match api.patch(&key.name, &how, &Patch::Apply(object)).await {
-            Ok(_) => Ok(None),
-            // A webhook does not support this, so only a real apply shows whether it refuses the object.
-            Err(kube::Error::Api(status)) if status.message.contains("does not support dry run") => Ok(None),
-            Err(kube::Error::Api(status)) => Ok(Some(status)),
-            Err(error) => Err(error).with_context(|| format!("cannot try {} {key}", resource.kind)),
-        }
+        refusal_in(api.patch(&key.name, &how, &Patch::Apply(object)).await)
+            .with_context(|| format!("cannot try {} {key}", resource.kind))
+    }
+
+    /// Why the API server would refuse to create this object if its name were free, which it checks last.
+    pub(crate) async fn refusal_of_creation(
+        &self,
+        object: &DynamicObject,
+    ) -> anyhow::Result<Option<Box<Status>>> {
+        let resource = resource_of(object)?;
+        let key = Key::of(object);
+        let api: Api<DynamicObject> = api(self.context.client(), &resource, &key.namespace);
+        let how = PostParams { dry_run: true, field_manager: Some(self.manager.name().into()) };
+        let refusal = refusal_in(api.create(&how, object).await)
+            .with_context(|| format!("cannot try {} {key}", resource.kind))?;
+        Ok(refusal.filter(|status| status.reason != "AlreadyExists"))
     }
 
     async fn apply_part(
@@ -256,10 +275,24 @@ impl Writer {
         uid: &str,
         version: Option<&str>,
     ) -> anyhow::Result<bool> {
+        self.delete_with(DeleteParams::background(), what, uid, version).await
+    }
+
+    pub(crate) async fn orphan(&self, what: &ObjectId, uid: &str, version: &str) -> anyhow::Result<bool> {
+        self.delete_with(DeleteParams::orphan(), what, uid, Some(version)).await
+    }
+
+    async fn delete_with(
+        &self,
+        how: DeleteParams,
+        what: &ObjectId,
+        uid: &str,
+        version: Option<&str>,
+    ) -> anyhow::Result<bool> {
         let namespace = what.namespace.clone().unwrap_or_default();
         let key = Key::new(namespace.as_str(), &*what.name);
         lock(&self.applied).states.remove(&hash((&what.resource.kind, &key, self.manager, Part::Main)));
-        let how = DeleteParams::background().preconditions(Preconditions {
+        let how = how.preconditions(Preconditions {
             uid: Some(uid.to_owned()),
             resource_version: version.map(str::to_owned),
         });

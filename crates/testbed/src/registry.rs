@@ -5,11 +5,18 @@ use std::process::Command;
 use std::time::Duration;
 
 use anyhow::Result;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::process::{Lifetime, Process, Program};
 use crate::run::output;
 use crate::{Port, tools};
+
+/// The user of a registry with a password.
+pub const USER: &str = "tester";
+/// The password.
+pub const PASSWORD: &str = "open-sesame";
+/// The same as bcrypt has hashed it, which is the only form that the registry reads.
+const HASHED: &str = "$2b$04$LfiUaEip7HN6n88t2G5MzewnrQmc7v5owXDiwNTD4ckjo2ul80uyG";
 
 /// It is stopped when this value is dropped.
 #[derive(Debug)]
@@ -21,9 +28,20 @@ pub struct Registry {
 impl Registry {
     /// Its data, log and pid file are in `dir`.
     pub async fn start(dir: &Path) -> Result<Self> {
+        Self::with(dir, &json!({})).await
+    }
+
+    /// The same, but only for [`USER`].
+    pub async fn with_password(dir: &Path) -> Result<Self> {
+        let users = dir.join("htpasswd");
+        std::fs::write(&users, format!("{USER}:{HASHED}\n"))?;
+        Self::with(dir, &json!({"htpasswd": {"realm": "testbed", "path": users}})).await
+    }
+
+    async fn with(dir: &Path, auth: &Value) -> Result<Self> {
         let (port, file) = (Port::reserve()?, dir.join("registry.yaml"));
         let config = json!({
-            "version": "0.1", "http": {"addr": format!("127.0.0.1:{}", port.number())},
+            "version": "0.1", "auth": auth, "http": {"addr": format!("127.0.0.1:{}", port.number())},
             "storage": {"filesystem": {"rootdirectory": dir.join("registry")}},
         });
         std::fs::write(&file, config.to_string())?;

@@ -107,6 +107,11 @@ impl WorkloadCluster {
         self.state().used.elapsed()
     }
 
+    /// Whether there is no other clone, and no failure has to be remembered.
+    pub(crate) fn is_idle(&self) -> bool {
+        Arc::strong_count(&self.0) == 1 && !matches!(self.state().health, Health::Fails(_))
+    }
+
     /// Whether it does not answer, and takes long to fail.
     pub(crate) fn is_slow(&self) -> bool {
         matches!(&self.state().health, Health::Fails(failing) if failing.slow)

@@ -24,6 +24,9 @@ use crate::way::{self, Way};
 const UNUSED: Duration = Duration::from_mins(1);
 /// The client of a workload cluster that does not answer is kept for this long, because it remembers that.
 const UNUSED_SLOW: Duration = Duration::from_mins(10);
+/// At most so many connections are kept just in case. Each takes some 70 KiB, which the allocator does not give back, and
+/// a thousand clusters may be asked within a minute.
+const MOST_IDLE: usize = 32;
 
 /// The workload clusters of this management cluster. Clones share everything.
 #[derive(Clone)]
@@ -187,6 +190,13 @@ impl WorkloadClusters {
     fn keep(&self, cluster: &Key, opened: Opened) {
         let mut open = self.open();
         open.by_cluster.insert(cluster.clone(), opened);
+        let idle =
+            open.by_cluster.iter().filter(|(key, one)| one.workload.is_idle() && !self.is_watched(key));
+        let mut idle: Vec<_> = idle.map(|(key, one)| (one.workload.unused_for(), key.clone())).collect();
+        idle.sort();
+        for (_, oldest) in idle.iter().skip(MOST_IDLE) {
+            open.by_cluster.remove(oldest);
+        }
         if !std::mem::replace(&mut open.swept, true) {
             self.0.context.spawn(self.clone().sweep());
         }
@@ -199,15 +209,17 @@ impl WorkloadClusters {
             let mut open = self.open();
             open.by_cluster.retain(|cluster, opened| {
                 let kept = if opened.workload.is_slow() { UNUSED_SLOW } else { UNUSED };
-                opened.workload.unused_for() < kept
-                    || self.0.nodes.is_watched(cluster)
-                    || self.0.controllers.is_watched(cluster)
+                opened.workload.unused_for() < kept || self.is_watched(cluster)
             });
             if open.by_cluster.is_empty() {
                 open.swept = false;
                 return;
             }
         }
+    }
+
+    fn is_watched(&self, cluster: &Key) -> bool {
+        self.0.nodes.is_watched(cluster) || self.0.controllers.is_watched(cluster)
     }
 
     fn open(&self) -> std::sync::MutexGuard<'_, Open> {

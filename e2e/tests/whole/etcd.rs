@@ -1,5 +1,5 @@
 //! The etcd of a hosted control plane (H-31): it grows to three members and shrinks to one, a member loses its
-//! volume, and the version changes, while a client writes every 100 ms and the manager is killed repeatedly.
+//! volume, the volumes grow (H-35), and the version changes, while a client writes every 100 ms and the manager is killed repeatedly.
 
 use std::collections::BTreeMap;
 
@@ -9,9 +9,10 @@ use e2e::writer::Writer;
 use e2e::{images, machines};
 use serde_json::{Value, json};
 use testbed::Cluster;
+use testbed::agent::StorageClass;
 
-use crate::support::pods;
 use crate::support::{CLUSTER, KillLoop, TestRun, eventually, hosted, hosted_ready, member, workload_client};
+use crate::support::{answer, kubectl, pods};
 
 /// The longest acceptable time without an acknowledged write, in seconds. Replacing a member or an API server may
 /// take that long, but not the whole change.
@@ -33,13 +34,17 @@ pub async fn a_hosted_etcd_survives_while_its_manager_is_killed_repeatedly(run: 
 }
 
 async fn scenario(run: &TestRun, name: &str, port: u16) -> Result<()> {
-    let spec = |replicas: i64, (version, api): &(String, Value)| {
+    let spec = |replicas: i64, (version, api, size): &(String, Value, &str)| {
+        let of_etcd = json!({"storageClass": StorageClass::GrowsWhenMounted.name(), "size": size});
+        let data =
+            json!({"spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": size}}}});
         let spec = json!({"version": version, "replicas": replicas, "k0sConfig": {"spec": {"api": api}},
             "service": {"type": "NodePort", "apiPort": port, "konnectivityPort": port + 1},
-            "storage": {"type": "etcd", "etcd": {"scaleDownDelaySeconds": 0, "autoDeletePVCs": true}}});
+            "persistence": {"type": "pvc", "autoDeletePVCs": true, "persistentVolumeClaim": data},
+            "storage": {"etcd": {"scaleDownDelaySeconds": 0, "autoDeletePVCs": true, "persistence": of_etcd}}});
         [hosted(name, &spec)]
     };
-    let mut runs = (run.version().to_owned(), json!({}));
+    let mut runs = (run.version().to_owned(), json!({}), "1Gi");
     run.apply(&spec(1, &runs)).await?;
     hosted_ready(run, name, 1, 1).await?;
     run.log(&format!("{name}: one control plane with one etcd member"));
@@ -68,6 +73,13 @@ async fn scenario(run: &TestRun, name: &str, port: u16) -> Result<()> {
     hosted_ready(run, name, 3, 3).await?;
     acknowledged("a lost member was replaced")?;
 
+    let before = control_plane(run, name).await?;
+    runs.2 = "2Gi";
+    run.apply(&spec(3, &runs)).await?;
+    until_grown(run, name, runs.2).await?;
+    ensure!(control_plane(run, name).await? == before, "pods whose volumes grow in use have restarted");
+    acknowledged("all volumes have grown")?;
+
     let change = if let Some(next) = next_version(run).await? {
         runs.0.clone_from(&next.version);
         next.version
@@ -76,7 +88,6 @@ async fn scenario(run: &TestRun, name: &str, port: u16) -> Result<()> {
         runs.1 = json!({"extraArgs": {"event-ttl": "30m"}});
         "with another argument".to_owned()
     };
-    let before = control_plane(run, name).await?;
     run.apply(&spec(3, &runs)).await?;
     let tag = runs.0.replace("+k0s", "-k0s");
     eventually("all replicas are replaced", || async {
@@ -98,6 +109,20 @@ async fn scenario(run: &TestRun, name: &str, port: u16) -> Result<()> {
     ));
     ensure!(gap < LONGEST_GAP, "{name}: shrinking: {gap:.1} s without an acknowledged write (H-31)");
     run.delete(CLUSTER, name).await
+}
+
+/// Waits until the six volumes and both claim templates have this size, and all pods are Ready.
+async fn until_grown(run: &TestRun, name: &str, size: &str) -> Result<()> {
+    let (kubeconfig, label) = (run.kubeconfig(), format!("cluster={name}"));
+    let output = "jsonpath={.items[*].status.capacity.storage} \
+                  {.items[*].spec.volumeClaimTemplates[*].spec.resources.requests.storage}";
+    answer("the volumes have grown", || async {
+        let sizes = kubectl(&kubeconfig, &["get", "pvc,statefulset", "-l", &label, "-o", output]).await?;
+        ensure!(sizes.split_whitespace().eq([size; 8]), "the sizes are {sizes}");
+        Ok(())
+    })
+    .await?;
+    hosted_ready(run, name, 3, 3).await
 }
 
 /// UID and image of each control plane pod.

@@ -10,6 +10,7 @@ mod hosts;
 mod joining;
 mod machines;
 mod plug_in;
+mod private_images;
 mod rights;
 mod shown;
 mod silence;
@@ -119,7 +120,7 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
     )
     .await?;
     if testbed::is_long_run() {
-        let others = [workers_in_pods::NAME, trials::NAME, plug_in::INTERRUPTED];
+        let others = [workers_in_pods::NAME, trials::NAME, plug_in::INTERRUPTED, private_images::NAME];
         for name in machines::LONG.into_iter().chain(sites::LONG).chain(others) {
             long_scenarios(run, &[name]).await?;
         }
@@ -182,6 +183,8 @@ async fn long_scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
             Box::pin(trials::the_host_of_an_expired_cluster_joins_another(run)).await
         } else if *name == plug_in::INTERRUPTED {
             Box::pin(plug_in::interrupted_jobs_leave_nothing(run)).await
+        } else if *name == private_images::NAME {
+            Box::pin(private_images::run_with_a_pull_secret(run)).await
         } else if *name == workers_in_pods::NAME {
             Box::pin(workers_in_pods::run_a_deployment(run)).await
         } else {

@@ -50,7 +50,12 @@ fn samples(run: &TestRun) -> Result<Vec<Sample>> {
         "persistence": {"type": "pvc", "autoDeletePVCs": true, "persistentVolumeClaim": pvc}});
     e2e::demo::for_workers(&mut on_a_pvc, &run.bed.k0s)?;
     Ok(vec![
-        sample("empty", false, 0, json!({"version": version, "storage": {"type": "kine"}})),
+        sample(
+            "empty",
+            false,
+            0,
+            json!({"version": version, "storage": {"type": "kine"}, "mounts": [{"path": "/etc/k0s", "emptyDir": {}}]}),
+        ),
         sample(ON_A_PVC, true, 0, on_a_pvc),
         sample(
             "path",

@@ -1,6 +1,7 @@
 //! Effective values of the spec of hosted control planes.
 
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
+use serde_json::Value;
 
 use super::non_empty;
 use crate::hosted::{
@@ -132,6 +133,21 @@ impl HostedControlPlaneSpec {
         volume(self.etcd().and_then(|etcd| etcd.persistence.as_ref()))
     }
 
+    /// The pull secrets of the control plane pods.
+    pub fn pull_secrets(&self) -> Option<&Value> {
+        self.pod_template.as_ref()?.pull_secrets()
+    }
+
+    /// The pull secrets of the etcd pods: their own, else those of the control plane pods.
+    pub fn etcd_pull_secrets(&self) -> Option<&Value> {
+        self.etcd().and_then(|etcd| etcd.pod_template.as_ref()?.pull_secrets()).or(self.pull_secrets())
+    }
+
+    /// The size of each etcd volume, if the spec has one.
+    pub fn own_etcd_volume_size(&self) -> Option<&str> {
+        size(self.etcd()?.persistence.as_ref())
+    }
+
     /// Seconds for which a smaller number of members must have been set before a member is removed.
     pub fn etcd_scale_down_delay_seconds(&self) -> i32 {
         self.etcd().and_then(|etcd| etcd.scale_down_delay_seconds).unwrap_or(ETCD_SCALE_DOWN_DELAY_SECONDS)
@@ -220,11 +236,13 @@ impl HostedControlPlaneSpec {
     }
 }
 
+fn size(request: Option<&VolumeRequest>) -> Option<&str> {
+    non_empty(request?.size.as_ref().map(|size| &size.0)).filter(|size| *size != "0")
+}
+
 fn volume(request: Option<&VolumeRequest>) -> (Quantity, Option<&str>) {
-    let size =
-        request.and_then(|request| request.size.clone()).filter(|size| size.0 != "0" && !size.0.is_empty());
     let class = request.and_then(|request| non_empty(request.storage_class.as_ref()));
-    (size.unwrap_or_else(|| Quantity(VOLUME_SIZE.to_owned())), class)
+    (Quantity(size(request).unwrap_or(VOLUME_SIZE).to_owned()), class)
 }
 
 impl Storage {

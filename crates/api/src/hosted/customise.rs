@@ -76,6 +76,13 @@ pub struct PodTemplate {
     pub spec: Option<FreeForm>,
 }
 
+impl PodTemplate {
+    /// `spec.imagePullSecrets`.
+    pub fn pull_secrets(&self) -> Option<&serde_json::Value> {
+        self.spec.as_ref()?.get("imagePullSecrets").filter(|secrets| !secrets.is_null())
+    }
+}
+
 /// PodDisruptionBudgets of control plane and etcd pods.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PodDisruptionBudget {

@@ -20,7 +20,8 @@ pub struct HostedControlPlaneSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = 1))]
     pub replicas: Option<i32>,
-    /// Image of k0s without a tag; the tag is made from `version`. Default `quay.io/k0sproject/k0s`.
+    /// Image of k0s without a tag; the tag is made from `version`. It may end with a digest (`@sha256:...`), which
+    /// must then change together with `version`. Default `quay.io/k0sproject/k0s`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = "quay.io/k0sproject/k0s"))]
     pub image: Option<String>,
@@ -90,7 +91,7 @@ pub struct HostedControlPlaneSpec {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub patches: Vec<Patch>,
     /// Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-    /// selector, security context, pull secrets, sidecars. Not supported yet.
+    /// selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod_template: Option<PodTemplate>,
     /// PodDisruptionBudgets for control plane and etcd pods. Not supported yet.

@@ -149,11 +149,15 @@ pub struct DynamicConfigStatus {
 
 /// A change of the size of volumes that is in progress.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
 pub struct VolumeResizeStatus {
     /// The PVC template whose size changes.
     pub claim: String,
-    /// The current step.
+    /// The current step: `Requesting`, `GrowingVolumes`, `GrowingFileSystems` or `ReplacingStatefulSet`.
     pub step: String,
+    /// Digest of the Secret from which the StatefulSet is created again.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub record_digest: Option<String>,
 }
 
 /// The pod template in use.

@@ -76,7 +76,8 @@ pub struct EtcdStorage {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub scale_down_delay_seconds: Option<i32>,
-    /// Part of a pod template that is merged into the etcd pods. Not supported yet.
+    /// Part of a pod template that is merged into the etcd pods. Not supported yet, except for
+    /// `spec.imagePullSecrets`, whose default is that of the control plane pods.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod_template: Option<PodTemplate>,
 }
@@ -88,7 +89,7 @@ pub struct VolumeRequest {
     /// Storage class. Default: the default class of the cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub storage_class: Option<String>,
-    /// Size. It cannot change while the volumes exist. Default `1Gi`.
+    /// Size. Volumes that exist grow if their storage class allows it, and never shrink. Default `1Gi`.
     #[serde(default, deserialize_with = "decode::quantity", skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = "1Gi"))]
     pub size: Option<Quantity>,

@@ -197,6 +197,13 @@ reasons! {
             next: "The other pods go on running and are not restarted, and nothing is rolled back.",
             remedy: "Correct the spec, or set it back to what worked before.",
         }
+        VOLUMES_GROWING "VolumesGrowing" {
+            meaning: "The volumes of etcd or of the control plane are smaller than the spec asks for.",
+            next: "The storage provider grows them. Pods restart only if their file system does not grow \
+                   otherwise, one at a time.",
+            remedy: "If that takes long, read the events of the PVC that the message names. Storage that \
+                     grows only while it is detached is not supported.",
+        }
         UPGRADE_BLOCKED "UpgradeBlocked" {
             meaning: "The version in the spec cannot follow the one that runs, or the nodes must be upgraded \
                       or asked first.",
@@ -281,6 +288,13 @@ reasons! {
             next: "The controller creates nothing until it is decided what happens to them.",
             remedy: "Delete the PVCs, or use their data again with the annotation \
                      k0smotron.io/reuse-volumes: \"true\".",
+        }
+        EXPANSION_NOT_ALLOWED "ExpansionNotAllowed" {
+            meaning: "The spec asks for larger volumes, but their storage class, a quota or a policy does \
+                      not allow that.",
+            next: "The controller leaves what has not grown yet as it is, and asks again every minute.",
+            remedy: "Remove the cause that the message names, for example by setting allowVolumeExpansion in \
+                     the storage class, or set the size back.",
         }
         APPLY_FAILED "ApplyFailed" {
             meaning: "An object could not be written, or somebody else has created one with a name that this \

@@ -7,6 +7,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde_json::Value;
 
 use crate::{
+    Image,
     defaults::{KineSource, PersistenceType},
     hosted::{
         HostedControlPlaneSpec, PortAllocation, ServiceSpec, ServiceType, StorageType,
@@ -18,7 +19,10 @@ use super::{not_yet, text};
 
 /// Where the control plane pod mounts its own volumes. The API server would reject a pod that has a second volume at
 /// the same path.
-const OWN_MOUNTS: [&str; 4] = ["/var/lib/k0s", "/run/k0smotron/pki", "/run/k0smotron/etcd", "/etc/k0s"];
+const OWN_MOUNTS: [&str; 3] = ["/var/lib/k0s", "/run/k0smotron/pki", "/run/k0smotron/etcd"];
+
+/// The directory in which the pod mounts single files. Their mount points cannot be created in a read-only volume.
+const CONFIG_DIRECTORY: &str = "/etc/k0s";
 
 /// Names of volumes that the control plane pod has itself. Its other volumes have names that begin with `kmc-`.
 const OWN_VOLUMES: [&str; 3] = ["certs", "etcd-client", "k0s-config"];
@@ -46,6 +50,8 @@ impl Validate for HostedControlPlaneSpec {
         let mut errors = Vec::new();
         size(self, &mut errors);
         naming(self, &mut errors);
+        images(self, &mut errors);
+        pull_secrets(self, &mut errors);
         if let Some(service) = &self.service {
             exposure(service, self.service_type(), &mut errors);
         }
@@ -156,6 +162,57 @@ fn naming(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {
             "",
             "ingress and gateway cannot both be set; remove one of them",
         ));
+    }
+}
+
+/// The manager knows the version of an image only from its tag.
+fn images(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {
+    let mut error =
+        |path, text: &str, remedy: &str| errors.push(ValidationError::new(path, text, remedy).tolerated());
+    for (path, text) in [("spec.image", spec.own_image()), ("spec.storage.etcd.image", spec.own_etcd_image())]
+    {
+        if let Some(text) = text.filter(|text| Image::of(text).digest.is_some_and(|it| !text::is_digest(it)))
+        {
+            error(path, text, "the digest after @ must be sha256: and 64 hexadecimal digits");
+        }
+    }
+    let only_digest = |text: &&str| matches!(Image::of(text), Image { tag: None, digest: Some(_), .. });
+    if let Some(text) = spec.own_etcd_image().filter(only_digest) {
+        error("spec.storage.etcd.image", text, "a digest does not tell the version; write the tag before it");
+    }
+    let Some(text) = spec.own_image() else { return };
+    let image = Image::of(text);
+    let tag_of = |version: &str| k0s::image_tag(version.trim_start_matches('v'));
+    match (image.tag, spec.wanted_version()) {
+        (Some(tag), Some(version)) if tag_of(tag) != tag_of(version) => {
+            error("spec.image", text, &format!("the tag is not that of version {version}; remove the tag"));
+        }
+        (Some(tag), None) if !text::is_version(tag) => {
+            error("spec.image", text, "the tag is no version of k0s; remove it, and set spec.version");
+        }
+        (None, None) if image.digest.is_some() => {
+            error("spec.image", text, "a digest does not tell the version; set spec.version");
+        }
+        _ => {}
+    }
+}
+
+fn pull_secrets(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {
+    let is_reference = |one: &Value| {
+        one.as_object().is_some_and(|one| one.len() == 1) && one["name"].as_str().is_some_and(text::is_name)
+    };
+    let of_etcd = spec.etcd().and_then(|etcd| etcd.pod_template.as_ref());
+    for (path, template) in [("spec", spec.pod_template.as_ref()), ("spec.storage.etcd", of_etcd)] {
+        let secrets = template.and_then(|template| template.pull_secrets());
+        if secrets.is_some_and(|secrets| !secrets.as_array().is_some_and(|all| all.iter().all(is_reference)))
+        {
+            let path = format!("{path}.podTemplate.spec.imagePullSecrets");
+            errors.push(ValidationError::new(
+                path,
+                "",
+                "must be a list of Secrets, such as [{name: registry}]",
+            ));
+        }
     }
 }
 
@@ -317,6 +374,18 @@ fn volumes(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {
                 )
                 .tolerated(),
             );
+            continue;
+        }
+        let source = &mount.source;
+        let read_only = mount.read_only == Some(true)
+            || source.config_map.is_some()
+            || source.secret.is_some()
+            || source.projected.is_some()
+            || source.downward_api.is_some();
+        if mount_path == CONFIG_DIRECTORY && read_only {
+            let remedy = "must be writable, because the configuration of k0s is mounted inside; mount a directory \
+                          below it, or a volume that is not read-only";
+            errors.push(ValidationError::new(path, &mount.path, remedy).tolerated());
             continue;
         }
         if let Some(other) = mounted.insert(mount_path.to_owned(), path.clone()) {

@@ -9,7 +9,7 @@ use cluster_api::ValidationError;
 use crate::{
     control_plane::K0sControlPlaneSpec,
     defaults::HostSpec,
-    hosted::{HostedControlPlaneSpec, StorageType},
+    hosted::{HostedControlPlaneSpec, PodTemplate, StorageType},
     join_token_request::{JoinRole, JoinTokenRequestSpec},
     remote_machine::RemoteMachineSpec,
     worker_config::{Platform, ProvisionerType},
@@ -22,6 +22,13 @@ fn refuse<const N: usize>(fields: [(bool, &str, &str); N]) -> Vec<ValidationErro
         ValidationError::new(path, "", format!("has no effect in this release yet; {instead}")).tolerated()
     })
     .collect()
+}
+
+const ONLY_PULL_SECRETS: &str = "remove all of it but spec.imagePullSecrets";
+
+fn has_more_than_pull_secrets(template: &PodTemplate) -> bool {
+    template.metadata.is_some()
+        || template.spec.iter().flat_map(|spec| spec.keys()).any(|key| key != "imagePullSecrets")
 }
 
 /// Fields of a hosted control plane.
@@ -50,8 +57,16 @@ pub(super) fn hosted(spec: &HostedControlPlaneSpec) -> Vec<ValidationError> {
         ),
         (spec.storage_type() == StorageType::Nats, "spec.storage.type", "use etcd or kine instead of nats"),
         (!patches.is_empty(), "spec.patches", "remove it"),
-        (pod_template.is_some(), "spec.podTemplate", "remove it"),
-        (etcd.is_some_and(|etcd| etcd.pod_template.is_some()), "spec.storage.etcd.podTemplate", "remove it"),
+        (
+            pod_template.as_ref().is_some_and(has_more_than_pull_secrets),
+            "spec.podTemplate",
+            ONLY_PULL_SECRETS,
+        ),
+        (
+            etcd.and_then(|etcd| etcd.pod_template.as_ref()).is_some_and(has_more_than_pull_secrets),
+            "spec.storage.etcd.podTemplate",
+            ONLY_PULL_SECRETS,
+        ),
         (
             etcd.and_then(|etcd| etcd.defrag_job.as_ref()).and_then(|job| job.enabled) == Some(true),
             "spec.storage.etcd.defragJob.enabled",

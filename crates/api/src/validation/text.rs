@@ -31,6 +31,13 @@ fn is_number(text: &str) -> bool {
     plain && !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }
 
+/// Whether this is the digest of an image.
+pub(super) fn is_digest(text: &str) -> bool {
+    let Some((algorithm, digits)) = text.split_once(':') else { return false };
+    matches!((algorithm, digits.len()), ("sha256", 64) | ("sha512", 128))
+        && digits.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f'))
+}
+
 /// Whether an object can have this name, apart from its length.
 pub(super) fn is_name(name: &str) -> bool {
     name.split('.').all(|label| {

@@ -12,13 +12,15 @@
 //!    objects before it may exist by then.
 //! 4. There are PVCs of a deleted cluster of this name: write nothing (H-36).
 //! 5. The Service has no address yet: write the finalizer, the Service and the CAs, because the rest needs the address.
+//!    A StatefulSet is being deleted or replaced: declare all objects, because nobody would create a pod again.
 //! 6. A pod does not work and runs an outdated revision: restart it at once, etcd first (H-24).
 //! 7. The members of etcd must change: take the next step (H-31).
-//! 8. Pods of etcd are outdated: restart one, the leader last (H-31).
-//! 9. Pods of the control plane are outdated or have run for 305 days: restart one, if etcd is healthy (H-12, H-23).
+//! 8. Pods of etcd are due for a restart: restart one, the leader last (H-31).
+//! 9. Pods of the control plane are due for a restart: restart one, if etcd is healthy (H-12, H-23).
 //! 10. The dynamic configuration has changed: apply it in the workload cluster (H-16).
-//! 11. Something is not ready yet: wait for it.
-//! 12. Otherwise there is nothing to do.
+//! 11. The volumes of a StatefulSet have grown, and nothing else changes in it: replace it (H-35).
+//! 12. Something is not ready yet: wait for it.
+//! 13. Otherwise there is nothing to do.
 //!
 //! Rules 6, 8 and 9 wait while a CA or a certificate is missing or wrong, because a new pod could not start, or would
 //! start with a CA that nobody trusts (H-9).
@@ -36,10 +38,12 @@ use workload::keys::KubeconfigState;
 
 use super::claims::former_claims;
 use super::exposure::Exposure;
-use super::facts::pod_problem;
+use super::facts::{Seen, SetFact, pod_problem};
+use super::growth::{Growth, Stage};
 use super::membership::{MemberStep, Membership};
 use super::objects::config::dynamic_part;
-use super::observe::{Observed, Source};
+use super::observe::{Observed, Source, count};
+use super::replacement::{self, Replace};
 use super::retention::{self, Keep};
 use super::rollout::{RESTART_AT_LATEST, Restart, Rollout};
 use super::situation::Situation;
@@ -61,6 +65,8 @@ pub enum Step {
     RestartControlPlane(PodRestart),
     /// Apply the dynamic configuration with this digest in the workload cluster.
     PushConfig(DynamicConfigStatus),
+    /// Take this step in the replacement of the StatefulSet of this name.
+    Replace(String, Replace),
     /// Declare all objects and wait: a name for metrics, a message, and when to look again if time alone changes
     /// something.
     Wait(&'static str, String, Option<Timestamp>),
@@ -113,7 +119,7 @@ pub fn deletion(seen: &Observed) -> Deletion {
     }
 }
 
-/// The next step: rules 3 to 12.
+/// The next step: rules 3 to 13.
 pub fn decide(situation: &Situation<'_>) -> Step {
     if let Some(step) = refuse(situation) {
         return step;
@@ -122,6 +128,10 @@ pub fn decide(situation: &Situation<'_>) -> Step {
         return Step::Open;
     }
     let seen = situation.seen;
+    if let Some(set) = replacement::in_progress(seen) {
+        let message = format!("StatefulSet {} is created again as soon as it is gone", set.name);
+        return Step::Wait("ReplacingStatefulSet", message, None);
+    }
     let etcd_pods: Vec<_> = seen.etcd_pods.iter().collect();
     let pods: Vec<_> = seen.pods.iter().collect();
     let may_restart = !situation.certificates.unusable;
@@ -150,6 +160,9 @@ pub fn decide(situation: &Situation<'_>) -> Step {
     }
     if let Some(config) = changed_config(situation) {
         return Step::PushConfig(config);
+    }
+    if let Some(step) = replace(situation, &members) {
+        return step;
     }
     wait(situation, &members, &[etcd_next, next])
 }
@@ -261,7 +274,29 @@ fn changed_config(situation: &Situation<'_>) -> Option<DynamicConfigStatus> {
     (known.as_ref() != Some(&wanted)).then_some(wanted)
 }
 
-/// Rules 11 and 12.
+/// Rule 11. The StatefulSet is not applied during these steps, so it must be as wanted otherwise.
+fn replace(situation: &Situation<'_>, members: &MemberStep) -> Option<Step> {
+    // If the record were lost, nothing would hold them back any more.
+    if situation.templates_held_back {
+        return None;
+    }
+    let seen = situation.seen;
+    let as_wanted = |set: &&Seen<SetFact>| {
+        if set.name != situation.wanted.names.etcd() {
+            return situation.control_plane_applied()
+                && set.fact.replicas == situation.wanted.spec.effective_replicas();
+        }
+        // For a moment no pod would be created, so none may be missing.
+        count(seen.etcd_pods.iter().filter(|pod| !pod.deleting).count()) >= set.fact.replicas
+            && situation.etcd_template.as_ref().is_some_and(|template| !template.is_new)
+            && matches!(members, MemberStep::Nothing | MemberStep::Wait(_))
+    };
+    let grown = situation.growths.iter().filter(|growth| growth.stage() == Stage::ReplacingStatefulSet);
+    let set = grown.map(Growth::set).find(as_wanted)?;
+    Some(Step::Replace(set.name.clone(), replacement::next(seen, set)))
+}
+
+/// Rules 12 and 13.
 fn wait(situation: &Situation<'_>, members: &MemberStep, restarts: &[Restart]) -> Step {
     let seen = situation.seen;
     let wait = |reason, message: &str| Step::Wait(reason, message.to_owned(), None);
@@ -299,6 +334,9 @@ fn wait(situation: &Situation<'_>, members: &MemberStep, restarts: &[Restart]) -
     }
     if let Some(message) = &situation.blocked {
         return wait(control_plane_up_to_date::UPGRADE_BLOCKED.name, message);
+    }
+    if let Some(growth) = situation.growths.first() {
+        return wait(control_plane_up_to_date::VOLUMES_GROWING.name, &growth.message());
     }
     if let Exposure::Waiting(reason, message) = &situation.exposure {
         return wait(reason.name, message);

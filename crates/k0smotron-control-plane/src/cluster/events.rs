@@ -15,7 +15,7 @@ use super::template::Template;
 /// which needs no warning.
 pub fn of_conditions(conditions: &[Condition]) -> Vec<Event> {
     /// Reasons that mean that something has failed or that a user must act.
-    const WARNINGS: [Reason; 18] = [
+    const WARNINGS: [Reason; 19] = [
         certificates_available::CA_LOST,
         certificates_available::SIGNING_KEY_MISSING,
         certificates_available::INVALID_CERTIFICATE_REF,
@@ -33,6 +33,7 @@ pub fn of_conditions(conditions: &[Condition]) -> Vec<Event> {
         reconciled::INVALID_SPEC,
         reconciled::DATA_SOURCE_MISSING,
         reconciled::VOLUMES_OF_FORMER_CLUSTER,
+        reconciled::EXPANSION_NOT_ALLOWED,
         reconciled::APPLY_FAILED,
     ];
     /// Conditions whose message repeats that of another one.

@@ -33,6 +33,8 @@ pub struct SetFact {
     pub update_revision: String,
     /// Its PVCs are deleted with it.
     pub deletes_claims: bool,
+    /// It does not exist: this is the record of one that is being replaced.
+    pub recorded: bool,
 }
 
 impl SetFact {
@@ -63,6 +65,7 @@ pub fn set(object: DynamicObject) -> anyhow::Result<SetFact> {
         current: status["observedGeneration"].as_i64() == object.metadata.generation,
         update_revision: text(&status["updateRevision"]),
         deletes_claims: spec["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] == "Delete",
+        recorded: false,
     })
 }
 
@@ -135,13 +138,36 @@ pub struct ClaimFact {
     pub phase: String,
     /// `spec.volumeName`: the volume that it is, or will be, bound to.
     pub volume: String,
+    /// Its storage class.
+    pub class: String,
+    /// The size that it asks for.
+    pub requested: String,
+    /// The size of its volume.
+    pub capacity: String,
+    /// Since when its volume has been larger than the file system on it.
+    pub file_system_pending: Option<Timestamp>,
+    /// Why the storage provider or the kubelet cannot make it larger.
+    pub resize_error: Option<String>,
 }
 
 /// Reads a PVC.
 #[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
 pub fn claim(object: DynamicObject) -> anyhow::Result<ClaimFact> {
-    let data = &object.data;
-    Ok(ClaimFact { phase: text(&data["status"]["phase"]), volume: text(&data["spec"]["volumeName"]) })
+    let (spec, status) = (&object.data["spec"], &object.data["status"]);
+    let condition = |type_: &str| {
+        status["conditions"].as_array()?.iter().find(|one| one["type"] == type_ && one["status"] == "True")
+    };
+    let error = condition("ControllerResizeError").or_else(|| condition("NodeResizeError"));
+    Ok(ClaimFact {
+        phase: text(&status["phase"]),
+        volume: text(&spec["volumeName"]),
+        class: text(&spec["storageClassName"]),
+        requested: text(&spec["resources"]["requests"]["storage"]),
+        capacity: text(&status["capacity"]["storage"]),
+        file_system_pending: condition("FileSystemResizePending")
+            .and_then(|pending| time(&pending["lastTransitionTime"])),
+        resize_error: error.map(|error| text(&error["message"])),
+    })
 }
 
 /// A node of the management cluster.

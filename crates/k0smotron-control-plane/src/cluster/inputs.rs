@@ -46,6 +46,7 @@ pub fn control_plane(wanted: &Wanted<'_>, source: Option<&str>) -> String {
         "flags": spec.control_plane_flags,
         "topologySpreadConstraints": canonical(json!(spec.topology_spread_constraints)),
         "resources": spec.resources.as_ref().map(|resources| canonical(json!(resources))),
+        "podTemplate": {"spec": {"imagePullSecrets": spec.pull_secrets()}},
         "restartAt": wanted.restart_at().0,
     }))
 }
@@ -61,6 +62,7 @@ pub fn etcd(wanted: &Wanted<'_>) -> String {
         "certificates": certificates(wanted, &[CertificateType::Etcd, CertificateType::EtcdPeer, CertificateType::EtcdServer]),
         "topologySpreadConstraints": canonical(json!(spec.topology_spread_constraints)),
         "resources": etcd.and_then(|etcd| etcd.resources.as_ref()).map(|resources| canonical(json!(resources))),
+        "podTemplate": {"spec": {"imagePullSecrets": spec.etcd_pull_secrets()}},
         "restartAt": wanted.restart_at().1,
     }))
 }

@@ -31,6 +31,11 @@ pub fn set(x: &str) -> String {
     short(x, SET_LIMIT)
 }
 
+/// The Secret with the record of a StatefulSet that is being replaced.
+pub fn replaced(set: &str) -> String {
+    format!("{set}-replaced")
+}
+
 /// The names of everything that belongs to one cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Names {

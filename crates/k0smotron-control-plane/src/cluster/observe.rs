@@ -4,6 +4,7 @@
 //! something changes there, to etcd and to the workload cluster. The objects of a new cluster are not looked for: they
 //! are written so that they can only be created, and are read if that fails.
 
+mod expansion;
 mod foreign_objects;
 pub(super) mod former;
 mod members;
@@ -28,7 +29,7 @@ use super::facts::{ClaimFact, ConfigMapFact, NodeFact, PodFact, SecretFact, Seen
 use super::labels::{CLUSTER_UID, Origin};
 use super::names::Names;
 use super::wanted::Operator;
-use super::{Hosted, claims};
+use super::{Hosted, claims, replacement};
 
 pub(super) use members::targets;
 pub(super) use secrets::SOURCE_KEY;
@@ -91,6 +92,8 @@ pub struct Observed {
     pub foreign: Vec<ForeignObject>,
     /// Kind and name of the Services, ConfigMaps and StatefulSets that it needs and that were not found.
     pub absent: Vec<(String, String)>,
+    /// Why PVCs may not grow.
+    pub refused_expansions: Vec<RefusedExpansion>,
     /// The answer of etcd, if it was asked.
     pub members: Option<Reach<MemberList>>,
     /// How often etcd has been asked without an answer since the last one.
@@ -139,6 +142,15 @@ pub struct ForeignObject {
     pub owner: Option<String>,
 }
 
+/// Something keeps the volumes of a StatefulSet from growing.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RefusedExpansion {
+    /// The name of the StatefulSet.
+    pub set: String,
+    /// Cause and remedy.
+    pub message: String,
+}
+
 /// A join token request for this cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
@@ -172,6 +184,7 @@ impl Observed {
     pub fn orphans(&self) -> bool {
         self.other_finalizers.iter().any(|one| one == FINALIZER_ORPHAN)
             || self.control_plane.iter().chain(&self.etcd).any(|set| is_orphaned(set, &self.origin.uid))
+            || replacement::confirmed_record(self).is_some_and(|record| is_orphaned(record, &self.origin.uid))
     }
 
     /// Whether pods may have run. None can have before there was a StatefulSet. That may be missing too, for example
@@ -202,9 +215,9 @@ impl Observed {
     }
 }
 
-/// Whether a StatefulSet was created for the cluster with this uid and has no owner any more.
-fn is_orphaned(set: &Seen<SetFact>, uid: &str) -> bool {
-    set.controller.is_none() && set.labels.get(CLUSTER_UID).is_some_and(|label| label == uid)
+/// Whether an object was created for the cluster with this uid and has no owner any more.
+fn is_orphaned<F>(object: &Seen<F>, uid: &str) -> bool {
+    object.controller.is_none() && object.labels.get(CLUSTER_UID).is_some_and(|label| label == uid)
 }
 
 /// A count in the type that the API uses.
@@ -232,10 +245,12 @@ pub(super) async fn observe(
         return Ok(seen);
     }
     let names = Names::new(&seen.origin.name);
+    hosted.read_replaced_sets(&mut seen, &names).await?;
     hosted.replace_invalid_spec(&mut seen, reconcile).await?;
     read_nodes(hosted, &mut seen);
     hosted.read_secrets(reconcile, &mut seen, &names).await?;
     hosted.read_foreign_objects(reconcile, &mut seen, &names).await?;
+    hosted.try_growths(&mut seen, reconcile).await?;
     hosted.read_members(&mut seen, &reconcile.key).await?;
     hosted.read_workload_cluster(&mut seen, &reconcile.key).await?;
     hosted.keep_address_of_held_back_pods(&mut seen, reconcile).await?;

@@ -11,7 +11,7 @@ use api::reasons::cluster::events as event;
 use cluster_api::ValidationError;
 use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Secret};
 use reconcile::{Effect, Event, Next, ObjectId, Plan};
 
 use super::act::Action;
@@ -19,6 +19,7 @@ use super::decide::{self, Deletion, PodRestart, Step};
 use super::facts::{Seen, SetFact};
 use super::membership::{DATA_LOST, MemberStep};
 use super::observe::{Observed, Request};
+use super::replacement::{self, Replace};
 use super::retention::{self, Keep};
 use super::rollout::Rollout;
 use super::situation::Situation;
@@ -70,6 +71,7 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
             declare(&mut plan, situation, None);
             plan.effects.push(Effect::Act(Action::PushConfig(config.clone())));
         }
+        Step::Replace(set, step) => replace(&mut plan, situation, set, step),
         Step::Wait(_, _, at) => {
             declare(&mut plan, situation, None);
             if let Some(at) = at {
@@ -86,6 +88,9 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
             reconcile::if_absent(object);
         }
     }
+    // A record is deleted only if live reads confirm that its StatefulSet exists.
+    plan.disruptive |= replacement::records(seen)
+        .any(|record| plan.effects.contains(&remove::<Secret>(seen, &record.name, &record.uid)));
     plan.events.extend(events::of_pruned(&plan.effects, plan.disruptive));
     plan
 }
@@ -106,6 +111,10 @@ fn next_timer(situation: &Situation<'_>) -> Next {
     let mut next = timers.fold(Next::OnChange, |next, at| next.or_sooner(until(seen, at)));
     if situation.blocked.is_some() && needs_kubelets(seen, &situation.wanted) {
         // Updates of the nodes of the workload cluster are not watched.
+        next = next.or_sooner(Next::In(Duration::from_mins(1)));
+    }
+    if !seen.refused_expansions.is_empty() {
+        // Nor are storage classes and quotas.
         next = next.or_sooner(Next::In(Duration::from_mins(1)));
     }
     if seen.workload.as_ref().is_some_and(|workload| workload.yes().is_none()) {
@@ -132,6 +141,22 @@ fn restart(plan: &mut ClusterPlan, seen: &Observed, pod: &PodRestart) {
     plan.effects = vec![remove::<Pod>(seen, &pod.name, &pod.uid)];
     plan.disruptive = true;
     plan.events.push(Event::normal(event::RESTARTING_POD, format!("{} restarts: {}", pod.name, pod.why)));
+}
+
+/// Everything else is still declared, because a policy may refuse these steps for a long time.
+fn replace(plan: &mut ClusterPlan, situation: &Situation<'_>, name: &str, step: &Replace) {
+    let seen = situation.seen;
+    let Some(set) = seen.etcd.iter().chain(&seen.control_plane).find(|set| set.name == name) else { return };
+    declare(plan, situation, None);
+    objects::leave_out(plan, name);
+    plan.effects.extend(replacement::effects(seen, &situation.wanted, set, step));
+    plan.disruptive = *step == Replace::Delete;
+    match step {
+        Replace::Keep(Keep::Wait(at)) => plan.next = plan.next.or_sooner(until(seen, *at)),
+        // A change of the status alone triggers no reconcile.
+        Replace::Confirm => plan.next = plan.next.or_sooner(SOON),
+        _ => {}
+    }
 }
 
 fn change_members(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &MemberStep) {
@@ -206,7 +231,9 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
         Deletion::RemoveFinalizer => {
             let claims = retention::without_owner(seen)
                 .map(|claim| remove::<PersistentVolumeClaim>(seen, &claim.name, &claim.uid));
-            let effects = claims.chain([Effect::RemoveFinalizer]).collect();
+            let pods =
+                replacement::pods_without_set(seen).map(|pod| remove::<Pod>(seen, &pod.name, &pod.uid));
+            let effects = pods.chain(claims).chain([Effect::RemoveFinalizer]).collect();
             ("removing the finalizer; garbage collection deletes the rest".to_owned(), effects)
         }
         Deletion::Orphan => {
@@ -218,7 +245,9 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
     };
     let mut plan = Plan::nothing("Delete", message.clone());
     // PVCs are deleted too, now or by garbage collection, so which of them stay is decided again on live reads.
-    plan.disruptive = last.iter().any(|effect| matches!(effect, Effect::Delete { .. }));
+    plan.disruptive = last.iter().any(|effect| matches!(effect, Effect::Delete { .. }))
+        // The cache may not know yet that pods have lost their StatefulSet.
+        || (*deletion == Deletion::RemoveFinalizer && replacement::records(seen).next().is_some());
     // Join token requests go first, but are not waited for, because their tokens end with the workload cluster.
     let requests = if seen.orphans() { &[][..] } else { &seen.requests };
     plan.effects = requests.iter().map(remove_request).chain(last).collect();
@@ -256,6 +285,7 @@ fn name(step: &Step) -> &'static str {
         Step::RestartEtcd(_) => "RestartEtcd",
         Step::RestartControlPlane(_) => "RestartControlPlane",
         Step::PushConfig(_) => "PushConfig",
+        Step::Replace(..) => "ReplaceStatefulSet",
         Step::Settled => "Settled",
     }
 }
@@ -271,6 +301,7 @@ fn message(step: &Step) -> String {
             format!("{} restarts: {}", pod.name, pod.why)
         }
         Step::PushConfig(_) => "applying the dynamic configuration in the workload cluster".to_owned(),
+        Step::Replace(set, _) => format!("replacing StatefulSet {set}, whose pods stay"),
         Step::Settled => "nothing to do".to_owned(),
     }
 }

@@ -11,7 +11,29 @@ pub fn canonical(text: &str) -> String {
     read(text).unwrap_or_else(|| text.to_owned())
 }
 
+/// Whether both are quantities, and the first is the smaller one.
+pub fn is_less(one: &str, other: &str) -> bool {
+    parse(one).zip(parse(other)).is_some_and(|((one, _), (other, _))| one < other)
+}
+
+/// Whether both are quantities, and their values differ.
+pub fn differ(one: &str, other: &str) -> bool {
+    is_less(one, other) || is_less(other, one)
+}
+
 fn read(text: &str) -> Option<String> {
+    let (value, form) = parse(text)?;
+    let nanos = value.abs();
+    let written = match form {
+        Form::Binary if nanos % NANO == 0 && nanos / NANO >= 1024 => binary(nanos / NANO),
+        Form::Binary | Form::Decimal => decimal(nanos),
+        Form::Exponent => exponent(nanos),
+    };
+    Some(if value < 0 { format!("-{written}") } else { written })
+}
+
+/// The value in nanos, and how it is written.
+fn parse(text: &str) -> Option<(i128, Form)> {
     let text = text.trim();
     let digits =
         text.find(|c: char| !c.is_ascii_digit() && !matches!(c, '.' | '+' | '-')).unwrap_or(text.len());
@@ -27,12 +49,7 @@ fn read(text: &str) -> Option<String> {
     let nanos = mantissa.checked_mul(unit)?;
     // Rounded up, away from zero, as the API server does.
     let nanos = (nanos + scale - 1) / scale;
-    let written = match form {
-        Form::Binary if nanos % NANO == 0 && nanos / NANO >= 1024 => binary(nanos / NANO),
-        Form::Binary | Form::Decimal => decimal(nanos),
-        Form::Exponent => exponent(nanos),
-    };
-    Some(if negative && nanos != 0 { format!("-{written}") } else { written })
+    Some((if negative { -nanos } else { nanos }, form))
 }
 
 #[derive(Clone, Copy)]

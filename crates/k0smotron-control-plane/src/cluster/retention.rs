@@ -16,7 +16,7 @@ use super::names::Names;
 use super::observe::Observed;
 
 /// Annotation of a StatefulSet that is about to be deleted: when its policy was corrected so that its PVCs stay.
-const KEPT_SINCE: &str = "k0smotron.io/volumes-kept-since";
+pub const KEPT_SINCE: &str = "k0smotron.io/volumes-kept-since";
 /// How long the StatefulSet controller may take to observe the corrected policy. If it does not run, the deletion
 /// goes on without it, and it reads the new policy when it starts.
 const CONTROLLER_TIMEOUT: SignedDuration = SignedDuration::from_secs(30);

@@ -2,6 +2,8 @@
 //!
 //! Both StatefulSets have the update strategy `OnDelete`, so Kubernetes restarts no pod by itself when they change.
 
+use std::collections::BTreeMap;
+
 use jiff::{SignedDuration, Timestamp};
 
 use super::facts::{PodFact, Seen, SetFact};
@@ -15,6 +17,8 @@ const ANNOUNCED_BEFORE: SignedDuration = SignedDuration::from_hours(14 * 24);
 /// After this time the restart needs only a quorum of etcd, because the certificates expire within days (H-23).
 pub const RESTART_AT_LATEST: SignedDuration = SignedDuration::from_hours(350 * 24);
 
+const REMOUNT: &str = "its file system grows only when it is mounted again";
+
 /// What decides about restarts of the pods of one StatefulSet.
 pub struct Rollout<'a> {
     /// The StatefulSet.
@@ -27,6 +31,8 @@ pub struct Rollout<'a> {
     pub expires: bool,
     /// Pods that were created before this time are restarted once it has passed (`spec.rollout.after`).
     pub after: Option<Timestamp>,
+    /// The same for single pods, by their name, whose file system grows only when it is mounted again (H-35).
+    pub remount: &'a BTreeMap<String, Timestamp>,
     /// The pod that restarts last, because it is the leader of etcd.
     pub last: Option<&'a str>,
     /// Missing pods are created although others are not Ready (`podManagementPolicy: Parallel`).
@@ -70,13 +76,14 @@ impl Rollout<'_> {
     /// 1. The StatefulSet controller has not observed the newest template: wait.
     /// 2. A pod is being deleted: wait for its successor.
     /// 3. A pod of an outdated revision is not Ready: restart it at once (H-24), unless it may recover by itself and
-    ///    the current revision is not known to work.
-    /// 4. No other pod is outdated, has run for 305 days, or is older than `spec.rollout.after`: nothing.
+    ///    the current revision is not known to work. So is one that is not Ready and whose file system has to grow.
+    /// 4. None of rules 7 to 10 applies to a pod: nothing.
     /// 5. A pod of the current revision is not Ready within the deadline: stop (H-25).
     /// 6. A pod is missing or not Ready, or has been Ready for less than five seconds: wait (H-23).
     /// 7. Pods of an outdated revision: restart the one with the highest ordinal, and the leader of etcd last.
     /// 8. A pod has run for 305 days: restart it (H-12).
     /// 9. `spec.rollout.after` has passed, and a pod is older: restart the one with the highest ordinal (K-27).
+    /// 10. The file systems of pods have to grow: restart these in the order of rule 7 (H-35).
     pub fn next(&self) -> Restart {
         if !self.set.fact.current {
             return Restart::Wait(
@@ -87,8 +94,9 @@ impl Rollout<'_> {
         if let Some(pod) = self.pods.iter().find(|pod| pod.deleting) {
             return Restart::Wait(format!("{} is being replaced", pod.name), None);
         }
+        let order = |pod: &&&Seen<PodFact>| (Some(&*pod.name) != self.last, pod.ordinal());
         let mut outdated: Vec<_> = self.pods.iter().filter(|pod| !self.is_current(pod)).collect();
-        outdated.sort_by_key(|pod| (Some(&*pod.name) != self.last, pod.ordinal()));
+        outdated.sort_by_key(order);
         let restart = |pod: &Seen<PodFact>, why, repair| Restart::Pod {
             name: pod.name.clone(),
             uid: pod.uid.clone(),
@@ -98,15 +106,29 @@ impl Rollout<'_> {
         if let Some(broken) = outdated.iter().rev().find(|pod| self.is_broken(pod)) {
             return restart(broken, "it is not Ready and runs an outdated revision", true);
         }
+        // A full volume may be why it does not work. An outdated one would get a revision that may not start.
+        let full = |pod: &&&Seen<PodFact>| {
+            pod.fact.ready_since.is_none() && self.is_current(pod) && self.must_remount(pod)
+        };
+        if let Some(pod) = self.pods.iter().find(full) {
+            return restart(pod, REMOUNT, true);
+        }
         let due = self
             .pods
             .iter()
             .filter(|pod| self.due(pod, RESTART_DUE))
             .min_by_key(|pod| pod.fact.running_since);
-        let requested = self.pods.iter().filter(|pod| self.is_requested(pod)).max_by_key(|pod| pod.ordinal());
-        if outdated.is_empty() && due.is_none() && requested.is_none() {
+        let requested = self.pods.iter().filter(|pod| self.is_older(pod, self.after)).max_by_key(order);
+        let growing = self.pods.iter().filter(|pod| self.must_remount(pod)).max_by_key(order);
+        let candidates = [
+            (outdated.last().copied(), "a new revision is rolled out"),
+            (due, "its certificates expire within 60 days"),
+            (requested, "it is older than spec.rollout.after"),
+            (growing, REMOUNT),
+        ];
+        let Some((next, why)) = candidates.into_iter().find_map(|(pod, why)| Some((pod?, why))) else {
             return Restart::Nothing;
-        }
+        };
         if let Some(stalled) = self.stalled() {
             return Restart::Stalled(stalled);
         }
@@ -128,16 +150,16 @@ impl Rollout<'_> {
                 Some(until),
             );
         }
-        match (outdated.last(), due, requested) {
-            (Some(pod), _, _) => restart(pod, "a new revision is rolled out", false),
-            (None, Some(pod), _) => restart(pod, "its certificates expire within 60 days", false),
-            (None, None, Some(pod)) => restart(pod, "it is older than spec.rollout.after", false),
-            (None, None, None) => Restart::Nothing,
-        }
+        restart(next, why, false)
     }
 
-    fn is_requested(&self, pod: &Seen<PodFact>) -> bool {
-        self.after.zip(pod.created).is_some_and(|(after, created)| created < after && after <= self.now)
+    /// Whether a pod was created before that time, which has passed.
+    fn is_older(&self, pod: &Seen<PodFact>, time: Option<Timestamp>) -> bool {
+        time.zip(pod.created).is_some_and(|(time, created)| created < time && time <= self.now)
+    }
+
+    fn must_remount(&self, pod: &Seen<PodFact>) -> bool {
+        self.is_older(pod, self.remount.get(&pod.name).copied())
     }
 
     /// Whether a pod is not Ready and will not become so. One that was Ready before may recover, for example when its
@@ -205,7 +227,8 @@ impl Rollout<'_> {
         // The next restart waits until the last restarted pod has been Ready for a while.
         let settled = self.pods.iter().filter_map(|pod| pod.fact.ready_since?.checked_add(READY_FOR).ok());
         // What was due earlier and has not happened waits for something that is watched.
-        due.chain(late).chain(settled).chain(self.after).filter(|at| *at > self.now).min()
+        let asked = self.after.iter().chain(self.remount.values()).copied();
+        due.chain(late).chain(settled).chain(asked).filter(|at| *at > self.now).min()
     }
 }
 

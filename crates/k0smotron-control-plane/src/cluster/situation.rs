@@ -1,5 +1,7 @@
 //! What the observation of a cluster means: everything that the rules in [`super::decide`] speak of, derived once.
 
+use std::collections::BTreeMap;
+
 use api::hosted::CertificateType;
 use api::reasons::cluster::control_plane_exposed::WAITING_FOR_ADDRESS;
 use cluster_api::ValidationError;
@@ -9,6 +11,7 @@ use workload::keys::KubeconfigState;
 use super::certificates::{self, Certificates};
 use super::exposure::{Endpoint, Exposure, exposure, kubeconfig_server};
 use super::facts::{PodFact, Seen, ServiceFact, config_secret};
+use super::growth::{self, Growth};
 use super::inputs;
 use super::membership::Membership;
 use super::objects::{self, config::Discovered};
@@ -46,6 +49,10 @@ pub struct Situation<'a> {
     pub config_secret: Option<String>,
     /// The members of etcd.
     pub membership: Option<Membership>,
+    /// Volumes that grow, without those that may not.
+    pub growths: Vec<Growth<'a>>,
+    /// When pods restart so that their file systems grow, by their names.
+    remounts: BTreeMap<String, Timestamp>,
     /// The next time at which something changes that is not watched.
     pub timer: Option<Timestamp>,
 }
@@ -68,6 +75,11 @@ impl<'a> Situation<'a> {
         let secret = |name: &str| seen.secret(name).cloned();
         let certificates = certificates::check(&wanted, &secret, seen.has_run(), trusted, seen.now);
         let blocked = upgrade::blocked(seen, &wanted, image.as_deref(), etcd_image.as_deref());
+        let mut growths = growth::of(seen, &wanted);
+        // A quota may have been enough for some of the volumes.
+        let remounts = growths.iter().flat_map(Growth::restarts).collect();
+        growths
+            .retain(|growth| seen.refused_expansions.iter().all(|refused| refused.set != growth.set().name));
         let mut situation = Self {
             seen,
             wanted,
@@ -82,6 +94,8 @@ impl<'a> Situation<'a> {
             templates_held_back: false,
             config_secret: None,
             membership: None,
+            growths,
+            remounts,
             timer: exposure_timer,
         };
         situation.sooner(situation.certificates.timer);
@@ -152,11 +166,7 @@ impl<'a> Situation<'a> {
                 };
                 template::choose(live, candidate)
             }
-            None => live.map(|live| Template {
-                body: live.fact.template(),
-                annotations: live.annotations.clone(),
-                is_new: false,
-            }),
+            None => live.map(Template::of),
         };
         self.config_secret = chosen.as_ref().and_then(|template| config_secret(&template.body["spec"]));
         self.template = chosen;
@@ -211,6 +221,7 @@ impl<'a> Situation<'a> {
             // If the data is deleted with the pod, its script restarts the container instead (H-12).
             expires: !self.wanted.loses_data_with_its_pod(),
             after: after.filter(|_| !self.wanted.loses_data_with_its_pod()),
+            remount: &self.remounts,
             last: None,
             parallel: false,
             deadline: self.deadline(),
@@ -229,6 +240,7 @@ impl<'a> Situation<'a> {
             replicas: set.fact.replicas,
             expires: false,
             after: None,
+            remount: &self.remounts,
             last: leader.map(|leader| leader.name.as_str()),
             parallel: true,
             deadline: self.deadline(),

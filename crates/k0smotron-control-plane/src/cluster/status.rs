@@ -2,18 +2,20 @@
 
 mod conditions;
 
+use api::Image;
 use api::hosted::{
     CertificateStatus, DynamicConfigStatus, EtcdMemberStatus, EtcdStatus, HostedClusterStatus,
-    HostedDeprecated, HostedDeprecatedV1Beta1, HostedEndpoint, TemplateStatus,
+    HostedDeprecated, HostedDeprecatedV1Beta1, HostedEndpoint, TemplateStatus, VolumeResizeStatus,
 };
 use api::reasons::cluster::reconciled;
-use k0s::Version;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use reconcile::{Condition, ConditionStatus};
 
 use super::certificates::{ETCD_CERTIFICATES, cas};
 use super::decide::Step;
+use super::growth::Growth;
 use super::observe::{Observed, count};
+use super::replacement::{self, Replace};
 use super::situation::Situation;
 use super::template::{INPUTS, LAYOUT};
 
@@ -41,6 +43,7 @@ pub fn of(situation: &Situation<'_>, step: &Step) -> StatusAndConditions {
     status.etcd = situation.membership.as_ref().map(|_| etcd(situation));
     status.certificates = certificates(situation);
     status.dynamic_config = dynamic_config(situation);
+    status.volume_resize = volume_resize(situation, step);
     status.template = seen.control_plane.as_ref().and_then(|set| {
         let text = |key: &str| set.annotation(key).map(ToOwned::to_owned);
         Some(TemplateStatus { layout: text(LAYOUT)?, inputs: text(INPUTS)? })
@@ -78,7 +81,7 @@ fn with_counts(seen: &Observed) -> HostedClusterStatus {
 /// The lowest version that a Ready pod runs.
 fn version(seen: &Observed) -> Option<String> {
     let ready = seen.pods.iter().filter(|pod| pod.fact.ready_since.is_some());
-    let versions = ready.filter_map(|pod| pod.fact.image.rsplit_once(':')?.1.parse::<Version>().ok());
+    let versions = ready.filter_map(|pod| Image::of(&pod.fact.image).k0s_version());
     versions.min().map(|version| version.to_string())
 }
 
@@ -98,6 +101,22 @@ fn etcd(situation: &Situation<'_>) -> EtcdStatus {
     status.members = record.members.iter().map(|one| member(&one.name, &one.id, false)).collect();
     status.members.extend(record.joining.iter().map(|one| member(&one.name, &one.id, true)));
     status
+}
+
+fn volume_resize(situation: &Situation<'_>, step: &Step) -> Option<VolumeResizeStatus> {
+    let replaced = |growth: &&Growth<'_>| matches!(step, Step::Replace(set, Replace::Confirm | Replace::Delete) if *set == growth.set().name);
+    let replaced = situation.growths.iter().find(replaced);
+    // A record is worthless without its digest, and the caches may not show yet that it is needed.
+    let former = situation.seen.status.volume_resize.as_ref().filter(|former| former.record_digest.is_some());
+    if replaced.is_none() && former.is_some() && replacement::records(situation.seen).next().is_some() {
+        return former.cloned();
+    }
+    let growth = replaced.or(situation.growths.first())?;
+    Some(VolumeResizeStatus {
+        claim: growth.size.template.clone(),
+        step: format!("{:?}", growth.stage()),
+        record_digest: replaced.map(|growth| replacement::digest(growth.set())),
+    })
 }
 
 fn certificates(situation: &Situation<'_>) -> Vec<CertificateStatus> {

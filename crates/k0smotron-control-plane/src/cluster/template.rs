@@ -37,6 +37,13 @@ pub struct Template {
     pub is_new: bool,
 }
 
+impl Template {
+    /// The one that a StatefulSet has.
+    pub fn of(live: &Seen<SetFact>) -> Self {
+        Self { body: live.fact.template(), annotations: live.annotations.clone(), is_new: false }
+    }
+}
+
 /// The template that would be built now.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Candidate {
@@ -72,15 +79,34 @@ pub fn choose(live: Option<&Seen<SetFact>>, candidate: Candidate) -> Option<Temp
     if let Some(live) = live {
         let same = is(live, INPUTS, &inputs) && is(live, ENDPOINT, &endpoint);
         if held_back || (same && !is(live, RENDERED, &rendered)) {
-            return Some(Template {
-                body: live.fact.template(),
-                annotations: live.annotations.clone(),
-                is_new: false,
-            });
+            return Some(Template::of(live));
+        }
+        // The successor of a StatefulSet owns what others have added, so an apply without that would remove it.
+        if same && live.fact.recorded && has_additions(&live.fact.template(), &body) {
+            let mut kept = Template::of(live);
+            kept.annotations.remove(RENDERED);
+            return Some(kept);
         }
         return Some(Template { body, annotations, is_new: !same });
     }
     (!held_back).then_some(Template { body, annotations, is_new: true })
+}
+
+/// Whether a stored template has more than the one that was applied and the defaults of the API server. A default that is
+/// not listed here counts as an addition, which restarts nothing.
+fn has_additions(stored: &Value, applied: &Value) -> bool {
+    const DEFAULTS: &str = "creationTimestamp defaultMode dnsPolicy restartPolicy schedulerName scheme serviceAccount \
+        successThreshold terminationGracePeriodSeconds terminationMessagePath terminationMessagePolicy";
+    match (stored, applied) {
+        (Value::Object(stored), applied) => stored.iter().any(|(key, value)| {
+            (applied.get(key).is_some() || !DEFAULTS.split(' ').any(|name| name == key))
+                && has_additions(value, &applied[key])
+        }),
+        (Value::Array(stored), applied) => {
+            stored.iter().enumerate().any(|(index, value)| has_additions(value, &applied[index]))
+        }
+        (_, applied) => applied.is_null(),
+    }
 }
 
 #[cfg(test)]

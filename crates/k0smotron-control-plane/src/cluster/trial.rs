@@ -110,11 +110,12 @@ fn objects(seen: &Observed, wanted: &Wanted<'_>) -> Vec<DynamicObject> {
     let discovered = Discovered { endpoint: &endpoint, cluster_ips: &[], ports, former_addresses: &[] };
     let template = |body| Template { body, annotations: BTreeMap::new(), is_new: true };
     let pods = control_plane::template(wanted, &discovered, &wanted.names.config_revision("trial"));
-    let claims = volumes::live_or_new(seen.control_plane.as_ref(), control_plane::claims(wanted));
+    let claims =
+        volumes::live_or_new(seen, wanted, seen.control_plane.as_ref(), control_plane::claims(wanted));
     let mut objects =
         vec![service::service(wanted), control_plane::stateful_set(wanted, &claims, &template(pods))];
     if wanted.uses_etcd() {
-        let claims = volumes::live_or_new(seen.etcd.as_ref(), etcd::claims(wanted));
+        let claims = volumes::live_or_new(seen, wanted, seen.etcd.as_ref(), etcd::claims(wanted));
         let replicas = seen.etcd.as_ref().map_or(1, |set| set.fact.replicas);
         objects.push(etcd::stateful_set(wanted, replicas, &claims, &template(etcd::template(wanted))));
     }

@@ -1,5 +1,6 @@
 //! Whether a change of the k0s version or of the etcd image may be followed (H-27).
 
+use api::Image;
 use api::reasons::cluster::control_plane_up_to_date::UPGRADE_BLOCKED;
 use jiff::SignedDuration;
 use k0s::{UpgradeBlocked, UpgradeFacts, Version};
@@ -20,7 +21,7 @@ pub fn blocked(
     image: Option<&str>,
     etcd_image: Option<&str>,
 ) -> Option<String> {
-    let version = |image: &str| image.rsplit_once(':').and_then(|(_, tag)| tag.parse::<Version>().ok());
+    let version = |image: &str| Image::of(image).k0s_version();
     let images = seen.pods.iter().map(|pod| &*pod.fact.image);
     let mut running: Vec<Version> = images.chain(image).filter_map(version).collect();
     if seen.pods.is_empty() {
@@ -58,7 +59,8 @@ pub fn blocked(
     if let Err(blocked) = k0s::judge_upgrade(&facts) {
         return Some(blocked.to_string());
     }
-    if let Some(message) = blocked_by_nodes(seen, wanted) {
+    let blocked = blocked_by_digest(seen, wanted, image, &served).or_else(|| blocked_by_nodes(seen, wanted));
+    if let Some(message) = blocked {
         return Some(message);
     }
     let (from, to) = (minor(etcd_image?)?, minor(&wanted.etcd_image)?);
@@ -68,14 +70,29 @@ pub fn blocked(
     })
 }
 
+/// The digest decides what runs. With that of the former version, the pods would only claim to run the new one.
+fn blocked_by_digest(
+    seen: &Observed,
+    wanted: &Wanted<'_>,
+    image: Option<&str>,
+    served: &[Version],
+) -> Option<String> {
+    let digest = Image::of(&wanted.image).digest?;
+    let running = seen.pods.iter().map(|pod| &*pod.fact.image).chain(image).map(Image::of);
+    let mut versions =
+        running.filter(|image| image.digest == Some(digest)).filter_map(|image| image.k0s_version());
+    let target = Image::of(&wanted.image).k0s_version()?;
+    let former = versions.find(|version| *version != target && served.contains(version))?;
+    Some(format!(
+        "the digest in spec.image is that of version {former}; set the digest of version {target}, or remove the digest"
+    ))
+}
+
 /// Whether an upgrade to another minor version is about to begin, for which the versions of the kubelets must be known.
 pub fn needs_kubelets(seen: &Observed, wanted: &Wanted<'_>) -> bool {
     let runs = seen.status.version.as_ref().and_then(|text| text.parse::<Version>().ok());
     let live = seen.control_plane.as_ref().and_then(|set| set.fact.image());
-    let template = live
-        .as_deref()
-        .and_then(|image| image.rsplit_once(':'))
-        .and_then(|(_, tag)| tag.parse::<Version>().ok());
+    let template = live.as_deref().and_then(|image| Image::of(image).k0s_version());
     let minor = |version: &Version| (version.major(), version.minor());
     match (runs, template) {
         (Some(runs), Some(template)) => {

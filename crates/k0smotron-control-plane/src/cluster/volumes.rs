@@ -1,19 +1,124 @@
 //! Claim templates of the StatefulSets.
 //!
-//! Kubernetes does not let them change, and refuses an apply with other ones as a whole. So an apply always contains
-//! the live ones, and a condition reports what a spec asks for in vain.
+//! Kubernetes does not let them change, and refuses an apply with other ones as a whole. So an apply contains the live
+//! ones, and a condition reports what a spec asks for in vain. Only their size can change, see [`super::growth`].
 
+use api::defaults::VOLUME_SIZE;
 use cluster_api::ValidationError;
 use serde_json::{Map, Value};
 
+use super::claims::claims_of;
 use super::facts::{Seen, SetFact};
 use super::objects::{control_plane, etcd};
 use super::observe::Observed;
+use super::quantity::{canonical, differ, is_less};
 use super::wanted::{DataVolume, Wanted};
 
-/// The claim templates for an apply: those of the live StatefulSet, else new ones.
-pub fn live_or_new(live: Option<&Seen<SetFact>>, new: Vec<Value>) -> Vec<Value> {
-    live.map_or(new, |live| live.fact.claim_templates())
+/// Where a claim template has its size.
+const SIZE: &str = "/spec/resources/requests/storage";
+const ETCD_SIZE_FIELD: &str = "spec.storage.etcd.persistence.size";
+
+/// The size that the spec sets for the volumes of a StatefulSet that exists.
+pub struct Size<'a> {
+    /// The StatefulSet.
+    pub set: &'a Seen<SetFact>,
+    /// The name of its claim template.
+    pub template: String,
+    /// The size in that template.
+    live: String,
+    /// The size in the spec.
+    pub wanted: String,
+    /// Its path in the spec.
+    pub field: &'static str,
+}
+
+impl Size<'_> {
+    /// Whether the claim template has another size.
+    pub fn differs(&self) -> bool {
+        differ(&self.live, &self.wanted)
+    }
+
+    /// Whether the spec asks for less than volumes have got.
+    pub fn shrinks(&self, seen: &Observed) -> bool {
+        let mut bound =
+            claims_of(seen, &self.template, &self.set.name).filter(|claim| claim.fact.phase == "Bound");
+        is_less(&self.wanted, &self.live) && bound.any(|claim| is_less(&self.wanted, &claim.fact.requested))
+    }
+
+    /// The claim templates of the StatefulSet with this size.
+    pub fn claim_templates(&self) -> Vec<Value> {
+        let mut templates = self.set.fact.claim_templates();
+        if let Some(size) = templates.first_mut().and_then(|template| template.pointer_mut(SIZE)) {
+            *size = self.wanted.clone().into();
+        }
+        templates
+    }
+
+    /// Tells that volumes are, or are about to be, larger than this.
+    fn note(&self, seen: &Observed) -> Option<String> {
+        let (field, wanted) = (self.field, &self.wanted);
+        if self.shrinks(seen) {
+            return Some(format!(
+                "{field} is {wanted}, but volumes cannot shrink, so they keep {}",
+                self.live
+            ));
+        }
+        let claim = claims_of(seen, &self.template, &self.set.name).find(|claim| {
+            is_less(&claim.fact.capacity, &claim.fact.requested) && !is_less(&claim.fact.capacity, wanted)
+        })?;
+        Some(format!(
+            "{field} is {wanted}, but PVC {} still asks for {}; Kubernetes can lower that only to a size above {}",
+            claim.name, claim.fact.requested, claim.fact.capacity
+        ))
+    }
+
+    /// Whether the user may have removed the field, in place of which the API server writes the default.
+    fn may_be_absent(&self) -> bool {
+        self.field == ETCD_SIZE_FIELD && self.wanted == VOLUME_SIZE
+    }
+}
+
+/// The sizes that the spec sets, that of etcd first. Without one, volumes stay as they are.
+pub fn sizes<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<Size<'a>> {
+    let size = |set: &'a Option<Seen<SetFact>>, field, size: Option<&str>| {
+        let (set, size) = (set.as_ref()?, size?);
+        let live = set.fact.claim_templates().into_iter().next()?;
+        let text = |path| Some(live.pointer(path)?.as_str()?.to_owned());
+        Some(Size {
+            set,
+            template: text("/metadata/name")?,
+            live: text(SIZE)?,
+            wanted: canonical(size),
+            field,
+        })
+    };
+    let data = match &wanted.data {
+        DataVolume::Claim(spec) => spec["resources"]["requests"]["storage"].as_str(),
+        DataVolume::EmptyDir | DataVolume::HostPath(_) => None,
+    };
+    let of_data = "spec.persistence.persistentVolumeClaim.spec.resources.requests.storage";
+    let of_etcd = size(&seen.etcd, ETCD_SIZE_FIELD, wanted.spec.own_etcd_volume_size());
+    of_etcd.into_iter().chain(size(&seen.control_plane, of_data, data)).collect()
+}
+
+/// The claim templates for an apply: those of the live StatefulSet, else new ones. The successor of one that was replaced
+/// differs from it only in their size.
+pub fn live_or_new(
+    seen: &Observed,
+    wanted: &Wanted<'_>,
+    live: Option<&Seen<SetFact>>,
+    new: Vec<Value>,
+) -> Vec<Value> {
+    let Some(live) = live else { return new };
+    let of_successor =
+        |size: &Size<'_>| size.set.fact.recorded && size.set.name == live.name && !size.shrinks(seen);
+    let size = sizes(seen, wanted).into_iter().find(of_successor);
+    size.map_or_else(|| live.fact.claim_templates(), |size| size.claim_templates())
+}
+
+/// Tells that volumes are larger than the spec says, where that is no error.
+pub fn larger(seen: &Observed, wanted: &Wanted<'_>) -> Option<String> {
+    sizes(seen, wanted).iter().find_map(|size| size.note(seen))
 }
 
 /// Errors for fields that would change volumes which exist. They hold up nothing else.
@@ -32,16 +137,21 @@ pub fn changed(seen: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
         }
     };
     compare(&seen.control_plane, control_plane::claims(wanted), |path| {
-        Some(format!("spec.persistence.persistentVolumeClaim.spec.{path}"))
+        (path != "resources.requests.storage")
+            .then(|| format!("spec.persistence.persistentVolumeClaim.spec.{path}"))
     });
     if wanted.uses_etcd() {
         compare(&seen.etcd, etcd::claims(wanted), |path| match path {
             "storageClassName" => Some("spec.storage.etcd.persistence.storageClass".to_owned()),
-            "resources.requests.storage" => Some("spec.storage.etcd.persistence.size".to_owned()),
-            // Users do not set the rest, which another release may have chosen differently.
+            // Besides the size, users do not set the rest, which another release may have chosen differently.
             _ => None,
         });
     }
+    let smaller = sizes(seen, wanted).into_iter().filter(|size| size.shrinks(seen) && !size.may_be_absent());
+    errors.extend(smaller.map(|size| {
+        let remedy = format!("volumes cannot shrink; set it back to {:?}", size.live);
+        ValidationError::new(size.field, &size.wanted, remedy)
+    }));
     errors
 }
 
@@ -100,11 +210,7 @@ fn data_volume(template: &Value) -> Option<Value> {
 fn cannot_change(path: String, live: &Value, new: &Value) -> ValidationError {
     let asked = if new.is_null() { String::new() } else { format!("{new}: ") };
     let remedy = if live.is_null() { "remove it".to_owned() } else { format!("set it back to {live}") };
-    ValidationError::new(
-        path,
-        "",
-        format!("{asked}cannot change while the volumes exist, which is not supported yet; {remedy}"),
-    )
+    ValidationError::new(path, "", format!("{asked}cannot change while the volumes exist; {remedy}"))
 }
 
 /// The paths at which two values differ, with both values there.

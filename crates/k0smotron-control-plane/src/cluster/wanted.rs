@@ -1,8 +1,8 @@
 //! The desired state: the spec with all defaults, in a form from which objects can be built without errors.
 
-use api::HostedControlPlaneSpec;
 use api::defaults::{ETCD_IMAGE, K0S_IMAGE, KineSource, PersistenceType};
 use api::hosted::{CertificateType, PortAllocation, ServiceType, StorageType};
+use api::{HostedControlPlaneSpec, Image};
 use cluster_api::ValidationError;
 use k0s::{Feature, Version};
 use serde_json::{Map, Value, json};
@@ -78,7 +78,7 @@ pub struct Wanted<'a> {
     pub spec: &'a HostedControlPlaneSpec,
     /// Version of k0s.
     pub version: Version,
-    /// Image of k0s with its tag.
+    /// Image of k0s with its tag, and with a digest if the user has set one.
     pub image: String,
     /// Image of etcd with its tag.
     pub etcd_image: String,
@@ -205,29 +205,29 @@ impl<'a> Wanted<'a> {
     }
 }
 
-fn image(
-    spec: &HostedControlPlaneSpec,
-    running: &Running<'_>,
+fn image<'a>(
+    spec: &'a HostedControlPlaneSpec,
+    running: &Running<'a>,
     operator: &Operator,
     errors: &mut Vec<ValidationError>,
 ) -> (String, Version) {
-    let runs = running.image.and_then(|image| image.rsplit_once(':'));
-    let written = spec.wanted_version();
-    let text = written.or(runs.map(|(_, tag)| tag)).or(running.version).unwrap_or(&operator.default_version);
+    let (own, runs) = (spec.own_image().map(Image::of), running.image.map(Image::of));
+    let tag_of = |image: Option<Image<'a>>| image?.tag;
+    let known = spec.wanted_version().or(tag_of(own)).or(tag_of(runs)).or(running.version);
+    let text = known.unwrap_or(&operator.default_version);
     let version = text.parse().unwrap_or_else(|error: k0s::VersionError| {
         errors.push(ValidationError::new("spec.version", "", error.to_string()));
         Version::new(0, 0, 0, None)
     });
-    let repository = match (spec.own_image(), runs) {
-        (Some(own), _) => own.to_owned(),
-        (None, Some((repository, _))) => repository.to_owned(),
-        (None, None) => operator.image(K0S_IMAGE),
-    };
     // The tags of k0s begin with `v`. Those in a repository of the user are as the user writes them.
-    let is_mirror = spec.own_image().is_some() || runs.is_some_and(|(_, tag)| !tag.starts_with('v'));
+    let is_mirror = own.is_some() || tag_of(runs).is_some_and(|tag| !tag.starts_with('v'));
     let without_v = !is_mirror && text.starts_with(|first: char| first.is_ascii_digit());
-    let v = if without_v { "v" } else { "" };
-    (format!("{repository}:{v}{}", k0s::image_tag(text)), version)
+    let tag = format!("{}{}", if without_v { "v" } else { "" }, k0s::image_tag(text));
+    let default = operator.image(K0S_IMAGE);
+    let name = runs.map_or(&*default, |runs| runs.name);
+    let mut image = own.unwrap_or(Image { name, tag: None, digest: None });
+    image.tag.get_or_insert(&tag);
+    (image.to_string(), version)
 }
 
 /// An error in the flags, at the item that causes it.

@@ -134,7 +134,7 @@ async fn etcd(run: &mut Run) -> Result<()> {
     run.leaves_only(&["PersistentVolumeClaim | etcd-data-kmc-one-etcd-0"]).await
 }
 
-async fn ctl(run: &Run, ordinal: u8, args: &[&str]) -> Result<String> {
+pub async fn ctl(run: &Run, ordinal: u8, args: &[&str]) -> Result<String> {
     let etcds = run.etcds.as_ref().context("no etcd runs")?;
     etcds.ctl(&format!("kmc-one-etcd-{ordinal}"), args).await
 }

@@ -3,6 +3,7 @@
 
 mod control_planes;
 mod etcds;
+mod growth;
 mod history;
 mod killed_manager;
 mod lifecycle;

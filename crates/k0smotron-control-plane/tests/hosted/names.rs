@@ -30,7 +30,7 @@ async fn create_secret(world: &World, name: &str, data: Value) -> Result<()> {
 }
 
 async fn ca_of(world: &World, name: &str) -> Result<pki::Ca> {
-    let data = world.api::<Secret>().get(name).await?.data.unwrap();
+    let data = world.api::<Secret>().get(name).await?.data.unwrap_or_default();
     Ok(pki::Ca::parse(&data["tls.crt"].0, Some(&data["tls.key"].0))?)
 }
 

@@ -3,6 +3,7 @@
 
 mod load_balancers;
 mod react;
+mod resize;
 mod signer;
 mod storage;
 
@@ -13,6 +14,8 @@ use anyhow::{Context, Result};
 use tokio::sync::oneshot;
 
 use crate::access::config_from_file;
+
+pub use storage::{StorageClass, provide_volumes};
 
 /// The name of the volume provisioner in storage classes.
 pub const PROVISIONER: &str = "k0smotron.io/testbed";
@@ -41,7 +44,7 @@ pub async fn run(options: Options) -> Result<()> {
     let client = kube::Client::try_from(config_from_file(&options.kubeconfig).await?)?;
     let ca = signer::ca(&options.pki)?;
     tokio::try_join!(
-        storage::provision(client.clone(), options.volumes),
+        provide_volumes(client.clone(), options.volumes),
         load_balancers::assign(client.clone()),
         signer::sign(client, ca),
     )?;

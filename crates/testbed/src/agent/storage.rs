@@ -8,7 +8,7 @@ use anyhow::{Context, Result};
 use k8s_openapi::api::core::v1::{PersistentVolume, PersistentVolumeClaim};
 use kube::api::{DeleteParams, PostParams};
 use kube::{Api, Client, ResourceExt as _};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::PROVISIONER;
 use super::react::each;
@@ -17,12 +17,49 @@ use super::react::each;
 const WANTED: &str = "volume.kubernetes.io/storage-provisioner";
 const PROVISIONED: &str = "pv.kubernetes.io/provisioned-by";
 
-pub async fn provision(client: Client, volumes: PathBuf) -> Result<()> {
+/// The storage classes of this provisioner.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum StorageClass {
+    /// Its volumes grow while their pods run.
+    GrowsInUse,
+    /// Its file systems grow only when a new pod mounts them.
+    GrowsWhenMounted,
+    /// Its volumes cannot grow.
+    Fixed,
+}
+
+impl StorageClass {
+    /// All of them.
+    pub const ALL: [Self; 3] = [Self::GrowsInUse, Self::GrowsWhenMounted, Self::Fixed];
+
+    /// Its name.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::GrowsInUse => "testbed-local",
+            Self::GrowsWhenMounted => "testbed-grows-when-mounted",
+            Self::Fixed => "testbed-fixed",
+        }
+    }
+
+    /// Its object. With `WaitForFirstConsumer`, like most storage classes. Otherwise the scheduler sometimes sees a PVC
+    /// before its volume is bound, and retries only seconds later.
+    pub fn object(self) -> Value {
+        json!({
+            "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass", "metadata": {"name": self.name()},
+            "provisioner": PROVISIONER, "reclaimPolicy": "Delete", "volumeBindingMode": "WaitForFirstConsumer",
+            "allowVolumeExpansion": self != Self::Fixed,
+        })
+    }
+}
+
+/// Creates, grows and deletes volumes in this folder until the future is dropped.
+pub async fn provide_volumes(client: Client, volumes: PathBuf) -> Result<()> {
     let pvcs: Api<PersistentVolumeClaim> = Api::all(client.clone());
-    let all: Api<PersistentVolume> = Api::all(client);
+    let all: Api<PersistentVolume> = Api::all(client.clone());
     tokio::try_join!(
         each(pvcs, async |pvc| create(&all, &volumes, &pvc).await),
         each(all.clone(), async |volume| remove(&all, &volumes, &volume).await),
+        super::resize::grow(client),
     )?;
     Ok(())
 }

@@ -29,9 +29,6 @@ use crate::run::run;
 /// The name of the only node.
 pub const NODE: &str = "testbed";
 
-/// The default storage class. Its volumes are directories of this computer, which the agent of the test bed creates.
-pub const STORAGE_CLASS: &str = "testbed-local";
-
 /// The default state folder: `$K0SMOTRON_TESTBED` or `/var/lib/k0smotron-testbed`.
 pub fn default_state() -> PathBuf {
     match std::env::var_os("K0SMOTRON_TESTBED").filter(|path| !path.is_empty()) {
@@ -169,6 +166,16 @@ impl Cluster {
         let folder = node::registries(&self.dir()).join(registry);
         std::fs::create_dir_all(&folder)?;
         Ok(std::fs::write(folder.join("hosts.toml"), format!("server = \"{url}\"\n[host.\"{url}\"]\n"))?)
+    }
+
+    /// Pushes an image of the node to a registry without TLS, as `user:password`. Returns its digest.
+    pub fn push(&self, image: &str, name: &str, login: &str) -> Result<String> {
+        let socket = node::socket(&self.dir());
+        let images = |args: &[&str]| run("ctr", &[&["-a", &socket, "-n", "k8s.io", "images"], args].concat());
+        images(&["push", "--plain-http", "--user", login, name, image])?;
+        let listed = images(&["ls", &format!("name=={image}")])?;
+        let digest = listed.split_whitespace().find(|word| word.starts_with("sha256:"));
+        Ok(digest.with_context(|| format!("the node has no image {image}"))?.to_owned())
     }
 
     /// The names of the node's images.

@@ -8,10 +8,8 @@ use k8s_openapi::api::core::v1::{Node, ServiceAccount};
 use kube::{Api, Client};
 use serde_json::json;
 
-use super::{
-    Cluster, ClusterOptions, NODE, STORAGE_CLASS, cgroups, clean, control_plane, dir, host, network, node,
-};
-use crate::agent::{self, InProcessAgent};
+use super::{Cluster, ClusterOptions, NODE, cgroups, clean, control_plane, dir, host, network, node};
+use crate::agent::{self, InProcessAgent, StorageClass};
 use crate::control_plane::{apply, wait_until_ready};
 use crate::debian;
 use crate::image;
@@ -87,6 +85,8 @@ pub async fn start(options: ClusterOptions) -> Result<Cluster> {
 fn objects() -> Vec<serde_json::Value> {
     let name = "testbed-coredns";
     let group = "rbac.authorization.k8s.io";
+    let mut default_class = StorageClass::GrowsInUse.object();
+    default_class["metadata"]["annotations"] = json!({"storageclass.kubernetes.io/is-default-class": "true"});
     vec![
         json!({
             "apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRole", "metadata": {"name": name},
@@ -100,16 +100,8 @@ fn objects() -> Vec<serde_json::Value> {
             "roleRef": {"apiGroup": group, "kind": "ClusterRole", "name": name},
             "subjects": [{"apiGroup": group, "kind": "User", "name": name}],
         }),
-        // With `WaitForFirstConsumer`, like most storage classes. Otherwise the scheduler sometimes sees a PVC before
-        // its volume is bound, and retries only seconds later.
-        json!({
-            "apiVersion": "storage.k8s.io/v1", "kind": "StorageClass",
-            "metadata": {
-                "name": STORAGE_CLASS,
-                "annotations": {"storageclass.kubernetes.io/is-default-class": "true"},
-            },
-            "provisioner": agent::PROVISIONER, "reclaimPolicy": "Delete", "volumeBindingMode": "WaitForFirstConsumer",
-        }),
+        default_class,
+        StorageClass::GrowsWhenMounted.object(),
     ]
 }
 

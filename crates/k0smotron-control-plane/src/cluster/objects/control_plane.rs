@@ -123,6 +123,7 @@ pub fn template(wanted: &Wanted<'_>, discovered: &Discovered<'_>, config_secret:
             "automountServiceAccountToken": false,
             "enableServiceLinks": false,
             "serviceAccountName": wanted.spec.wanted_service_account(),
+            "imagePullSecrets": wanted.spec.pull_secrets().filter(|secrets| **secrets != json!([])),
             "terminationGracePeriodSeconds": 60,
             "securityContext": pod_security,
             "affinity": affinity(&json!(wanted.origin.control_plane_selector())),

@@ -1,5 +1,6 @@
 //! The objects of etcd: two Services, the ConfigMap with the record of its members, and the StatefulSet.
 
+use api::Image;
 use api::hosted::CertificateType;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
@@ -140,6 +141,7 @@ pub fn template(wanted: &Wanted<'_>) -> Value {
             "automountServiceAccountToken": false,
             "enableServiceLinks": false,
             "serviceAccountName": wanted.spec.wanted_service_account(),
+            "imagePullSecrets": wanted.spec.etcd_pull_secrets().filter(|secrets| **secrets != json!([])),
             "securityContext": {"fsGroup": GROUP, "seccompProfile": {"type": "RuntimeDefault"}},
             "affinity": affinity(&json!(wanted.origin.etcd_selector())),
             "topologySpreadConstraints": spread(wanted),
@@ -216,7 +218,7 @@ fn arguments(wanted: &Wanted<'_>) -> Vec<String> {
 
 /// Major and minor version in the tag of an image.
 pub fn minor(image: &str) -> Option<(u32, u32)> {
-    let (_, tag) = image.rsplit_once(':')?;
+    let tag = Image::of(image).tag?;
     let mut numbers = tag.trim_start_matches('v').split(['.', '-']);
     Some((numbers.next()?.parse().ok()?, numbers.next()?.parse().ok()?))
 }
@@ -230,5 +232,6 @@ mod tests {
         assert_eq!(minor("quay.io/k0sproject/etcd:v3.5.13"), Some((3, 5)));
         assert_eq!(minor("host:5000/etcd:3.6.0-k0s.0"), Some((3, 6)));
         assert_eq!(minor("host:5000/etcd"), None);
+        assert_eq!(minor("etcd:v3.5.13@sha256:12"), Some((3, 5)));
     }
 }

@@ -14,6 +14,7 @@ use crate::cluster::Hosted;
 use crate::cluster::certificates::EtcdCertificate;
 use crate::cluster::etcd::{Connection, Identity, MemberList, Target};
 use crate::cluster::facts::{PodFact, Seen};
+use crate::cluster::growth::{self, Growth};
 use crate::cluster::membership::Membership;
 use crate::cluster::objects::etcd::domain;
 use crate::cluster::wanted::{Running, Wanted};
@@ -34,8 +35,9 @@ impl Hosted {
             return Ok(());
         }
         let restarting = seen.etcd.as_ref().is_some_and(|set| {
-            seen.etcd_pods.iter().any(|pod| pod.fact.revision != set.fact.update_revision)
-                && seen.etcd_pods.len() > 1
+            let outdated = seen.etcd_pods.iter().any(|pod| pod.fact.revision != set.fact.update_revision);
+            let grows = |growth: &Growth<'_>| growth.set().name == set.name && !growth.restarts().is_empty();
+            (outdated || growth::of(seen, &wanted).iter().any(grows)) && seen.etcd_pods.len() > 1
         });
         if !Membership::of(seen, &wanted).needs_member_list() && !restarting {
             return Ok(());

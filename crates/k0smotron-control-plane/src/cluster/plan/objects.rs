@@ -1,8 +1,9 @@
 //! The set of objects that a cluster needs, in the order in which they are sent.
 
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use kube::ResourceExt as _;
 use kube::api::DynamicObject;
-use reconcile::{Effect, ObjectId, part_of};
+use reconcile::{Effect, Guard, ObjectId, part_of};
 use serde_json::json;
 use workload::keys::KubeconfigState;
 
@@ -44,6 +45,28 @@ pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, members
     }
     let unlabelled = claims::unlabelled(situation.seen, wanted);
     plan.independent.extend(unlabelled.into_iter().map(|claim| Effect::apply(label(situation.seen, claim))));
+    let seen = situation.seen;
+    for growth in &situation.growths {
+        plan.independent.extend(growth.to_request().into_iter().map(|claim| Effect::Patch {
+            what: ObjectId::of::<PersistentVolumeClaim>(&seen.origin.namespace, &claim.name),
+            guard: Guard::Uid(claim.uid.clone()),
+            patch: growth.request(),
+        }));
+    }
+    // If such a one were gone by now, the apply would create it again as it was.
+    for set in seen.etcd.iter().chain(&seen.control_plane).filter(|set| set.deleting) {
+        leave_out(plan, &set.name);
+    }
+}
+
+/// Takes the StatefulSet of this name out of the objects that are declared. The spec is not recorded without it.
+pub(super) fn leave_out(plan: &mut ClusterPlan, set: &str) {
+    plan.effects.retain(|effect| match effect {
+        Effect::Apply(object) => {
+            object.name_any() != set || object.types.as_ref().is_none_or(|types| types.kind != "StatefulSet")
+        }
+        effect => *effect != Effect::Act(Action::RecordSpec),
+    });
 }
 
 /// The StatefulSets and what their pods mount, which comes before them. The spec is recorded, and old objects are
@@ -66,7 +89,8 @@ fn for_pods(situation: &Situation<'_>, members: Option<&MemberStep>) -> Vec<Effe
     if let Some(template) = &situation.template
         && situation.config_secret.is_some()
     {
-        let claims = volumes::live_or_new(seen.control_plane.as_ref(), control_plane::claims(wanted));
+        let claims =
+            volumes::live_or_new(seen, wanted, seen.control_plane.as_ref(), control_plane::claims(wanted));
         effects.push(Effect::apply(control_plane::stateful_set(wanted, &claims, template)));
     }
     // An invalid spec is replaced by the recorded one only to maintain a cluster that has served.
@@ -104,7 +128,8 @@ fn for_etcd(situation: &Situation<'_>, members: Option<&MemberStep>) -> Vec<Effe
         _ => membership.replicas.or(record.map(Record::pods)).or(by_claims.map(|ordinal| ordinal + 1)),
     };
     if let (Some(replicas), Some(template)) = (replicas, &situation.etcd_template) {
-        let claims = volumes::live_or_new(situation.seen.etcd.as_ref(), etcd::claims(wanted));
+        let claims =
+            volumes::live_or_new(situation.seen, wanted, situation.seen.etcd.as_ref(), etcd::claims(wanted));
         effects.push(Effect::apply(etcd::stateful_set(wanted, replicas, &claims, template)));
     }
     effects

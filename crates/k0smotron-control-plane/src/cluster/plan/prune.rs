@@ -1,4 +1,5 @@
-//! Deletes what is no longer needed (H-8): config Secrets that no pod uses, and the Service of a former type.
+//! Deletes what is no longer needed (H-8): config Secrets that no pod uses, the record of a StatefulSet that has been
+//! replaced, and the Service of a former type.
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{Secret, Service};
@@ -6,8 +7,10 @@ use reconcile::Effect;
 
 use super::remove;
 use crate::cluster::act::Action;
-use crate::cluster::facts::{SecretFact, Seen};
+use crate::cluster::facts::{SecretFact, Seen, SetFact};
+use crate::cluster::growth::Growth;
 use crate::cluster::labels::{CLUSTER_UID, COMPONENT};
+use crate::cluster::replacement;
 use crate::cluster::situation::Situation;
 
 /// How long the Service of a former type stays after the new one was created, so that workers and users can learn the
@@ -34,6 +37,13 @@ pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
             seen.secrets.iter().filter(ours).filter(|secret| !secret.deleting && !in_use(&secret.name));
         effects.extend(unused.map(|secret| remove::<Secret>(seen, &secret.name, &secret.uid)));
     }
+    let is_replaced = |set: &Seen<SetFact>| {
+        let outdated = |growth: &Growth<'_>| growth.set().name == set.name && growth.size.differs();
+        set.deleting || set.fact.recorded || situation.growths.iter().any(outdated)
+    };
+    let sets = seen.etcd.iter().chain(&seen.control_plane).filter(|set| !is_replaced(set));
+    let records = sets.filter_map(|set| replacement::record_of(seen, &set.name));
+    effects.extend(records.map(|record| remove::<Secret>(seen, &record.name, &record.uid)));
     let serves = situation.endpoint().is_some() && rolled_out && seen.ready() > 0;
     if serves && former_service_until(situation).is_some_and(|until| until <= seen.now) {
         let needed = services(situation);

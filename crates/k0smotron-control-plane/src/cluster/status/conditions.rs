@@ -189,6 +189,9 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
     } else {
         ""
     };
+    if let Some(growth) = situation.growths.first() {
+        return Condition::new(up_to_date::TYPE, false, up_to_date::VOLUMES_GROWING, growth.message() + held);
+    }
     if updated == wanted && all == wanted && !etcd_is_outdated {
         let announcement = rollouts.iter().flatten().find_map(Rollout::announcement);
         let message = announcement.map(|text| text + held).unwrap_or_default();
@@ -277,5 +280,9 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
         let message = ValidationError::join(&changed_volumes);
         return Condition::new(type_, false, reconciled::INVALID_SPEC, message);
     }
-    Condition::new(type_, true, reconciled::RECONCILED, "")
+    if let Some(refused) = situation.seen.refused_expansions.first() {
+        return Condition::new(type_, false, reconciled::EXPANSION_NOT_ALLOWED, refused.message.clone());
+    }
+    let message = volumes::larger(situation.seen, &situation.wanted);
+    Condition::new(type_, true, reconciled::RECONCILED, message.unwrap_or_default())
 }

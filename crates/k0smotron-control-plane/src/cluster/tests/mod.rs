@@ -8,6 +8,8 @@ mod configuration;
 mod events;
 mod former;
 mod golden;
+mod growth;
+mod images;
 mod members;
 mod model;
 mod plans;

@@ -1,4 +1,4 @@
-//! Volumes that exist stay as they are, and a spec that asks for others holds up nothing else.
+//! But for their size, volumes that exist stay as they are, and a spec that asks for others holds up nothing else.
 
 use reconcile::{ConditionStatus, Effect};
 use serde_json::Value;
@@ -26,10 +26,10 @@ fn set<'a>(plan: &'a ClusterPlan, name: &str) -> &'a Value {
 }
 
 #[test]
-fn a_larger_volume_is_reported_and_the_rest_of_the_spec_is_followed() {
+fn another_storage_class_is_reported_and_the_rest_of_the_spec_is_followed() {
     let mut seen = settled(&etcd("v1.36.3+k0s.2", "{size: 1Gi}"));
     let live = set(&plan(&seen), "kmc-one-etcd")["volumeClaimTemplates"].clone();
-    seen.spec = with_spec(&etcd("v1.36.4+k0s.0", "{size: 2Gi, storageClass: fast}")).spec;
+    seen.spec = with_spec(&etcd("v1.36.4+k0s.0", "{size: 1Gi, storageClass: fast}")).spec;
     let next = plan(&seen);
     assert_eq!(set(&next, "kmc-one-etcd")["volumeClaimTemplates"], live, "Kubernetes refuses others");
     let image = &set(&next, "kmc-one")["template"]["spec"]["containers"][0]["image"];
@@ -37,9 +37,7 @@ fn a_larger_volume_is_reported_and_the_rest_of_the_spec_is_followed() {
     let reconciled = condition(&next, "Reconciled");
     assert_eq!((reconciled.status, reconciled.reason.as_str()), (ConditionStatus::False, "InvalidSpec"));
     for part in [
-        "spec.storage.etcd.persistence.size: \"2Gi\": cannot change while the volumes exist",
-        "set it back to \"1Gi\"",
-        "spec.storage.etcd.persistence.storageClass: \"fast\"",
+        "spec.storage.etcd.persistence.storageClass: \"fast\": cannot change while the volumes exist",
         "remove it",
     ] {
         assert!(reconciled.message.contains(part), "{}", reconciled.message);
@@ -58,11 +56,11 @@ fn a_larger_volume_is_reported_and_the_rest_of_the_spec_is_followed() {
 fn the_pvc_of_the_control_plane_stays_as_it_is_too() {
     let mut seen = settled(ON_A_PVC);
     let live = set(&plan(&seen), "kmc-one")["volumeClaimTemplates"].clone();
-    seen.spec = with_spec(&ON_A_PVC.replace("1Gi", "5Gi")).spec;
+    seen.spec = with_spec(&ON_A_PVC.replace("ReadWriteOnce", "ReadWriteMany")).spec;
     let next = plan(&seen);
     assert_eq!(set(&next, "kmc-one")["volumeClaimTemplates"], live);
     let message = &condition(&next, "Reconciled").message;
-    let path = "spec.persistence.persistentVolumeClaim.spec.resources.requests.storage: \"5Gi\"";
+    let path = "spec.persistence.persistentVolumeClaim.spec.accessModes: [\"ReadWriteMany\"]";
     assert!(message.starts_with(path), "{message}");
 }
 

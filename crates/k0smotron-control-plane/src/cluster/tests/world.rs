@@ -4,6 +4,7 @@ use api::HostedCluster;
 use cluster_api::Validate as _;
 use jiff::Timestamp;
 use k0s::digest;
+use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt;
 use kube::api::DynamicObject;
 use reconcile::Effect;
@@ -137,6 +138,7 @@ pub fn after(mut seen: Observed, plan: &ClusterPlan) -> Observed {
                         deletes_claims: object.data["spec"]["persistentVolumeClaimRetentionPolicy"]["whenDeleted"]
                             == "Delete",
                         update_revision: digest(&object.data["spec"]["template"]),
+                        recorded: false,
                     },
                 );
                 set.annotations = object.annotations().clone();
@@ -151,6 +153,10 @@ pub fn after(mut seen: Observed, plan: &ClusterPlan) -> Observed {
                 seen.config_maps.retain(|map| map.name != object.name_any());
                 let map = named(&seen, &object.name_any(), ConfigMapFact { members, keys: Vec::new() });
                 seen.config_maps.push(map);
+            }
+            Effect::Apply(object) if object.name_any().ends_with("-replaced") => {
+                let fact = SecretFact::from(&object.clone().try_parse::<Secret>().unwrap());
+                seen.secrets.push(named(&seen, &object.name_any(), fact));
             }
             Effect::Act(Action::WriteConfig(name)) => {
                 let mut secret = named(&seen, name, SecretFact::default());
@@ -195,7 +201,11 @@ pub fn running(mut seen: Observed) -> Observed {
             seen.pods = all;
         } else {
             for pod in &all {
-                let bound = ClaimFact { phase: "Bound".into(), volume: format!("of-{}", pod.name) };
+                let bound = ClaimFact {
+                    phase: "Bound".into(),
+                    volume: format!("of-{}", pod.name),
+                    ..ClaimFact::default()
+                };
                 let claim = named(&seen, &format!("etcd-data-{}", pod.name), bound);
                 if !seen.claims.iter().any(|known| known.name == claim.name) {
                     seen.claims.push(claim);

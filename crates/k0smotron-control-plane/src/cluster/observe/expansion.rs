@@ -1,0 +1,101 @@
+//! Whether volumes may grow.
+
+use api::HostedCluster;
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use reconcile::{ObjectId, Reconcile, part_of};
+
+use super::{Observed, RefusedExpansion};
+use crate::cluster::growth::{self, Growth, Stage};
+use crate::cluster::objects::{control_plane, etcd};
+use crate::cluster::template::Template;
+use crate::cluster::wanted::Wanted;
+use crate::cluster::{Hosted, names, replacement, trial, validation};
+
+impl Hosted {
+    /// Finds what is in the way of the next step of each growth.
+    pub(super) async fn try_growths(
+        &self,
+        seen: &mut Observed,
+        reconcile: &Reconcile<HostedCluster>,
+    ) -> anyhow::Result<()> {
+        let Ok(wanted) = validation::wanted(seen) else { return Ok(()) };
+        let mut refused = Vec::new();
+        for growth in growth::of(seen, &wanted) {
+            let message = match growth.stage() {
+                Stage::Requesting => refused_request(&growth, reconcile).await?,
+                Stage::ReplacingStatefulSet => match self.foreign_record(seen, &growth.set().name).await? {
+                    None => refused_successor(&growth, &wanted, reconcile).await?,
+                    message => message,
+                },
+                Stage::GrowingVolumes | Stage::GrowingFileSystems => None,
+            };
+            refused
+                .extend(message.map(|message| RefusedExpansion { set: growth.set().name.clone(), message }));
+        }
+        seen.refused_expansions = refused;
+        Ok(())
+    }
+
+    async fn foreign_record(&self, seen: &Observed, set: &str) -> anyhow::Result<Option<String>> {
+        if replacement::record_of(seen, set).is_some() {
+            return Ok(None);
+        }
+        let name = names::replaced(set);
+        Ok(self.read_secret(&seen.origin.namespace, &name).await?.map(|_| {
+            format!("to replace StatefulSet {set}, the name of Secret {name} is needed; delete that Secret")
+        }))
+    }
+}
+
+/// Tries the request of each PVC that is about to get one. The API server checks storage class, quotas and limits, so
+/// the manager needs no right to read those.
+async fn refused_request(
+    growth: &Growth<'_>,
+    reconcile: &Reconcile<HostedCluster>,
+) -> anyhow::Result<Option<String>> {
+    for claim in growth.to_request() {
+        let what = ObjectId::of::<PersistentVolumeClaim>(&reconcile.key.namespace, &claim.name);
+        let answer = reconcile.refusal(&part_of(&what, &claim.uid, growth.request())).await?;
+        if let Some(status) = answer.filter(|status| trial::is_refusal(status)) {
+            let class = match &*claim.fact.class {
+                "" => "without a storage class".to_owned(),
+                class => format!("of storage class {class}"),
+            };
+            let (field, size, name) = (growth.size.field, &growth.size.wanted, &claim.name);
+            return Ok(Some(format!(
+                "{field}: {size:?}: PVC {name} {class} cannot grow: {}; allow that, or set it back to {:?}",
+                status.message, claim.fact.capacity
+            )));
+        }
+    }
+    Ok(None)
+}
+
+/// A policy may tolerate a StatefulSet that exists and refuse a new one. Its pods would then have no controller.
+async fn refused_successor(
+    growth: &Growth<'_>,
+    wanted: &Wanted<'_>,
+    reconcile: &Reconcile<HostedCluster>,
+) -> anyhow::Result<Option<String>> {
+    let (set, claims) = (growth.set(), growth.size.claim_templates());
+    let template = Template::of(set);
+    let successor = if set.name == wanted.names.etcd() {
+        etcd::stateful_set(wanted, set.fact.replicas, &claims, &template)
+    } else {
+        control_plane::stateful_set(wanted, &claims, &template)
+    };
+    let refusal = reconcile.refusal_of_creation(&successor).await?;
+    Ok(refusal.filter(|status| !is_one_too_many(&status.message)).map(|status| {
+        let name = &set.name;
+        format!(
+            "new PVCs keep the former size, because StatefulSet {name} could not be created again: {}",
+            status.message
+        )
+    }))
+}
+
+/// Whether a quota refuses the successor only because it still counts the StatefulSet that is replaced.
+fn is_one_too_many(message: &str) -> bool {
+    let counts = message.split_once(", used: ").and_then(|(_, counts)| counts.split_once(", limited: "));
+    counts.is_some_and(|(used, limited)| used == limited)
+}

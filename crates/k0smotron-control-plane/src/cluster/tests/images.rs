@@ -1,0 +1,91 @@
+//! Images by digest, and pull secrets.
+
+use serde_json::json;
+
+use super::settled::{ETCD, condition, settled};
+use super::world::{after, with_spec};
+use crate::cluster::observe::Observed;
+use crate::cluster::plan::plan;
+
+fn digest(digit: &str) -> String {
+    format!("sha256:{}", digit.repeat(64))
+}
+
+fn spec(version: &str, image: &str) -> String {
+    format!("version: {version}\nimage: '{image}'\nstorage: {{type: kine}}")
+}
+
+fn pinned(version: &str, digit: &str) -> String {
+    spec(version, &format!("host:5000/k0s@{}", digest(digit)))
+}
+
+/// The image that the pods get with another spec.
+fn image_with(mut seen: Observed, spec: &str) -> String {
+    seen.spec = with_spec(spec).spec;
+    after(seen.clone(), &plan(&seen)).control_plane.unwrap().fact.image().unwrap()
+}
+
+#[test]
+fn the_version_is_read_from_the_tag_next_to_the_digest() {
+    let seen = settled(&pinned("v1.36.3+k0s.2", "1"));
+    assert_eq!(seen.pods[0].fact.image, format!("host:5000/k0s:v1.36.3-k0s.2@{}", digest("1")));
+    assert_eq!(plan(&seen).status.unwrap().version.as_deref(), Some("v1.36.3+k0s.2"));
+}
+
+#[test]
+fn a_new_version_needs_a_new_digest_or_none() {
+    let mut seen = settled(&pinned("v1.36.3+k0s.2", "1"));
+    let running = seen.pods[0].fact.image.clone();
+    for (spec, image) in [
+        (pinned("v1.36.4+k0s.0", "1"), running),
+        (pinned("v1.36.4+k0s.0", "2"), format!("host:5000/k0s:v1.36.4-k0s.0@{}", digest("2"))),
+        (spec("v1.36.3+k0s.2", ""), "host:5000/k0s:v1.36.3-k0s.2".to_owned()),
+        (spec("v1.36.4+k0s.0", ""), "host:5000/k0s:v1.36.4-k0s.0".to_owned()),
+    ] {
+        assert_eq!(image_with(seen.clone(), &spec), image, "{spec}");
+    }
+    seen.spec = with_spec(&pinned("v1.36.4+k0s.0", "1")).spec;
+    let next = plan(&seen);
+    let blocked = condition(&next, "ControlPlaneUpToDate");
+    assert_eq!(blocked.reason, "UpgradeBlocked");
+    assert!(blocked.message.contains("is that of version v1.36.3+k0s.2"), "{blocked:?}");
+}
+
+#[test]
+fn an_image_whose_version_is_not_known_is_refused() {
+    for (spec, remedy) in [
+        (spec("v1.36.3+k0s.2", "k0s@sha256:12"), "64 hexadecimal digits"),
+        (spec("v1.36.3+k0s.2", "k0s:v1.36.4-k0s.0"), "remove the tag"),
+        (spec("''", "k0s:latest"), "set spec.version"),
+        (pinned("''", "1"), "set spec.version"),
+    ] {
+        let errors = with_spec(&spec).errors;
+        assert!(errors[0].path == "spec.image" && errors[0].remedy.contains(remedy), "{errors:?}");
+    }
+    assert_eq!(with_spec(&spec("1.36.3+k0s.2", "k0s:v1.36.3-k0s.2")).errors, []);
+}
+
+#[test]
+fn etcd_has_the_pull_secrets_of_the_control_plane_unless_it_has_its_own() {
+    let with = |name: &str| format!("podTemplate: {{spec: {{imagePullSecrets: [{name}]}}}}");
+    for (etcd, of_etcd) in [
+        (String::new(), json!([{"name": "a"}])),
+        (with("{name: b}"), json!([{"name": "b"}])),
+        (with(""), json!(null)),
+    ] {
+        let mut seen = settled(ETCD);
+        seen.spec = with_spec(&format!("{ETCD}\n{}\nstorage: {{etcd: {{{etcd}}}}}", with("{name: a}"))).spec;
+        let seen = after(seen.clone(), &plan(&seen));
+        let secrets = [seen.control_plane, seen.etcd]
+            .map(|set| set.unwrap().fact.template()["spec"]["imagePullSecrets"].clone());
+        assert_eq!(secrets, [json!([{"name": "a"}]), of_etcd]);
+    }
+    assert!(with_spec(&with("a")).errors[0].remedy.contains("[{name: registry}]"));
+}
+
+#[test]
+fn only_a_writable_volume_is_mounted_where_the_configuration_is() {
+    assert_eq!(with_spec("mounts: [{path: /etc/k0s, emptyDir: {}}]").errors, []);
+    let errors = with_spec("mounts: [{path: /etc/k0s/, configMap: {name: a}}]").errors;
+    assert!(errors[0].remedy.starts_with("must be writable"), "{errors:?}");
+}
