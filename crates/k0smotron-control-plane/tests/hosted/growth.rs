@@ -186,6 +186,7 @@ async fn h35_a_stateful_set_stays_if_a_policy_would_refuse_its_successor() -> Re
     let scenario = async {
         world.create("one", on_a_volume(StorageClass::GrowsInUse)).await?;
         world.until("one", "up to date", up_to_date).await?;
+        world.eventually("the PVC is bound", || async { Ok(sizes(&world)?[0] == "1Gi") }).await?;
         let before = set()?;
         // Like a policy for new objects, it refuses a creation and no update.
         world.kubectl(&["create", "quota", "sets", "--hard=count/statefulsets.apps=0"])?;
@@ -194,7 +195,8 @@ async fn h35_a_stateful_set_stays_if_a_policy_would_refuse_its_successor() -> Re
         let refused =
             |one: &HostedCluster| json!(one.status).to_string().contains("could not be created again");
         world.until("one", "refused", refused).await?;
-        ensure!(set()? == before && sizes(&world)? == ["2Gi", "1Gi"]);
+        world.eventually("the volume has grown", || async { Ok(sizes(&world)? == ["2Gi", "1Gi"]) }).await?;
+        ensure!(set()? == before);
 
         world.kubectl(&[
             "patch",

@@ -40,25 +40,28 @@ async fn a_running_cluster_is_maintained_even_if_its_spec_is_invalid() -> Result
     let world = World::alone().await?;
     let faults = FaultHandle::new();
     let manager = world.manager(&faults)?;
-    let pvc = |size: &str| json!({"persistentVolumeClaim": {"metadata": {"name": "data"}, "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": size}}}}});
-    let mut spec = json!({"version": "v1.36.3+k0s.2", "storage": {"type": "kine"}, "service": {"type": "ClusterIP"}, "persistence": pvc("1Gi")});
+    let pvc = |mode: &str| json!({"persistentVolumeClaim": {"metadata": {"name": "data"}, "spec": {"accessModes": [mode], "resources": {"requests": {"storage": "1Gi"}}}}});
+    let mut spec = json!({"version": "v1.36.3+k0s.2", "storage": {"type": "kine"}, "service": {"type": "ClusterIP"}, "persistence": pvc("ReadWriteOnce")});
     spec["persistence"]["type"] = json!("pvc");
     spec["persistence"]["autoDeletePVCs"] = json!(true);
     world.create("one", spec.clone()).await?;
     world.until("one", "available", available).await?;
 
-    // Volumes keep their size. The rest of the same change is applied, and the change can be reverted.
+    // Volumes keep their access modes. The rest of the same change is applied, and the change can be reverted.
     let labels = json!({"labels": {"team": "blue"}});
     world
-        .patch("one", json!({"spec": {"persistence": pvc("2Gi"), "kubeconfigSecretMetadata": labels}}))
+        .patch(
+            "one",
+            json!({"spec": {"persistence": pvc("ReadWriteMany"), "kubeconfigSecretMetadata": labels}}),
+        )
         .await?;
-    reports(&world, "requests.storage: \"2Gi\"").await?;
+    reports(&world, "accessModes: [\"ReadWriteMany\"]").await?;
     world
         .eventually("the kubeconfig has its label", || async {
             Ok(world.api::<Secret>().get(KUBECONFIG).await?.labels().contains_key("team"))
         })
         .await?;
-    world.patch("one", json!({"spec": {"persistence": pvc("1Gi")}})).await?;
+    world.patch("one", json!({"spec": {"persistence": pvc("ReadWriteOnce")}})).await?;
     is_reconciled_again(&world).await?;
 
     // k0s would not start with this configuration. Another manager maintains the cluster too.
