@@ -43,6 +43,8 @@ struct State {
     health: Health,
     /// It has failed, and since then nobody has looked whether its address has changed.
     lost: bool,
+    /// A request to it has once failed slowly.
+    was_slow: bool,
 }
 
 /// Whether a workload cluster answers.
@@ -83,7 +85,7 @@ pub enum Applied {
 
 impl WorkloadCluster {
     pub(crate) fn new(cluster: Key, client: Client) -> Self {
-        let state = State { used: clock::instant(), health: Health::Unknown, lost: false };
+        let state = State { used: clock::instant(), health: Health::Unknown, lost: false, was_slow: false };
         Self(Arc::new(Inner { cluster, client, state: Mutex::new(state) }))
     }
 
@@ -107,9 +109,11 @@ impl WorkloadCluster {
         self.state().used.elapsed()
     }
 
-    /// Whether there is no other clone, and no failure has to be remembered.
+    /// Whether there is no other clone, and nothing has to be remembered: neither a failure, nor that it answers although
+    /// it is slow. A new client would give it only [`FIRST_PATIENCE`] again.
     pub(crate) fn is_idle(&self) -> bool {
-        Arc::strong_count(&self.0) == 1 && !matches!(self.state().health, Health::Fails(_))
+        let state = self.state();
+        Arc::strong_count(&self.0) == 1 && !state.was_slow && !matches!(state.health, Health::Fails(_))
     }
 
     /// Whether it does not answer, and takes long to fail.
@@ -212,6 +216,7 @@ impl WorkloadCluster {
             Health::Unknown | Health::Answers => 0,
         };
         state.lost = true;
+        state.was_slow |= slow;
         let pause = PAUSE.0.saturating_mul(1 << times.min(5)).min(PAUSE.1);
         state.health = Health::Fails(Failing {
             times: times.saturating_add(1),

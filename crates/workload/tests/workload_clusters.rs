@@ -158,6 +158,21 @@ async fn h62_a_workload_cluster_that_hangs_holds_up_one_reconcile_and_is_then_as
         }
     };
     tokio::time::timeout(Duration::from_secs(30), answered).await.context("it answers again")?;
+
+    // That it needs patience is remembered, however many other clusters are asked meanwhile.
+    drop(workload);
+    for number in 0..40 {
+        let other = Key::new("default", format!("other-{number}"));
+        workloads.open_with(&other, kubeconfig.as_bytes(), Way::AsWritten).await.required()?;
+    }
+    let workload = workloads.open_with(&key, kubeconfig.as_bytes(), Way::AsWritten).await.required()?;
+    kill(apiserver, Signal::SIGSTOP)?;
+    let (uid, resumed) = tokio::join!(workload.uid(), async {
+        tokio::time::sleep(Duration::from_secs(3)).await;
+        kill(apiserver, Signal::SIGCONT)
+    });
+    resumed?;
+    uid.required()?;
     context.stop().cancel();
     Ok(())
 }
