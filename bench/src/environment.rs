@@ -75,8 +75,13 @@ impl Environment {
 
     /// Writes a kubeconfig file for the manager. It has all rights, because they are not measured here.
     pub fn manager_kubeconfig(&self) -> Result<std::path::PathBuf> {
-        let path = self.dir().join("manager.kubeconfig");
-        self.server.access(USER, &["system:masters"])?.write(&path)?;
+        self.kubeconfig_of(USER)
+    }
+
+    /// Writes a kubeconfig file with all rights for this user.
+    pub fn kubeconfig_of(&self, user: &str) -> Result<std::path::PathBuf> {
+        let path = self.dir().join(format!("{user}.kubeconfig"));
+        self.server.access(user, &["system:masters"])?.write(&path)?;
         Ok(path)
     }
 

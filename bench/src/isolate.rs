@@ -30,7 +30,7 @@ pub fn run_isolated(given: Option<&Path>) -> Result<()> {
 fn run_again(more: &[&Path]) -> Result<()> {
     let program = std::env::current_exe().context("cannot find the path of this program")?;
     let mut command = Command::new("unshare");
-    command.arg("--net");
+    command.args(["--net", "--mount"]);
     if !geteuid().is_root() {
         command.arg("--map-root-user");
     }

@@ -1,6 +1,7 @@
 //! Measures what many hosted control planes on simulated pods cost: their creation, idling, a restart of the manager,
 //! and their deletion.
 
+mod ingress;
 mod keys;
 mod population;
 mod report;
@@ -11,6 +12,7 @@ use std::time::Duration;
 
 use anyhow::Result;
 pub use population::is_available;
+use testbed::tools::{self, Files, Tool};
 
 use crate::{isolate, manager};
 
@@ -35,6 +37,9 @@ pub struct Args {
     /// Path of the manager after the restart, to measure an upgrade [default: the same]
     #[arg(long)]
     next_manager: Option<PathBuf>,
+    /// Put all clusters behind one Traefik, and check that each answers there with its own certificate
+    #[arg(long)]
+    ingress: bool,
     /// Save the audit logs of the API server in this folder
     #[arg(long)]
     audit: Option<PathBuf>,
@@ -90,6 +95,10 @@ impl Storage {
 /// Runs the benchmark for each combination and prints the tables.
 pub async fn run(args: Args) -> Result<()> {
     if !args.isolated {
+        if args.ingress {
+            tools::path(Tool::Traefik)?;
+            tools::files(Files::GatewayApiOfTraefik)?;
+        }
         return isolate::run_isolated(args.manager.as_deref());
     }
     let keys = keys::cost()?;
@@ -105,6 +114,7 @@ pub async fn run(args: Args) -> Result<()> {
                 program: program.clone(),
                 next: args.next_manager.clone().unwrap_or_else(|| program.clone()),
                 audit: args.audit.clone(),
+                ingress: args.ingress,
             };
             eprintln!("scale: {} clusters with {}", plan.count, storage.name());
             outcomes.push(scenario::run(&plan).await?);

@@ -1,8 +1,9 @@
 //! Answers requests to the API servers and the etcds of simulated clusters, so that the manager can reconcile them,
 //! and counts these requests.
 //!
-//! Each cluster has its own loopback address as `spec.externalAddress`, by which its API is recognised. An etcd
-//! member is recognised by the server name in the TLS handshake. Both have certificates of the CAs of their cluster.
+//! Each cluster has its own loopback address as `spec.externalAddress`, by which its API is recognised. An API
+//! behind an ingress and an etcd member are recognised by the server name in the TLS handshake.
+//! Both have certificates of the CAs of their cluster.
 //! The clusters of a namespace can also be made unresponsive.
 
 use std::collections::{HashMap, HashSet};
@@ -11,7 +12,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::{Context, Result};
-use k8s_openapi::api::core::v1::Secret;
+use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::{Api, Client};
 use rustls::ServerConfig;
 use rustls::pki_types::pem::PemObject as _;
@@ -37,6 +38,13 @@ pub struct Place {
     pub address: Ipv4Addr,
     /// The name of the cluster in the same namespace whose CAs it uses.
     pub cas_of: String,
+}
+
+impl Place {
+    /// The host name of its API behind an ingress.
+    pub fn host_name(&self) -> String {
+        format!("{}.{}.test", self.name, self.namespace)
+    }
 }
 
 /// A part of a cluster that answers requests.
@@ -134,10 +142,18 @@ impl Servers {
         let hello = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
         let called = hello.client_hello().server_name().unwrap_or_default().to_owned();
         let place = self.places.iter().find(|place| match part {
-            Part::Api => place.address == address,
+            Part::Api if called.is_empty() => place.address == address,
+            Part::Api => called == place.host_name(),
             Part::Etcd => called == member(place),
         });
         let place = place.with_context(|| format!("there is no cluster at {address} {called}"))?;
+        if part == Part::Api && !called.is_empty() {
+            // An ingress controller that sent a client to the pod of another cluster would go unnoticed otherwise.
+            let pods: Api<Pod> = Api::namespaced(self.admin.clone(), place.namespace);
+            let own =
+                pods.get(&format!("kmc-{}-0", place.name)).await?.status.and_then(|status| status.pod_ip);
+            anyhow::ensure!(own == Some(address.to_string()), "{called} has led to {address}");
+        }
         let mut silent = self.silent.subscribe();
         if *silent.borrow_and_update() == Some(place.namespace) {
             self.unanswered.lock().unwrap_or_else(PoisonError::into_inner).insert((part, place.address));
@@ -173,7 +189,11 @@ impl Servers {
         let template = pki::CertificateTemplate {
             common_name: "simulated".to_owned(),
             organizations: Vec::new(),
-            sans: vec![pki::San::Ip(place.address.into()), pki::San::Dns(member(place))],
+            sans: vec![
+                pki::San::Ip(place.address.into()),
+                pki::San::Dns(member(place)),
+                pki::San::Dns(place.host_name()),
+            ],
             usage: pki::Usage::Server,
             days: 1,
             key: Some(pki::KeyKind::EcdsaP256),

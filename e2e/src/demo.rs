@@ -10,9 +10,10 @@ use anyhow::{Context, Result, ensure};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
-use testbed::Cluster;
+use testbed::cluster::network::NODE_IP;
 use testbed::machine::fleet::FleetMachine;
 use testbed::tools::{self, Tool};
+use testbed::{Cluster, traefik};
 
 use crate::bed::Bed;
 use crate::host_images::{HostImages, METRICS_SERVER};
@@ -127,7 +128,7 @@ impl Demo {
         let path = cluster.dir().join(format!("{}.kubeconfig", self.name));
         let text = STANDARD.decode(value.trim()).context("cannot decode the kubeconfig Secret")?;
         let mut file = OpenOptions::new().create(true).truncate(true).write(true).mode(0o600).open(&path)?;
-        file.write_all(&text)?;
+        file.write_all(&reachable(text)?)?;
         Ok(path)
     }
 
@@ -149,6 +150,20 @@ impl Demo {
         ])?;
         Ok(())
     }
+}
+
+/// A kubeconfig that works on this computer, which cannot resolve the host names of Traefik.
+pub fn reachable(kubeconfig: Vec<u8>) -> Result<Vec<u8>> {
+    let mut file: Value = serde_saphyr::from_slice(&kubeconfig).context("cannot parse a kubeconfig")?;
+    let cluster = &mut file["clusters"][0]["cluster"];
+    let (server, port) = (cluster["server"].as_str().unwrap_or_default(), format!(":{}", traefik::PORT));
+    let host = server.trim_start_matches("https://").trim_end_matches(&port).to_owned();
+    if !host.ends_with(traefik::DOMAIN) {
+        return Ok(kubeconfig);
+    }
+    cluster["server"] = json!(format!("https://{NODE_IP}{port}"));
+    cluster["tls-server-name"] = json!(host);
+    Ok(file.to_string().into_bytes())
 }
 
 /// Runs kubectl for a workload cluster.

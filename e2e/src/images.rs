@@ -14,6 +14,8 @@ use crate::{run, stand_in};
 
 /// The default etcd image of hosted control planes.
 pub const ETCD: &str = "quay.io/k0sproject/etcd:v3.7.1";
+/// An image with curl and a shell.
+pub const CURL: &str = "testbed.local/curl:1";
 /// The default k0s image of hosted control planes, without its tag.
 const K0S: &str = "quay.io/k0sproject/k0s";
 
@@ -105,6 +107,17 @@ pub fn etcd() -> Result<PathBuf> {
         .file(&tools::path(Tool::Etcd)?, "/usr/local/bin/etcd", 0o755)
         .file(&tools::path(Tool::Etcdctl)?, "/usr/local/bin/etcdctl", 0o755)
         .build_cached()
+}
+
+/// Builds an image with the HAProxy of Debian, under the name that workers behind an ingress use by default.
+pub fn haproxy() -> Result<PathBuf> {
+    let program = machine::haproxy()?;
+    with_busybox("docker.io/library/haproxy:2.8")?.program(program, "/usr/local/sbin/haproxy").build_cached()
+}
+
+/// Builds the image [`CURL`].
+pub fn curl() -> Result<PathBuf> {
+    with_busybox(CURL)?.program(Path::new("/usr/bin/curl"), "/usr/bin/curl").build_cached()
 }
 
 /// Builds the image of tunnel servers.

@@ -29,6 +29,7 @@ pub struct Population {
     count: usize,
     storage: Storage,
     version: String,
+    ingress: bool,
 }
 
 /// Seconds until the clusters were Available.
@@ -41,8 +42,8 @@ pub struct Created {
 
 impl Population {
     /// Describes the clusters without creating them.
-    pub fn new(client: &Client, count: usize, storage: Storage, version: &str) -> Self {
-        Self { client: client.clone(), count, storage, version: version.to_owned() }
+    pub fn new(client: &Client, count: usize, storage: Storage, version: &str, ingress: bool) -> Self {
+        Self { client: client.clone(), count, storage, version: version.to_owned(), ingress }
     }
 
     fn api(&self, namespace: &str) -> Api<HostedCluster> {
@@ -59,6 +60,7 @@ impl Population {
             "metadata": {"name": place.name, "namespace": place.namespace},
             "spec": {
                 "externalAddress": place.address,
+                "ingress": self.ingress.then(|| super::ingress::spec(place)),
                 "version": self.version,
                 "storage": {"type": self.storage.name()},
                 "service": {"type": "ClusterIP"},

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use anyhow::Result;
 
-use super::Storage;
 use super::population::{Created, Population};
+use super::{Storage, ingress};
 use crate::environment::Environment;
 use crate::manager::{Counters, Manager, Start};
 use crate::requests::Requests;
@@ -29,6 +29,8 @@ pub struct Plan {
     pub next: PathBuf,
     /// The folder for the audit log, if it is saved.
     pub audit: Option<PathBuf>,
+    /// The clusters are behind one ingress controller.
+    pub ingress: bool,
 }
 
 /// The cost of a phase.
@@ -78,7 +80,7 @@ pub struct Outcome {
 
 /// Runs the scenario in a new environment.
 pub async fn run(plan: &Plan) -> Result<Outcome> {
-    let Plan { count, storage, idle, version, program, next, audit } = plan;
+    let Plan { count, storage, idle, version, program, next, audit, ingress: routed } = plan;
     // One more cluster is needed for the probe.
     let environment = Environment::start((count + 1) * storage.pods(), (count + 1) * storage.pvcs()).await?;
     let start = Start {
@@ -87,7 +89,9 @@ pub async fn run(plan: &Plan) -> Result<Outcome> {
         dir: environment.dir().to_owned(),
         controllers: "standalone",
     };
-    let population = Population::new(&environment.admin, *count, *storage, version);
+    let population = Population::new(&environment.admin, *count, *storage, version, *routed);
+    let _traefik =
+        if *routed { Some(ingress::start(&environment, &population.places()).await?) } else { None };
     let simulated = Simulated::serve(&environment.admin, population.places()).await?;
 
     let manager = Manager::start(&start)?;
@@ -99,6 +103,9 @@ pub async fn run(plan: &Plan) -> Result<Outcome> {
     eprintln!("scale: all Available after {:.1} s", created.all);
     manager.settled().await?;
     let creation = phase.end(&environment, &simulated, &manager).await?;
+    if *routed {
+        ingress::check(&environment.admin, &population.places()).await?;
+    }
 
     let phase = Phase::begin(&environment, &simulated, &manager).await?;
     eprintln!("scale: idle for {} s", idle.as_secs());

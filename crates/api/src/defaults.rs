@@ -10,12 +10,14 @@ mod host;
 mod hosted;
 mod join_token_request;
 mod remote_machine;
+mod routing;
 mod tunnel;
 
 pub use control_plane::RANDOM_LETTERS;
 pub use host::*;
 pub use hosted::*;
 pub use remote_machine::*;
+pub use routing::{PROXY_IMAGE, ROUTING_PORT, Routing};
 pub use tunnel::{FRPC_IMAGE, FRPS_IMAGE};
 
 fn non_empty(text: Option<&String>) -> Option<&str> {

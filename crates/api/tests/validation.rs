@@ -148,17 +148,35 @@ fn h_3_errors_of_a_hosted_control_plane_name_field_value_and_remedy() {
 }
 
 #[test]
-fn a_field_without_effect_is_refused_unless_it_asks_for_what_happens_anyway() {
-    let hosts = json!({"apiHost": "a", "konnectivityHost": "k"});
+fn host_names_must_tell_clusters_apart_and_k0s_must_work_behind_them() {
+    let ingress = |api: &str| json!({"apiHost": api, "konnectivityHost": "k.example.com"});
+    assert_eq!(message::<HostedControlPlaneSpec>(&json!({"ingress": ingress("a.example.com")})), "");
+    for host in ["", "192.0.2.1", "*.example.com", "a:443", "A.example.com", "a.example.com.", "a\nb"] {
+        let message = message::<HostedControlPlaneSpec>(&json!({"ingress": ingress(host)}));
+        assert!(message.starts_with("spec.ingress.apiHost") && message.contains("DNS name"), "{message}");
+    }
+    let balanced = json!({"spec": {"network": {"nodeLocalLoadBalancing": {"enabled": true}}}});
     each::<HostedControlPlaneSpec>(&[
         (
-            json!({"ingress": hosts}),
-            "spec.ingress: has no effect in this release yet; use service.type LoadBalancer or NodePort",
+            json!({"gateway": {"parentRefs": [{"name": "g"}], "apiHost": "a", "konnectivityHost": "a"}}),
+            "spec.gateway.konnectivityHost: \"a\": must differ from apiHost",
         ),
         (
-            json!({"gateway": {"parentRefs": [{"name": "g"}], "apiHost": "a", "konnectivityHost": "k"}}),
-            "spec.gateway: has no effect in this release yet; use service.type LoadBalancer or NodePort",
+            json!({"ingress": ingress("a"), "version": "v1.34.0+k0s.0"}),
+            "spec.ingress: needs k0s v1.34.1 or newer, not v1.34.0+k0s.0; upgrade first, or use service.type \
+             LoadBalancer or NodePort",
         ),
+        (
+            json!({"ingress": ingress("a"), "k0sConfig": balanced}),
+            "spec.k0sConfig.spec.network.nodeLocalLoadBalancing.enabled: \"true\": cannot be combined with \
+             spec.ingress; set it to false",
+        ),
+    ]);
+}
+
+#[test]
+fn a_field_without_effect_is_refused_unless_it_asks_for_what_happens_anyway() {
+    each::<HostedControlPlaneSpec>(&[
         (
             json!({"remoteHostCluster": {"kubeconfigRef": {"name": "n", "namespace": "ns"}}}),
             "spec.remoteHostCluster.kubeconfigRef: has no effect in this release yet; remove it: the pods run in this \

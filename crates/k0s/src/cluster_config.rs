@@ -1,6 +1,8 @@
 //! The ClusterConfig of k0s. It is kept as raw JSON, so fields that are not known here stay as the user wrote them
 //! (H-15).
 
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+
 use serde_json::{Map, Value, json};
 
 use crate::config_fields::{respell, type_of};
@@ -185,6 +187,38 @@ impl ClusterConfig {
     /// `spec.network.serviceCIDR` or the default of k0s.
     pub fn service_cidr(&self) -> &str {
         self.text("network.serviceCIDR").unwrap_or("10.96.0.0/12")
+    }
+
+    /// The address of the Service `kubernetes`: the first one in the range of the primary IP family. If that range cannot
+    /// be read, k0s does not start, and this is the default.
+    pub fn kubernetes_service(&self) -> IpAddr {
+        let ipv6_first = self.get("network.dualStack.enabled") == Some(&Value::Bool(true))
+            && self.text("network.primaryAddressFamily") == Some("IPv6");
+        let range = self.text("network.dualStack.IPv6serviceCIDR").filter(|_| ipv6_first);
+        let first = || {
+            let (address, prefix) = range.unwrap_or(self.service_cidr()).split_once('/')?;
+            let prefix = prefix.parse().ok()?;
+            Some(match address.parse().ok()? {
+                IpAddr::V4(v4) => Ipv4Addr::from(v4.to_bits() & !u32::MAX.checked_shr(prefix)? | 1).into(),
+                IpAddr::V6(v6) => Ipv6Addr::from(v6.to_bits() & !u128::MAX.checked_shr(prefix)? | 1).into(),
+            })
+        };
+        first().unwrap_or(IpAddr::V4(Ipv4Addr::new(10, 96, 0, 1)))
+    }
+
+    /// An image as k0s names its own: with `spec.images.repository` instead of its registry, if that is set.
+    pub fn in_repository(&self, image: &str) -> String {
+        let Some(repository) = self.text("images.repository").filter(|it| !image.starts_with(it)) else {
+            return image.to_owned();
+        };
+        let registry =
+            image.split_once('/').filter(|(host, _)| host.contains(['.', ':']) || *host == "localhost");
+        format!("{repository}/{}", registry.map_or(image, |(_, path)| path))
+    }
+
+    /// `spec.images.default_pull_policy` or the default of k0s.
+    pub fn pull_policy(&self) -> &str {
+        self.text("images.default_pull_policy").unwrap_or("IfNotPresent")
     }
 
     /// `spec.network.podCIDR` or the default of k0s.

@@ -56,16 +56,15 @@ pub fn dynamic_config_enabled<S: AsRef<str>>(arguments: &[S]) -> bool {
     flags(arguments).iter().rfind(|flag| flag.name == DYNAMIC).is_some_and(Flag::is_true)
 }
 
+/// Whether these arguments turn off a component.
+pub fn is_disabled<S: AsRef<str>>(arguments: &[S], component: &str) -> bool {
+    let lists = flags(arguments).into_iter().filter(|flag| flag.name == DISABLE);
+    lists.flat_map(|flag| flag.value.unwrap_or_default().split(',')).any(|listed| listed == component)
+}
+
 /// Adds components to the last list of the user, or adds a list.
 fn disable_components(arguments: &mut Vec<String>, wanted: &[&str]) {
-    let listed: Vec<String> = flags(arguments)
-        .iter()
-        .filter(|flag| flag.name == DISABLE)
-        .flat_map(|flag| flag.value.unwrap_or_default().split(','))
-        .map(str::to_owned)
-        .collect();
-    let missing: Vec<_> =
-        wanted.iter().copied().filter(|name| !listed.iter().any(|listed| listed == name)).collect();
+    let missing: Vec<_> = wanted.iter().copied().filter(|name| !is_disabled(arguments, name)).collect();
     if missing.is_empty() {
         return;
     }

@@ -26,6 +26,8 @@ pub enum Feature {
     RawArgs,
     /// Workers of control planes behind an ingress.
     IngressWorkers,
+    /// The agents of konnectivity connect to `konnectivity.externalAddress`, which is ignored before.
+    KonnectivityAddress,
     /// Windows workers.
     WindowsWorkers,
     /// `K0S_TOKEN` and `install --start`.
@@ -63,6 +65,7 @@ impl Feature {
             Self::UpdateProber => &[(32, 10, 0), (33, 6, 0), (34, 0, 0)],
             Self::RawArgs => &[(34, 0, 0)],
             Self::IngressWorkers => &[(34, 1, 0)],
+            Self::KonnectivityAddress => &[(35, 1, 0)],
             Self::WindowsWorkers => &[(34, 2, 0)],
             Self::TokenFromEnvironment => &[(35, 0, 0)],
             Self::Learners | Self::LeaveRemovesItself => &[(35, 5, 0), (36, 1, 0)],
@@ -112,6 +115,7 @@ mod tests {
             (Feature::UpdateProber, "1.32.10", Some("1.31.13")),
             (Feature::RawArgs, "1.34.0", Some("1.33.13")),
             (Feature::IngressWorkers, "1.34.1+k0s.0", Some("1.34.0")),
+            (Feature::KonnectivityAddress, "1.35.1", Some("1.34.10")),
             (Feature::WindowsWorkers, "1.34.2+k0s.0", Some("1.34.1+k0s.3")),
             (Feature::TokenFromEnvironment, "1.35.1", Some("1.34.10")),
             (Feature::Learners, "1.35.5", Some("1.35.4")),

@@ -33,7 +33,7 @@ pub use bootstrap_secret::bootstrap_secret;
 pub use canonical::{canonical, digest, sorted, without_empty};
 pub use cluster_config::{ClusterConfig, ConfigError, NODE_LOCAL, Parts, STATIC, changes_refused, merge};
 pub use config_fields::unknown_fields;
-pub use controller_flags::{FlagError, controller_flags, dynamic_config_enabled};
+pub use controller_flags::{FlagError, controller_flags, dynamic_config_enabled, is_disabled};
 pub use controllers::{
     CONTROLLER_LEASE_PREFIX, ControlNodeFact, Controllers, LEADER_LEASE, LeaseFact, Liveness, MemberFact,
 };

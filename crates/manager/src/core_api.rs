@@ -1,8 +1,6 @@
 //! Finds out whether Cluster API is installed. Some kinds need it; their controllers start when it is installed
 //! (P-19).
 
-use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
-use kube::api::{ApiResource, DynamicObject};
 use reconcile::{Cache, Context, Key, StartUp};
 
 use crate::mode::Mode;
@@ -24,8 +22,7 @@ impl CoreApi {
     /// Starts the watch.
     pub fn watch(context: &Context) -> Self {
         let context = context.of_one_controller();
-        let crds = ApiResource::erase::<CustomResourceDefinition>(&());
-        let crds = context.cluster_cache(crds, "", served_versions);
+        let crds = reconcile::served_versions(&context);
         Self { context, crds }
     }
 
@@ -61,19 +58,4 @@ impl CoreApi {
             }
         }
     }
-}
-
-/// The versions that the API server serves; none before it has established the CRD.
-#[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache expects
-fn served_versions(crd: DynamicObject) -> anyhow::Result<Vec<String>> {
-    let list = |value: &serde_json::Value| value.as_array().cloned().unwrap_or_default();
-    let established = list(&crd.data["status"]["conditions"])
-        .iter()
-        .any(|condition| condition["type"] == "Established" && condition["status"] == "True");
-    if !established {
-        return Ok(Vec::new());
-    }
-    let versions = list(&crd.data["spec"]["versions"]);
-    let served = versions.iter().filter(|version| version["served"] == true);
-    Ok(served.filter_map(|version| version["name"].as_str().map(ToOwned::to_owned)).collect())
 }

@@ -72,7 +72,8 @@ pub fn ingress_haproxy(domain: &str, kubernetes_service: IpAddr) -> CertificateT
         common_name: "ingress-haproxy".to_owned(),
         organizations: vec!["kubernetes".to_owned()],
         sans: names.into_iter().map(San::Dns).chain(addresses.into_iter().map(San::Ip)).collect(),
-        usage: Usage::ClientAndServer,
+        // Its key is in the workload cluster, and must not be a credential there.
+        usage: Usage::Server,
         days: VALID_DAYS,
         key: None,
     }

@@ -7,6 +7,7 @@ use tokio_util::sync::CancellationToken;
 use crate::cache::{AnyCache, Cache, Listed};
 use crate::context::Context;
 use crate::entry::{Change, Key};
+use crate::optional::OptionalKind;
 use crate::referred::{Changed, Referred};
 
 /// The objects that must be reconciled.
@@ -41,13 +42,25 @@ impl Triggers {
         let cache = cache.clone();
         self.0.push(Box::new(move |context, group, kind, sender| {
             let (group, kind) = (group.to_owned(), kind.to_owned());
-            follow(context, &cache, sender, move |change| {
-                change
-                    .entry()
-                    .and_then(|e| e.controller(&group, &kind))
-                    .map(|name| Key::new(&*change.key.namespace, name))
-                    .into_iter()
-                    .collect()
+            follow(context, &cache, sender, move |change| owner(change, &group, &kind));
+        }));
+        self
+    }
+
+    /// The same for a kind that may not be installed. When it comes or goes, the objects that `concerned` returns are
+    /// triggered.
+    #[must_use]
+    pub fn optional<F: Clone + Send + Sync + 'static>(
+        mut self,
+        optional: &OptionalKind<F>,
+        concerned: impl Fn() -> Vec<Key> + Send + Sync + 'static,
+    ) -> Self {
+        let changes = optional.changes.clone();
+        self.0.push(Box::new(move |context, group, kind, sender| {
+            let (group, kind) = (group.to_owned(), kind.to_owned());
+            pass_on(context, changes.subscribe(), sender, move |changed| match changed {
+                Changed::Object(change) => Triggered::These(owner(change, &group, &kind)),
+                Changed::Anything => Triggered::These(concerned()),
             });
         }));
         self
@@ -145,6 +158,12 @@ impl Triggers {
         }
         receiver
     }
+}
+
+/// The controlling owner of a changed object, if it has this kind.
+fn owner<F>(change: &Change<F>, group: &str, kind: &str) -> Vec<Key> {
+    let name = change.entry().and_then(|entry| entry.controller(group, kind));
+    name.map(|name| Key::new(&*change.key.namespace, name)).into_iter().collect()
 }
 
 fn follow<F: Clone + Send + Sync + 'static>(

@@ -15,6 +15,7 @@
 //! * [`dev_provider`]: an infrastructure provider that creates such hosts for Machines.
 //! * [`postgres`]: a PostgreSQL server for a test; needs root.
 //! * [`registry`]: a registry for images.
+//! * [`traefik`]: an ingress controller and Gateway.
 //! * [`manual`]: the pages of the manual, for tests that run or check what they say.
 //! * [`cluster_api`], [`image`], [`tools`], [`debian`]: what these are made from.
 
@@ -36,6 +37,7 @@ pub mod process;
 pub mod registry;
 pub mod run;
 mod run_dir;
+pub mod traefik;
 pub mod yaml;
 
 pub use ::tools;

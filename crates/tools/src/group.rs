@@ -16,8 +16,10 @@ pub enum Group {
     Frp,
     Ignition,
     Kwok,
+    Traefik,
     Release,
     CertManager,
+    GatewayApi,
     /// Infrastructure providers, of which only the CRDs are used.
     Providers,
 }
@@ -28,14 +30,16 @@ pub fn folder() -> PathBuf {
 }
 
 impl Group {
-    pub const ALL: [Self; 8] = [
+    pub const ALL: [Self; 10] = [
         Self::Programs,
         Self::Etcdctl,
         Self::Frp,
         Self::Ignition,
         Self::Kwok,
+        Self::Traefik,
         Self::Release,
         Self::CertManager,
+        Self::GatewayApi,
         Self::Providers,
     ];
 
@@ -45,6 +49,7 @@ impl Group {
             Tool::Frps | Tool::Frpc => Self::Frp,
             Tool::IgnitionCompare | Tool::Ignition => Self::Ignition,
             Tool::Kwok => Self::Kwok,
+            Tool::Traefik => Self::Traefik,
             Tool::Helm | Tool::Actionlint => Self::Release,
             _ => Self::Programs,
         }
@@ -57,6 +62,8 @@ impl Group {
             Self::Frp => "frp",
             Self::Ignition => "ignition",
             Self::Kwok => "kwok",
+            Self::Traefik => "traefik",
+            Self::GatewayApi => "gateway-api",
             Self::Release => "release",
             Self::CertManager => "cert-manager",
             Self::Providers => "providers",
@@ -125,6 +132,7 @@ const KONNECTIVITY: &str = "sigs.k8s.io/apiserver-network-proxy";
 const KINE: &str = "github.com/k3s-io/kine";
 const FRP: &str = "github.com/fatedier/frp";
 const IGNITION: &str = "github.com/coreos/ignition/v2";
+const GATEWAY_API: &str = "sigs.k8s.io/gateway-api";
 const KWOK: &str = "sigs.k8s.io/kwok";
 
 /// The module that determines the version of a program, and the package of the program; `None` if it is not written
@@ -155,6 +163,7 @@ pub fn source(tool: Tool) -> (&'static str, Option<&'static str>) {
         Tool::Actionlint => {
             ("github.com/rhysd/actionlint", Some("github.com/rhysd/actionlint/cmd/actionlint"))
         }
+        Tool::Traefik => ("github.com/traefik/traefik/v3", Some("github.com/traefik/traefik/v3/cmd/traefik")),
         Tool::Kwok => (KWOK, Some("sigs.k8s.io/kwok/cmd/kwok")),
     }
 }
@@ -170,6 +179,8 @@ pub fn files(files: Files) -> (Group, &'static str, &'static [&'static str]) {
         Files::DockerProvider => {
             (Group::Providers, "sigs.k8s.io/cluster-api/test", &["infrastructure/docker/config/crd/bases"])
         }
+        Files::GatewayApi => (Group::GatewayApi, GATEWAY_API, &["config/crd/experimental"]),
+        Files::GatewayApiOfTraefik => (Group::Traefik, GATEWAY_API, &["config/crd/experimental"]),
         Files::Kwok => (Group::Kwok, KWOK, &["kustomize/stage"]),
     }
 }

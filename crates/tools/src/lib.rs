@@ -59,6 +59,8 @@ pub enum Tool {
     Actionlint,
     /// Simulates kubelets, for benchmarks.
     Kwok,
+    /// An ingress controller and Gateway. Only the long run uses it, because it takes minutes to build.
+    Traefik,
     /// The program in the pause image; it is static.
     Pause,
 }
@@ -124,6 +126,7 @@ impl Tool {
             Self::Helm => "helm",
             Self::Actionlint => "actionlint",
             Self::Kwok => "kwok",
+            Self::Traefik => "traefik",
             Self::Pause => "pause",
         }
     }
@@ -140,6 +143,10 @@ pub enum Files {
     AwsProvider,
     /// The Docker provider: `infrastructure/docker/config/crd/bases/`.
     DockerProvider,
+    /// The newest Gateway API: `config/crd/experimental/`.
+    GatewayApi,
+    /// The same of the version that Traefik knows.
+    GatewayApiOfTraefik,
     /// kwok: `kustomize/stage/`.
     Kwok,
 }

@@ -65,6 +65,7 @@ pub fn release(tool: Tool, version: &str) -> Option<Release> {
         | Tool::IgnitionCompare
         | Tool::Ignition
         | Tool::Kwok
+        | Tool::Traefik
         | Tool::Helm
         | Tool::Actionlint
         | Tool::Pause => None,

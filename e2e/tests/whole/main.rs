@@ -5,10 +5,12 @@
 //! minute. Scenarios that do not disturb each other run at the same time.
 #![allow(clippy::unwrap_used, clippy::print_stderr, reason = "a test")]
 
+mod dual_stack;
 mod etcd;
 mod hosts;
 mod joining;
 mod machines;
+mod one_address;
 mod plug_in;
 mod private_images;
 mod rights;
@@ -120,7 +122,13 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
     )
     .await?;
     if testbed::is_long_run() {
-        let others = [workers_in_pods::NAME, trials::NAME, plug_in::INTERRUPTED, private_images::NAME];
+        let others = [
+            workers_in_pods::NAME,
+            trials::NAME,
+            plug_in::INTERRUPTED,
+            private_images::NAME,
+            one_address::NAME,
+        ];
         for name in machines::LONG.into_iter().chain(sites::LONG).chain(others) {
             long_scenarios(run, &[name]).await?;
         }
@@ -185,6 +193,10 @@ async fn long_scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
             Box::pin(plug_in::interrupted_jobs_leave_nothing(run)).await
         } else if *name == private_images::NAME {
             Box::pin(private_images::run_with_a_pull_secret(run)).await
+        } else if *name == one_address::NAME {
+            Box::pin(one_address::is_shared_by_clusters(run)).await
+        } else if *name == dual_stack::NAME {
+            Box::pin(dual_stack::a_service_is_reached_by_both_families(run)).await
         } else if *name == workers_in_pods::NAME {
             Box::pin(workers_in_pods::run_a_deployment(run)).await
         } else {

@@ -11,7 +11,10 @@ use crate::support::{TestRun, kubectl};
 
 const INTERRUPTED: &str = "a Machine whose creation was interrupted; tested in crates/k0s-control-plane";
 
-/// Rights that this test does not use: mode (`*` means any), verb, group and resource, and what needs it.
+const ROUTES: &str =
+    "clusters behind an Ingress or a Gateway; used in the long run, by the scenario one-address";
+
+/// Rights that this test does not use: mode and verb (`*` means any), group and resource, and what needs it.
 const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
     (
         "*",
@@ -25,6 +28,11 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
         "authorization.k8s.io/subjectaccessreviews",
         "clients of metrics; tested in crates/manager/tests/process",
     ),
+    ("control-plane", "get", "networking.k8s.io/ingresses", ROUTES),
+    ("control-plane", "create", "networking.k8s.io/ingresses", ROUTES),
+    ("control-plane", "patch", "networking.k8s.io/ingresses", ROUTES),
+    ("control-plane", "delete", "networking.k8s.io/ingresses", ROUTES),
+    ("control-plane", "*", "gateway.networking.k8s.io/tlsroutes", ROUTES),
     ("*", "patch", "events.k8s.io/events", "an event that is repeated within minutes"),
     (
         "*",
@@ -57,7 +65,7 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
         "control-plane",
         "delete",
         "/configmaps",
-        "the admission plugin OwnerReferencesPermissionEnforcement, when an owner reference is restored (H-8)",
+        "the agents of konnectivity for k0s 1.34, when an ingress is removed or k0s is upgraded (H-8)",
     ),
     (
         "control-plane",
@@ -112,7 +120,7 @@ pub async fn no_manager_has_a_right_that_it_never_uses(run: &TestRun) -> Result<
                 one.group == right.group && one.verb == right.verb && (any || one.resource == right.resource)
             });
             let known = NOT_EXERCISED.iter().any(|(of, verb, what, _)| {
-                (*of == mode || *of == "*") && *verb == right.verb && *what == right.what()
+                (*of == mode || *of == "*") && (*verb == right.verb || *verb == "*") && *what == right.what()
             });
             if !is_exercised && !known && !is_for_migration(&right, &exercised) {
                 unused.push(format!("{mode}: {} {}", right.verb, right.what()));

@@ -29,7 +29,7 @@ pub const ETCD_SCALE_DOWN_DELAY_SECONDS: i32 = 300;
 pub const PROGRESS_DEADLINE_SECONDS: i32 = 600;
 
 /// The port, unless it is unset or 0. Validation has already reported numbers that are no ports.
-fn port(wanted: Option<i64>, default: u16) -> u16 {
+pub(super) fn port(wanted: Option<i64>, default: u16) -> u16 {
     wanted.and_then(|port| u16::try_from(port).ok()).filter(|port| *port > 0).unwrap_or(default)
 }
 

@@ -139,10 +139,10 @@ pub struct Ingress {
 /// The proxy on worker nodes through which pods reach the API.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct NodeProxy {
-    /// Its image. Default `haproxy:2.8`.
+    /// Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image: Option<String>,
-    /// Its resources.
+    /// Its resources. Default: requests of 10m CPU and 32Mi memory.
     #[serde(default, deserialize_with = "decode::quantities", skip_serializing_if = "Option::is_none")]
     pub resources: Option<ResourceRequirements>,
     /// Its tolerations. Default: every taint.
@@ -151,7 +151,7 @@ pub struct NodeProxy {
 }
 
 /// Access to the API through TLSRoutes of the Gateway API.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Gateway {
     /// Gateways to which the routes are attached.
@@ -171,6 +171,9 @@ pub struct Gateway {
     /// Annotations of the routes.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub annotations: BTreeMap<String, String>,
+    /// The proxy on worker nodes through which pods reach the API.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub proxy: Option<NodeProxy>,
 }
 
 /// A Gateway to which a route is attached.

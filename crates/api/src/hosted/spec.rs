@@ -43,11 +43,12 @@ pub struct HostedControlPlaneSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = {"apiPort": 30443, "konnectivityPort": 30132, "type": "ClusterIP"}))]
     pub service: Option<ServiceSpec>,
-    /// Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
-    /// yet.
+    /// Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Needs k0s
+    /// v1.34.1 or newer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ingress: Option<Ingress>,
-    /// Access to the API through TLSRoutes of the Gateway API. Cannot be combined with `ingress`. Not supported yet.
+    /// Access to the API through TLSRoutes of the Gateway API. Cannot be combined with `ingress`. Needs k0s v1.34.1
+    /// or newer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub gateway: Option<Gateway>,
     /// The data volume of the control plane pods. Default: an emptyDir, whose data is lost when the pod is deleted.

@@ -37,6 +37,9 @@ pub struct HostedClusterStatus {
     /// Host and port of the API.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub endpoint: Option<HostedEndpoint>,
+    /// The routes of `ingress` or `gateway`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub routing: Option<RoutingStatus>,
     /// The etcd cluster, for storage `etcd`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub etcd: Option<EtcdStatus>,
@@ -58,6 +61,21 @@ pub struct HostedClusterStatus {
     /// Fields that exist only for clients of older API versions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub deprecated: Option<HostedDeprecated>,
+}
+
+/// The routes of a cluster behind an Ingress or a Gateway.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct RoutingStatus {
+    /// The host names that belong to this cluster. No other cluster can have them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub host_names: Vec<String>,
+    /// A digest of the settings with which the manager has last tried a TLS handshake through the routes.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checked: Option<String>,
+    /// Whether that handshake has reached this cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub verified: Option<bool>,
 }
 
 /// Fields that exist only for clients of older API versions.

@@ -61,7 +61,7 @@ reasons! {
     }
 
     condition control_plane_exposed "ControlPlaneExposed" {
-        tells: "Whether the address of the API is known.",
+        tells: "Whether the address of the API is known, and whether its routes work.",
 
         IN_CLUSTER_SERVICE "InClusterService" {
             meaning: "The API is reached through a Service of type ClusterIP, which works inside the \
@@ -73,6 +73,33 @@ reasons! {
             meaning: "The API is reached at the address in the message.",
             next: "There is nothing to do.",
             remedy: "",
+        }
+        INGRESS_HOST "IngressHost" {
+            meaning: "The API is reached through an Ingress, at the address in the message.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        GATEWAY_HOST "GatewayHost" {
+            meaning: "The API is reached through a Gateway, at the address in the message.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        WAITING_FOR_ROUTE "WaitingForRoute" {
+            meaning: "The ingress controller or the Gateway does not serve the host names yet.",
+            next: "The controller waits for that.",
+            remedy: "If that takes long, check that the Gateways in spec.gateway.parentRefs exist.",
+        }
+        ROUTE_NOT_ACCEPTED "RouteNotAccepted" {
+            meaning: "The Gateway refuses a TLSRoute of the cluster.",
+            next: "The controller waits until a Gateway accepts it.",
+            remedy: "The Gateway needs a TLS listener in mode Passthrough whose hostname and allowedRoutes \
+                     admit the route.",
+        }
+        TLS_NOT_PASSED_THROUGH "TLSNotPassedThrough" {
+            meaning: "The host name of the API answers with a certificate of somebody else, usually that \
+                      of the ingress controller.",
+            next: "The controller tries again at least once a minute.",
+            remedy: "Make the ingress controller or the Gateway pass TLS through.",
         }
         WAITING_FOR_ADDRESS "WaitingForAddress" {
             meaning: "The Service of the API has no address yet.",
@@ -272,6 +299,21 @@ reasons! {
             meaning: "The spec has errors, or asks for a change that a cluster that exists does not support.",
             next: "Until they are corrected, the controller follows the last valid spec, if there is one.",
             remedy: "Correct the fields that the message names.",
+        }
+        HOST_TAKEN "HostTaken" {
+            meaning: "A host name in spec.ingress or spec.gateway belongs to another cluster.",
+            next: "Until it is free, the controller follows the last valid spec, if there is one.",
+            remedy: "Choose another host name, or remove it from the cluster that the message names.",
+        }
+        GATEWAY_API_MISSING "GatewayAPIMissing" {
+            meaning: "The spec has a gateway, but TLSRoutes are not installed or cannot be watched.",
+            next: "Until they can, the controller follows the last valid spec, if there is one.",
+            remedy: "Install the CRDs of the Gateway API, including TLSRoute.",
+        }
+        WAITING_FOR_ROUTE "WaitingForRoute" {
+            meaning: "The spec gives a running cluster a new host name, whose route does not work yet.",
+            next: "Until it does, the cluster keeps its address, and no pod restarts for the new one.",
+            remedy: "If that takes long, correct what the message names.",
         }
         DATA_SOURCE_MISSING "DataSourceMissing" {
             meaning: "The Secret with the address of the SQL database is missing or incomplete.",

@@ -15,7 +15,7 @@ use crate::{
     },
 };
 
-use super::{not_yet, text};
+use super::{not_yet, routing, text};
 
 /// Where the control plane pod mounts its own volumes. The API server would reject a pod that has a second volume at
 /// the same path.
@@ -50,6 +50,7 @@ impl Validate for HostedControlPlaneSpec {
         let mut errors = Vec::new();
         size(self, &mut errors);
         naming(self, &mut errors);
+        errors.extend(routing::errors(self));
         images(self, &mut errors);
         pull_secrets(self, &mut errors);
         if let Some(service) = &self.service {
@@ -154,13 +155,6 @@ fn naming(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {
             "spec.externalAddress",
             address,
             "must be a host name or IP address without scheme or path",
-        ));
-    }
-    if spec.ingress.is_some() && spec.gateway.is_some() {
-        errors.push(ValidationError::new(
-            "spec.gateway",
-            "",
-            "ingress and gateway cannot both be set; remove one of them",
         ));
     }
 }

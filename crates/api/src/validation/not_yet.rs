@@ -34,8 +34,6 @@ fn has_more_than_pull_secrets(template: &PodTemplate) -> bool {
 /// Fields of a hosted control plane.
 pub(super) fn hosted(spec: &HostedControlPlaneSpec) -> Vec<ValidationError> {
     let HostedControlPlaneSpec {
-        ingress,
-        gateway,
         remote_host_cluster,
         patches,
         pod_template,
@@ -48,8 +46,6 @@ pub(super) fn hosted(spec: &HostedControlPlaneSpec) -> Vec<ValidationError> {
     } = spec;
     let etcd = spec.etcd();
     refuse([
-        (ingress.is_some(), "spec.ingress", "use service.type LoadBalancer or NodePort"),
-        (gateway.is_some(), "spec.gateway", "use service.type LoadBalancer or NodePort"),
         (
             remote_host_cluster.as_ref().is_some_and(|remote| remote.kubeconfig_ref.is_some()),
             "spec.remoteHostCluster.kubeconfigRef",

@@ -74,7 +74,7 @@ impl Hosted {
         Ok(())
     }
 
-    async fn recorded_spec(
+    pub(super) async fn recorded_spec(
         &self,
         reconcile: &Reconcile<HostedCluster>,
     ) -> anyhow::Result<Option<HostedControlPlaneSpec>> {
@@ -108,9 +108,10 @@ pub fn follow(seen: &mut Observed, accepted: HostedControlPlaneSpec, errors: Vec
 
 /// Sets the address and the ports of the API to those of the recorded spec. The rest of `service` does not matter to
 /// pods.
-fn keep_address(spec: &mut HostedControlPlaneSpec, recorded: HostedControlPlaneSpec) {
+pub fn keep_address(spec: &mut HostedControlPlaneSpec, recorded: HostedControlPlaneSpec) {
     let same_type = spec.service_type() == recorded.service_type();
     spec.external_address = recorded.external_address;
+    (spec.ingress, spec.gateway) = (recorded.ingress, recorded.gateway);
     let Some(service) = spec.service.as_mut().filter(|_| same_type) else {
         spec.service = recorded.service;
         return;

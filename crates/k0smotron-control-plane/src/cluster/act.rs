@@ -18,7 +18,7 @@ use super::etcd::Connection;
 use super::exposure::kubeconfig_server;
 use super::objects::config::{config_secret, revision};
 use super::objects::etcd::{domain, peers};
-use super::objects::secrets;
+use super::objects::{secrets, worker_proxy};
 use super::observe::{Observed, SOURCE_KEY, targets};
 use super::situation::Situation;
 use super::wanted::Wanted;
@@ -36,6 +36,8 @@ pub enum Action {
     },
     /// Write a revision of the k0s configuration into the Secret of this name.
     WriteConfig(String),
+    /// Issue the certificate of the proxy on workers, and write it with the manifest that contains it.
+    WriteWorkerProxy,
     /// Record the spec as the last valid one.
     RecordSpec,
     /// Issue the kubeconfig.
@@ -66,6 +68,7 @@ pub(super) async fn act(
             hosted.make_keys(reconcile, &situation, cas, certificates).await
         }
         Action::WriteConfig(name) => hosted.write_config(reconcile, &situation, name).await,
+        Action::WriteWorkerProxy => hosted.write_worker_proxy(reconcile, &situation).await,
         Action::RecordSpec => reconcile.apply(&accepted::record(&situation.wanted)).await,
         Action::WriteKubeconfig => hosted.write_kubeconfig(reconcile, &situation).await,
         Action::PushConfig(config) => hosted.push_config(reconcile, &situation.wanted, config).await,
@@ -113,6 +116,23 @@ impl Hosted {
             changed |= write_secret(reconcile, situation.seen, secret).await?;
         }
         Ok(changed)
+    }
+
+    async fn write_worker_proxy(
+        &self,
+        reconcile: &Reconcile<HostedCluster>,
+        situation: &Situation<'_>,
+    ) -> anyhow::Result<bool> {
+        let (now, wanted) = (reconcile.now, &situation.wanted);
+        let routing = wanted.spec.routing().context("the cluster has neither ingress nor gateway")?;
+        let name = wanted.certificate_secret(CertificateType::Ca);
+        let (ca, key) = keys::read_ca(self.context.client(), &wanted.origin.namespace, &name).await?;
+        let (signer, template) = (Ca::parse(&ca, key.as_deref())?, worker_proxy::certificate(wanted));
+        let pair = tokio::task::spawn_blocking(move || signer.issue(&template, now)).await??;
+        let manifest = worker_proxy::manifest(wanted, &routing, &pair, &ca);
+        let issued_for = worker_proxy::issued_for(wanted, &routing, &pki::certificates_digest(&ca)?);
+        write_secret(reconcile, situation.seen, secrets::worker_proxy(wanted, &pair, &manifest, &issued_for))
+            .await
     }
 
     async fn write_config(
@@ -227,6 +247,7 @@ impl Hosted {
             }
             Action::MakeKeys { .. }
             | Action::WriteConfig(_)
+            | Action::WriteWorkerProxy
             | Action::RecordSpec
             | Action::WriteKubeconfig
             | Action::PushConfig(_) => Ok(false),

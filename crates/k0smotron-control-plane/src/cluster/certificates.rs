@@ -11,6 +11,7 @@ use workload::keys::{CaState, ISSUED_FOR, KubeconfigState, check_ca, check_expir
 
 use super::facts::{SecretFact, Seen};
 use super::labels::CLUSTER_UID;
+use super::objects::worker_proxy;
 use super::wanted::Wanted;
 
 /// A certificate that the manager issues for etcd.
@@ -103,6 +104,8 @@ pub struct Certificates {
     pub distrusted: bool,
     /// Certificates to issue.
     pub due: Vec<EtcdCertificate>,
+    /// The Secret for the proxy on workers must be written.
+    pub proxy_due: bool,
     /// The first problem. Pods get no new template until it is solved.
     pub problem: Option<Problem>,
     /// A problem concerns something that pods mount, so a new pod would not work.
@@ -126,7 +129,7 @@ pub fn check(
 ) -> Certificates {
     let mut all = Certificates::default();
     let mut hash = Some(Sha256::new());
-    let mut etcd = None;
+    let (mut etcd, mut signer) = (None, None);
     for purpose in cas(wanted) {
         let name = wanted.certificate_secret(purpose);
         let own = wanted
@@ -165,6 +168,8 @@ pub fn check(
         all.sooner(next);
         if purpose == CertificateType::Etcd {
             etcd = Some((certificate.clone(), has_key));
+        } else if purpose == CertificateType::Ca && has_key {
+            signer = Some(certificate.clone());
         }
     }
     all.digest = hash.map(|hash| hex::encode(hash.finalize()));
@@ -184,6 +189,8 @@ pub fn check(
     if all.distrusted {
         // Running pods read new certificates, but not the new CAs.
         all.due.clear();
+    } else if let Some(ca) = signer {
+        all.check_worker_proxy(wanted, secret, &ca, now);
     }
     all
 }
@@ -196,6 +203,31 @@ impl Certificates {
     fn report(&mut self, reason: Reason, message: String) {
         self.unusable = true;
         self.problem.get_or_insert(Problem { reason, message });
+    }
+
+    fn check_worker_proxy(
+        &mut self,
+        wanted: &Wanted<'_>,
+        secret: &dyn Fn(&str) -> Option<Seen<SecretFact>>,
+        ca: &str,
+        now: Timestamp,
+    ) {
+        let Some(routing) = wanted.spec.routing() else { return };
+        let name = wanted.names.worker_proxy();
+        match secret(&name) {
+            None => self.proxy_due = true,
+            Some(found)
+                if found.controller.as_ref() != Some(&wanted.origin.uid)
+                    && !found.labels.contains_key(CLUSTER_UID) =>
+            {
+                let message = format!("somebody else has created Secret {name}; delete or rename it");
+                self.report(reasons::NOT_OURS, message);
+            }
+            Some(found) => match renewal(&found, Some(&worker_proxy::issued_for(wanted, &routing, ca))) {
+                Some(at) if at > now => self.sooner(Some(at)),
+                _ => self.proxy_due = true,
+            },
+        }
     }
 
     fn check_etcd_certificates(

@@ -6,7 +6,8 @@
 //! 1. The cluster is being deleted: delete its join token requests and its StatefulSets, that of the control plane
 //!    first. PVCs that stay are first made independent of the StatefulSets, and the others are deleted. Then remove the
 //!    finalizer (H-56). With `--cascade=orphan`, only remove the finalizer.
-//! 2. The spec is invalid: follow the last valid one (H-3). Without one, write nothing.
+//! 2. The spec is invalid, or has a host name of another cluster: follow the last valid one (H-3). Without one, write
+//!    nothing.
 //! 3. Objects of a deleted cluster of this name still exist, or an object of somebody else has a name that is needed
 //!    (H-7): write nothing. An object without our labels is found only when a new cluster tries to create it, so the
 //!    objects before it may exist by then.
@@ -46,6 +47,7 @@ use super::observe::{Observed, Source, count};
 use super::replacement::{self, Replace};
 use super::retention::{self, Keep};
 use super::rollout::{RESTART_AT_LATEST, Restart, Rollout};
+use super::routing;
 use super::situation::Situation;
 
 /// The next step for a cluster that is not being deleted and has a valid spec.
@@ -346,6 +348,9 @@ fn wait(situation: &Situation<'_>, members: &MemberStep, restarts: &[Restart]) -
         let message = pod_problem(&seen.pods)
             .unwrap_or_else(|| format!("{} of {replicas} replicas are Ready", seen.ready()));
         return wait(control_plane_functional::NO_READY_REPLICAS.name, &message);
+    }
+    if let Some((reason, message)) = routing::problem(seen) {
+        return wait(reason.name, &message);
     }
     if situation.kubeconfig == Some(KubeconfigState::NotOurs) {
         let message = "somebody else has created the Secret for the kubeconfig";

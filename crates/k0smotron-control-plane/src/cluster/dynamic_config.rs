@@ -35,8 +35,14 @@ impl Hosted {
         wanted: &Wanted<'_>,
         config: &DynamicConfigStatus,
     ) -> anyhow::Result<bool> {
-        let (part, _) = dynamic_part(wanted);
-        let empty = wanted.config.cut(&k0s::NODE_LOCAL).rest.is_empty();
+        let (mut part, _) = dynamic_part(wanted);
+        // If the cluster was created behind an ingress, k0s has written this field too, so an apply cannot remove it.
+        if k0s::Feature::KonnectivityAddress.in_version(&wanted.version)
+            && part["konnectivity"]["externalAddress"].is_null()
+        {
+            part["konnectivity"]["externalAddress"] = "".into();
+        }
+        let empty = wanted.config.cut(&k0s::NODE_LOCAL).rest.is_empty() && wanted.spec.routing().is_none();
         // k0s creates the object in the workload cluster from its own file. So if the spec has nothing to add, it is
         // right already, unless something was applied before that must be removed now.
         let first = self.remember(&reconcile.key, |memory| memory.pushed.is_none())

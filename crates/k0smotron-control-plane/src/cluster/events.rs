@@ -15,7 +15,7 @@ use super::template::Template;
 /// which needs no warning.
 pub fn of_conditions(conditions: &[Condition]) -> Vec<Event> {
     /// Reasons that mean that something has failed or that a user must act.
-    const WARNINGS: [Reason; 19] = [
+    const WARNINGS: [Reason; 23] = [
         certificates_available::CA_LOST,
         certificates_available::SIGNING_KEY_MISSING,
         certificates_available::INVALID_CERTIFICATE_REF,
@@ -25,12 +25,16 @@ pub fn of_conditions(conditions: &[Condition]) -> Vec<Event> {
         config_applied::REJECTED,
         control_plane_exposed::NODE_PORT_TAKEN,
         control_plane_exposed::NO_READY_NODE,
+        control_plane_exposed::ROUTE_NOT_ACCEPTED,
+        control_plane_exposed::TLS_NOT_PASSED_THROUGH,
         control_plane_up_to_date::ROLLOUT_STALLED,
         control_plane_up_to_date::UPGRADE_BLOCKED,
         etcd_healthy::QUORUM_LOST,
         etcd_healthy::MEMBERSHIP_UNKNOWN,
         etcd_healthy::MEMBER_NOT_READY,
         reconciled::INVALID_SPEC,
+        reconciled::HOST_TAKEN,
+        reconciled::GATEWAY_API_MISSING,
         reconciled::DATA_SOURCE_MISSING,
         reconciled::VOLUMES_OF_FORMER_CLUSTER,
         reconciled::EXPANSION_NOT_ALLOWED,

@@ -53,6 +53,10 @@ pub fn exposure(
     known: Option<&HostedEndpoint>,
     now: Timestamp,
 ) -> (Exposure, Option<Timestamp>) {
+    if let Some(routing) = wanted.spec.routing() {
+        let endpoint = Endpoint { host: routing.api_host.to_owned(), port: routing.port, node: None };
+        return (Exposure::Known(endpoint), None);
+    }
     let chosen =
         wanted.node_ports_are_chosen().then(|| service.fact.node_ports.get("api").copied()).flatten();
     let port = chosen.unwrap_or(wanted.spec.api_port());
@@ -93,6 +97,15 @@ pub fn exposure(
     }
 }
 
+/// The addresses besides the endpoint at which the Service answers from outside: all those of its load balancer, or that of
+/// the chosen node in the other IP family.
+pub fn other_addresses(service: &ServiceFact, nodes: &[Seen<NodeFact>], endpoint: &Endpoint) -> Vec<String> {
+    let node = nodes.iter().find(|node| Some(&node.name) == endpoint.node.as_ref());
+    let of_node = service.cluster_ips.iter().filter_map(|ip| node?.fact.address(std::slice::from_ref(ip)));
+    let all = service.balancers.iter().map(String::as_str).chain(of_node);
+    all.filter(|address| *address != endpoint.host).map(str::to_owned).collect()
+}
+
 fn waiting(message: &str) -> Exposure {
     Exposure::Waiting(WAITING_FOR_ADDRESS, message.to_owned())
 }
@@ -131,9 +144,7 @@ fn choose<'a>(
 /// The server in the kubeconfig. For a Service of type ClusterIP it is the name of the Service, which stays the same
 /// when the Service gets a new address.
 pub fn kubeconfig_server(wanted: &Wanted<'_>, endpoint: &Endpoint) -> String {
-    let inside =
-        wanted.spec.service_type() == ServiceType::ClusterIp && wanted.spec.pinned_address().is_none();
-    if inside {
+    if wanted.spec.is_internal() {
         format!("https://{}.{}.svc:{}", wanted.service_name(), wanted.origin.namespace, endpoint.port)
     } else {
         format!("https://{}", endpoint.host_and_port())

@@ -4,6 +4,7 @@
 mod pods;
 
 use std::collections::BTreeMap;
+use std::net::IpAddr;
 
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
@@ -81,6 +82,17 @@ pub struct ServiceFact {
     pub balancers: Vec<String>,
 }
 
+impl ServiceFact {
+    /// Whether it has two IP families, and its load balancer has addresses in only one of them so far.
+    pub fn lacks_a_family(&self) -> bool {
+        let all =
+            |is: fn(&IpAddr) -> bool| self.balancers.iter().all(|one| one.parse().is_ok_and(|ip| is(&ip)));
+        self.cluster_ips.len() > 1
+            && !self.balancers.is_empty()
+            && (all(IpAddr::is_ipv4) || all(IpAddr::is_ipv6))
+    }
+}
+
 /// Reads a Service.
 #[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
 pub fn service(object: DynamicObject) -> anyhow::Result<ServiceFact> {
@@ -101,7 +113,7 @@ pub fn service(object: DynamicObject) -> anyhow::Result<ServiceFact> {
         .collect();
     // A dual-stack load balancer lists one address per family, in any order.
     balancers.sort_by_key(|address| {
-        let is_address = address.parse::<std::net::IpAddr>().is_ok();
+        let is_address = address.parse::<IpAddr>().is_ok();
         is_address && cluster_ips.first().is_some_and(|ip| is_ipv6(ip) != is_ipv6(address))
     });
     Ok(ServiceFact { balancers, cluster_ips, node_ports: ports.filter_map(node_port).collect() })

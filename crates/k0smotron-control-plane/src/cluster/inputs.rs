@@ -22,6 +22,7 @@ pub fn control_plane(wanted: &Wanted<'_>, source: Option<&str>) -> String {
         "version": spec.wanted_version().map(k0s::image_tag),
         "serviceAccount": spec.wanted_service_account(),
         "externalAddress": spec.pinned_address(),
+        "routing": spec.routing().map(|it| json!([it.api_host, it.konnectivity_host, it.port])),
         "service": {
             "type": unless_default(spec.service_type(), ServiceType::ClusterIp).map(|type_| json!(type_)),
             "apiPort": unless_default(spec.api_port(), api::defaults::API_PORT),

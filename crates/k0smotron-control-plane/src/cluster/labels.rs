@@ -25,6 +25,8 @@ pub enum Component {
     ControlPlane,
     /// Everything of etcd.
     Etcd,
+    /// Routes, and what workers behind them need.
+    Ingress,
     /// The kubeconfig.
     Kubeconfig,
     /// The telemetry manifest.
@@ -39,6 +41,7 @@ impl Component {
             Self::ClusterConfig => "cluster-config",
             Self::ControlPlane => "control-plane",
             Self::Etcd => "etcd",
+            Self::Ingress => "ingress",
             Self::Kubeconfig => "kubeconfig",
             Self::Telemetry => "telemetry",
         }
@@ -115,7 +118,8 @@ impl Origin {
         labels
     }
 
-    /// The annotations of the cluster that are copied to its Service, where they configure load balancers (H-6).
+    /// The annotations of the cluster that are copied to its Service and its Ingress, where they configure load
+    /// balancers (H-6).
     pub fn service_annotations(&self) -> BTreeMap<String, String> {
         const NOT_COPIED: [&str; 3] = ["kubectl.kubernetes.io/", OURS, "cluster.x-k8s.io/"];
         self.annotations

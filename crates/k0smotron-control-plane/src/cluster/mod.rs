@@ -28,6 +28,7 @@ pub mod record;
 pub mod replacement;
 mod retention;
 pub mod rollout;
+pub mod routing;
 pub mod situation;
 pub mod status;
 pub mod template;
@@ -48,10 +49,11 @@ use api::{HostedCluster, JoinTokenRequest};
 use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, Node, PersistentVolumeClaim, Pod, Service};
+use k8s_openapi::api::networking::v1::Ingress;
 use kube::api::ApiResource;
 use reconcile::{
-    Cache, Change, Condition, Context, Controller, Effect, Entry, FieldManager, Key, Plan, Reconcile,
-    Triggers,
+    Cache, Change, Condition, Context, Controller, Effect, Entry, FieldManager, Key, OptionalKind, Plan,
+    Reconcile, Triggers,
 };
 use workload::{PushFailure, References, WorkloadClusters};
 
@@ -59,6 +61,7 @@ use act::Action;
 use facts::{ClaimFact, ConfigMapFact, NodeFact, PodFact, SecretFact, ServiceFact, SetFact};
 use labels::WATCHED;
 use observe::Observed;
+use routing::{Attempt, RouteFact, TLS_ROUTE};
 use trial::Trial;
 
 pub use wanted::Operator;
@@ -86,7 +89,10 @@ pub async fn run(context: Context, options: Options) {
 pub struct Hosted {
     context: Context,
     operator: Operator,
+    clusters: Cache<HostedCluster>,
     services: Cache<ServiceFact>,
+    ingresses: Cache<RouteFact>,
+    tls_routes: OptionalKind<RouteFact>,
     config_maps: Cache<ConfigMapFact>,
     secrets: Cache<SecretFact>,
     sets: Cache<SetFact>,
@@ -110,6 +116,8 @@ struct Memory {
     push_failed: Option<PushFailure>,
     /// What the API server answered about the last changed spec.
     trial: Option<Trial>,
+    /// The last handshake through the routes.
+    attempt: Option<Attempt>,
     /// How often etcd has been asked without an answer since the last one.
     etcd_tries: u32,
     /// A number of Ready replicas, and how often the workload cluster has been asked without an answer since there were
@@ -130,6 +138,9 @@ impl Hosted {
         let (references, changed_references) = References::new(context);
         let controller = Self {
             services: context.cache(kind::<Service>(), WATCHED, facts::service),
+            clusters: primary.clone(),
+            ingresses: context.cache(kind::<Ingress>(), WATCHED, routing::route),
+            tls_routes: OptionalKind::watch(context, TLS_ROUTE, WATCHED, routing::route),
             config_maps: context.cache(kind::<ConfigMap>(), WATCHED, facts::config_map),
             secrets: workload::secrets(context),
             sets: context.cache(kind::<StatefulSet>(), WATCHED, facts::set),
@@ -156,8 +167,33 @@ impl Hosted {
                 on_nodes.map(|entry| entry.key()).collect()
             }
         };
+        let routed = {
+            let primary = primary.clone();
+            move || {
+                let all = primary.all();
+                let has_routes = |cluster: &HostedCluster| {
+                    cluster.spec.gateway.is_some()
+                        || cluster.status.as_ref().is_some_and(|it| it.routing.is_some())
+                };
+                all.iter().filter(|entry| has_routes(&entry.fact)).map(|entry| entry.key()).collect()
+            }
+        };
+        let rivals = {
+            let primary = primary.clone();
+            move |change: &Change<HostedCluster>| {
+                let [before, after] =
+                    [&change.before, &change.after].map(|it| it.as_ref().map(|it| &it.fact));
+                let hosts = routing::changed_hosts(before, after);
+                let all = if hosts.is_empty() { Vec::new() } else { primary.all() };
+                let others = all.iter().filter(|entry| routing::wants_any(&entry.fact, &hosts));
+                others.map(|entry| entry.key()).filter(|key| *key != change.key).collect()
+            }
+        };
         let triggers = Triggers::new()
             .owned(&controller.services)
+            .owned(&controller.ingresses)
+            .optional(&controller.tls_routes, routed)
+            .by(primary, rivals)
             .owned(&controller.config_maps)
             .owned(&controller.sets)
             .by(&controller.secrets, |change| labelled(change, "cluster.x-k8s.io/cluster-name"))
@@ -224,7 +260,7 @@ impl Controller for Hosted {
     ) -> Option<Condition> {
         let (Effect::Apply(object), kube::Error::Api(status)) = (effect, error) else { return None };
         let kind = object.types.as_ref().map_or("", |types| types.kind.as_str());
-        if !trial::is_refusal(status) || !["Service", "StatefulSet"].contains(&kind) {
+        if !trial::is_refusal(status) || !["Service", "StatefulSet", "Ingress", TLS_ROUTE.1].contains(&kind) {
             return None;
         }
         let refusal = self.remember_refusal(observed, status).await.refusal?;

@@ -98,6 +98,26 @@ impl Names {
         label(&format!("kmc-{}-endpoint", self.cluster))
     }
 
+    /// The Ingress.
+    pub fn ingress(&self) -> String {
+        label(&format!("kmc-{}", self.cluster))
+    }
+
+    /// The TLSRoute to the port of this name.
+    pub fn tls_route(&self, port: &str) -> String {
+        label(&format!("kmc-{}-{port}", self.cluster))
+    }
+
+    /// The Secret with certificate and manifest of the proxy on workers.
+    pub fn worker_proxy(&self) -> String {
+        self.secret("ingress-haproxy")
+    }
+
+    /// The ConfigMap with the manifest of the agents of konnectivity.
+    pub fn konnectivity(&self) -> String {
+        label(&format!("kmc-{}-ingress-konnectivity", self.cluster))
+    }
+
     /// The data volume, unless the spec names its PVC.
     pub fn data_volume(&self) -> String {
         label(&format!("kmc-{}", self.cluster))

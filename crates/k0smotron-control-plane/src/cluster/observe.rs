@@ -8,6 +8,7 @@ mod expansion;
 mod foreign_objects;
 pub(super) mod former;
 mod members;
+mod routes;
 mod secrets;
 mod workload_cluster;
 
@@ -28,6 +29,7 @@ use super::etcd::MemberList;
 use super::facts::{ClaimFact, ConfigMapFact, NodeFact, PodFact, SecretFact, Seen, ServiceFact, SetFact};
 use super::labels::{CLUSTER_UID, Origin};
 use super::names::Names;
+use super::routing::Routes;
 use super::wanted::Operator;
 use super::{Hosted, claims, replacement};
 
@@ -66,6 +68,8 @@ pub struct Observed {
     pub status: HostedClusterStatus,
     /// Its Services, including those of a former type.
     pub services: Vec<Seen<ServiceFact>>,
+    /// Its Ingress or TLSRoutes.
+    pub routes: Routes,
     /// Its Secrets, and those that the spec refers to.
     pub secrets: Vec<Seen<SecretFact>>,
     /// Its ConfigMaps.
@@ -90,7 +94,7 @@ pub struct Observed {
     pub former: Vec<String>,
     /// Objects of others under names that this cluster needs (H-7).
     pub foreign: Vec<ForeignObject>,
-    /// Kind and name of the Services, ConfigMaps and StatefulSets that it needs and that were not found.
+    /// Kind and name of the objects that it needs and that were not found, without Secrets.
     pub absent: Vec<(String, String)>,
     /// Why PVCs may not grow.
     pub refused_expansions: Vec<RefusedExpansion>,
@@ -246,6 +250,7 @@ pub(super) async fn observe(
     }
     let names = Names::new(&seen.origin.name);
     hosted.read_replaced_sets(&mut seen, &names).await?;
+    hosted.read_routes(reconcile, &mut seen).await?;
     hosted.replace_invalid_spec(&mut seen, reconcile).await?;
     read_nodes(hosted, &mut seen);
     hosted.read_secrets(reconcile, &mut seen, &names).await?;
@@ -254,6 +259,7 @@ pub(super) async fn observe(
     hosted.read_members(&mut seen, &reconcile.key).await?;
     hosted.read_workload_cluster(&mut seen, &reconcile.key).await?;
     hosted.keep_address_of_held_back_pods(&mut seen, reconcile).await?;
+    hosted.try_routes(reconcile, &mut seen).await?;
     // The type of the Service may be another one now.
     read_nodes(hosted, &mut seen);
     Ok(seen)

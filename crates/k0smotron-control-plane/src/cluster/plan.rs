@@ -210,9 +210,8 @@ fn change_members(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Memb
 }
 
 fn reject(seen: &Observed, errors: &[ValidationError]) -> ClusterPlan {
-    let message = ValidationError::join(errors);
-    let mut plan = Plan::nothing("Reject", message.clone());
-    (plan.status, plan.conditions) = status::of_rejected(seen, &message);
+    let mut plan = Plan::nothing("Reject", ValidationError::join(errors));
+    (plan.status, plan.conditions) = status::of_rejected(seen, errors);
     plan.events = events::of_conditions(&plan.conditions);
     plan
 }

@@ -9,7 +9,7 @@ use jiff::{SignedDuration, Timestamp};
 use workload::keys::KubeconfigState;
 
 use super::certificates::{self, Certificates};
-use super::exposure::{Endpoint, Exposure, exposure, kubeconfig_server};
+use super::exposure::{Endpoint, Exposure, exposure, kubeconfig_server, other_addresses};
 use super::facts::{PodFact, Seen, ServiceFact, config_secret};
 use super::growth::{self, Growth};
 use super::inputs;
@@ -99,6 +99,9 @@ impl<'a> Situation<'a> {
             timer: exposure_timer,
         };
         situation.sooner(situation.certificates.timer);
+        // Without a Ready pod no handshake is tried.
+        let attempt = seen.routes.attempt.as_ref().filter(|_| seen.ready() > 0);
+        situation.sooner(attempt.and_then(|attempt| attempt.again).filter(|again| *again > seen.now));
         situation.choose_templates();
         situation.check_kubeconfig();
         situation.derive_membership();
@@ -124,7 +127,9 @@ impl<'a> Situation<'a> {
             (spec.api_port(), spec.konnectivity_port())
         };
         let former_addresses = &self.former_addresses;
-        Some(Discovered { endpoint, cluster_ips: &service.fact.cluster_ips, ports, former_addresses })
+        let other_addresses = other_addresses(&service.fact, &self.seen.nodes, endpoint);
+        let cluster_ips = &service.fact.cluster_ips;
+        Some(Discovered { endpoint, cluster_ips, ports, former_addresses, other_addresses })
     }
 
     /// Digest of the address of the SQL database.
@@ -159,6 +164,7 @@ impl<'a> Situation<'a> {
                 let candidate = Candidate {
                     inputs: inputs::control_plane(&self.wanted, self.source()),
                     endpoint: discovered.digest(),
+                    lacks_a_family: self.service.is_some_and(|service| service.fact.lacks_a_family()),
                     trusted_cas: trusted_cas.clone(),
                     network: Some(self.wanted.config.network().to_string()),
                     body: objects::control_plane::template(&self.wanted, &discovered, &name),
@@ -174,6 +180,7 @@ impl<'a> Situation<'a> {
             let candidate = Candidate {
                 inputs: inputs::etcd(&self.wanted),
                 endpoint: String::new(),
+                lacks_a_family: false,
                 trusted_cas,
                 network: None,
                 body: objects::etcd::template(&self.wanted),

@@ -8,6 +8,7 @@ use api::hosted::{
     HostedDeprecated, HostedDeprecatedV1Beta1, HostedEndpoint, TemplateStatus, VolumeResizeStatus,
 };
 use api::reasons::cluster::reconciled;
+use cluster_api::ValidationError;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use reconcile::{Condition, ConditionStatus};
 
@@ -16,6 +17,7 @@ use super::decide::Step;
 use super::growth::Growth;
 use super::observe::{Observed, count};
 use super::replacement::{self, Replace};
+use super::routing;
 use super::situation::Situation;
 use super::template::{INPUTS, LAYOUT};
 
@@ -40,6 +42,7 @@ pub fn of(situation: &Situation<'_>, step: &Step) -> StatusAndConditions {
             node: endpoint.node.clone(),
         });
     }
+    status.routing = routing::status(seen);
     status.etcd = situation.membership.as_ref().map(|_| etcd(situation));
     status.certificates = certificates(situation);
     status.dynamic_config = dynamic_config(situation);
@@ -53,8 +56,8 @@ pub fn of(situation: &Situation<'_>, step: &Step) -> StatusAndConditions {
 }
 
 /// Status and conditions of a cluster whose spec is invalid and has never been valid.
-pub fn of_rejected(seen: &Observed, message: &str) -> StatusAndConditions {
-    let conditions = conditions::of_rejected(seen, message);
+pub fn of_rejected(seen: &Observed, errors: &[ValidationError]) -> StatusAndConditions {
+    let conditions = conditions::of_rejected(seen, errors);
     let mut status = with_counts(seen);
     status.observed_generation = seen.generation;
     status.deprecated = Some(deprecated(seen, &conditions));
@@ -126,6 +129,7 @@ fn certificates(situation: &Situation<'_>) -> Vec<CertificateStatus> {
     if wanted.uses_etcd() {
         names.extend(ETCD_CERTIFICATES.iter().map(|certificate| (certificate.secret(wanted), false)));
     }
+    names.extend(wanted.spec.routing().map(|_| (wanted.names.worker_proxy(), false)));
     names.push((wanted.names.secret("kubeconfig"), false));
     names.sort();
     let status = |(secret, is_ca): (String, bool)| {

@@ -23,6 +23,8 @@ pub const RENDERED: &str = "k0smotron.io/template-rendered";
 /// Annotation: the network configuration with which the control plane was created, because k0s cannot change some of it
 /// later.
 pub const NETWORK: &str = "k0smotron.io/network";
+/// Annotation: the template was built when the load balancer had an address in only one of two IP families.
+const LACKS_A_FAMILY: &str = "k0smotron.io/template-lacks-ip-family";
 /// The layout of templates that this release builds.
 const OUR_LAYOUT: &str = "1";
 
@@ -51,6 +53,9 @@ pub struct Candidate {
     pub inputs: String,
     /// Digest of the address of the API.
     pub endpoint: String,
+    /// The address in the second IP family is still missing. Pods restart for it when it comes, but not for any further
+    /// address, because some load balancers list the nodes that serve at the moment.
+    pub lacks_a_family: bool,
     /// Digest of the CAs' certificates.
     pub trusted_cas: String,
     /// The network of the control plane; etcd has none.
@@ -63,21 +68,25 @@ pub struct Candidate {
 
 /// The template to use; `None` if there is none yet and the new one is held back.
 pub fn choose(live: Option<&Seen<SetFact>>, candidate: Candidate) -> Option<Template> {
-    let Candidate { inputs, endpoint, trusted_cas, network, body, held_back } = candidate;
+    let Candidate { inputs, endpoint, lacks_a_family, trusted_cas, network, body, held_back } = candidate;
     let rendered = digest(&body);
+    let is = |live: &Seen<SetFact>, key: &str, value: &str| live.annotation(key) == Some(value);
+    let lacked_a_family = live.is_some_and(|live| is(live, LACKS_A_FAMILY, "true"));
     let written = [
         (INPUTS, Some(&*inputs)),
         (LAYOUT, Some(OUR_LAYOUT)),
         (TRUSTED_CAS, Some(&*trusted_cas)),
         (ENDPOINT, Some(&*endpoint)),
         (RENDERED, Some(&*rendered)),
+        (LACKS_A_FAMILY, lacks_a_family.then_some("true")),
         (NETWORK, network.as_deref()),
     ];
     let annotations: BTreeMap<_, _> =
         written.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value?.to_owned()))).collect();
-    let is = |live: &Seen<SetFact>, key: &str, value: &str| live.annotation(key) == Some(value);
     if let Some(live) = live {
-        let same = is(live, INPUTS, &inputs) && is(live, ENDPOINT, &endpoint);
+        let same = is(live, INPUTS, &inputs)
+            && is(live, ENDPOINT, &endpoint)
+            && (lacks_a_family || !lacked_a_family);
         if held_back || (same && !is(live, RENDERED, &rendered)) {
             return Some(Template::of(live));
         }
@@ -118,6 +127,7 @@ mod tests {
         Candidate {
             inputs: inputs.into(),
             endpoint: endpoint.into(),
+            lacks_a_family: false,
             trusted_cas: "a".into(),
             network: None,
             body: body.clone(),

@@ -16,7 +16,7 @@ use reconcile::{Key, Reconcile};
 
 use super::exposure::Endpoint;
 use super::objects::config::Discovered;
-use super::objects::{control_plane, etcd, service};
+use super::objects::{control_plane, etcd, routes, service};
 use super::observe::Observed;
 use super::template::Template;
 use super::validation::wanted;
@@ -107,13 +107,20 @@ fn objects(seen: &Observed, wanted: &Wanted<'_>) -> Vec<DynamicObject> {
     // The address of the API may not be known yet. Nothing that is checked depends on it.
     let endpoint = Endpoint { host: "192.0.2.1".to_owned(), port: spec.api_port(), node: None };
     let ports = (spec.api_port(), spec.konnectivity_port());
-    let discovered = Discovered { endpoint: &endpoint, cluster_ips: &[], ports, former_addresses: &[] };
+    let discovered = Discovered {
+        endpoint: &endpoint,
+        cluster_ips: &[],
+        ports,
+        former_addresses: &[],
+        other_addresses: Vec::new(),
+    };
     let template = |body| Template { body, annotations: BTreeMap::new(), is_new: true };
     let pods = control_plane::template(wanted, &discovered, &wanted.names.config_revision("trial"));
     let claims =
         volumes::live_or_new(seen, wanted, seen.control_plane.as_ref(), control_plane::claims(wanted));
     let mut objects =
         vec![service::service(wanted), control_plane::stateful_set(wanted, &claims, &template(pods))];
+    objects.extend(routes::routes(wanted, &seen.routes));
     if wanted.uses_etcd() {
         let claims = volumes::live_or_new(seen, wanted, seen.etcd.as_ref(), etcd::claims(wanted));
         let replicas = seen.etcd.as_ref().map_or(1, |set| set.fact.replicas);

@@ -11,7 +11,9 @@ use super::wanted::{Running, Wanted, config_error};
 
 /// All errors of the spec.
 pub fn errors(seen: &Observed) -> Vec<ValidationError> {
-    ValidationError::merge(seen.errors.clone(), wanted(seen).err().unwrap_or_default())
+    let mut errors = ValidationError::merge(seen.errors.clone(), wanted(seen).err().unwrap_or_default());
+    errors.extend(seen.routes.obstacle.as_ref().map(|obstacle| obstacle.explained().1.clone()));
+    errors
 }
 
 /// The desired state, or the errors that only this controller can find.

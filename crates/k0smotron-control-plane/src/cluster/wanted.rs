@@ -1,6 +1,6 @@
 //! The desired state: the spec with all defaults, in a form from which objects can be built without errors.
 
-use api::defaults::{ETCD_IMAGE, K0S_IMAGE, KineSource, PersistenceType};
+use api::defaults::{ETCD_IMAGE, K0S_IMAGE, KineSource, PROXY_IMAGE, PersistenceType};
 use api::hosted::{CertificateType, PortAllocation, ServiceType, StorageType};
 use api::{HostedControlPlaneSpec, Image};
 use cluster_api::ValidationError;
@@ -82,6 +82,8 @@ pub struct Wanted<'a> {
     pub image: String,
     /// Image of etcd with its tag.
     pub etcd_image: String,
+    /// Image of the proxy on workers.
+    pub proxy_image: String,
     /// Arguments of `k0s controller`.
     pub flags: Vec<String>,
     /// The user's k0s configuration.
@@ -124,7 +126,11 @@ impl<'a> Wanted<'a> {
             (Some(image), _) | (None, Some(image)) => image.to_owned(),
             (None, None) => operator.image(ETCD_IMAGE),
         };
-        let flags = k0s::controller_flags(&spec.control_plane_flags, &[])
+        let routing = spec.routing();
+        errors.extend(routing.and_then(|routing| routing.version_error(&version)));
+        // It would point the Service `kubernetes` at the gateway instead of the proxy on each worker.
+        let disabled = routing.map(|_| "endpoint-reconciler");
+        let flags = k0s::controller_flags(&spec.control_plane_flags, disabled.as_slice())
             .map_err(|error| errors.push(flag_error(spec, &error)))
             .unwrap_or_default();
         let config = config(spec, &version, &mut errors);
@@ -132,6 +138,8 @@ impl<'a> Wanted<'a> {
         let data_name = claim_name(spec).unwrap_or_else(|| names.data_volume());
         let volumes = volumes(spec);
         let Some(config) = config.filter(|_| errors.is_empty()) else { return Err(errors) };
+        let own_proxy = routing.and_then(|routing| routing.proxy?.image.clone()).filter(|it| !it.is_empty());
+        let proxy_image = own_proxy.unwrap_or_else(|| config.in_repository(&operator.image(PROXY_IMAGE)));
         let domain = operator.cluster_domain.clone();
         Ok(Self {
             origin,
@@ -140,6 +148,7 @@ impl<'a> Wanted<'a> {
             version,
             image,
             etcd_image,
+            proxy_image,
             flags,
             config,
             data_name,

@@ -11,6 +11,7 @@ mod maintenance;
 mod members;
 mod names;
 mod pruning;
+mod routing;
 mod runs;
 mod snapshot;
 mod stories;

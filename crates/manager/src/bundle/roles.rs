@@ -48,13 +48,13 @@ const BOOTSTRAP: &[Rule] = &[
 ];
 
 const STANDALONE: &[Rule] = &[
-    // The manager deletes no ConfigMaps. But to restore an owner reference with `blockOwnerDeletion` it may need the
-    // right to delete the object.
     ("", &["secrets", "configmaps", "services"], OWN),
     ("", &["persistentvolumeclaims"], &["list", "watch", "patch", "delete"]),
     ("", &["nodes"], WATCH),
     ("", &["pods"], &["list", "watch", "delete"]),
     ("apps", &["statefulsets"], OWN),
+    ("networking.k8s.io", &["ingresses"], OWN),
+    ("gateway.networking.k8s.io", &["tlsroutes"], OWN),
     // A Cluster is deleted when its time to live is over, or together with its K0smotronControlPlane.
     ("k0smotron.io", &["clusters", "jointokenrequests"], READ_PATCH_DELETE),
     ("k0smotron.io", &["clusters/status", "jointokenrequests/status"], PATCH),

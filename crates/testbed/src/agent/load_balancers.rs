@@ -9,7 +9,7 @@ use kube::{Api, Client, ResourceExt as _};
 use serde_json::json;
 
 use super::react::each;
-use crate::cluster::network::LOAD_BALANCER_SUBNET;
+use crate::cluster::network::{LOAD_BALANCER_PREFIX_V6, LOAD_BALANCER_SUBNET};
 
 pub async fn assign(client: Client) -> Result<()> {
     each(Api::all(client.clone()), async |service| address(&client, &service).await).await
@@ -33,7 +33,11 @@ async fn address(client: &Client, service: &Service) -> Result<()> {
     let address = wanted.or_else(free).context("all load balancer addresses are taken")?;
     let namespace = service.namespace().context("a Service without namespace")?;
     let api: Api<Service> = Api::namespaced(client.clone(), &namespace);
-    let patch = json!({"status": {"loadBalancer": {"ingress": [{"ip": address}]}}});
+    let mut addresses = vec![json!({"ip": address})];
+    if spec.ip_families.iter().flatten().any(|family| family == "IPv6") {
+        addresses.push(json!({"ip": address.replace(base, LOAD_BALANCER_PREFIX_V6)}));
+    }
+    let patch = json!({"status": {"loadBalancer": {"ingress": addresses}}});
     api.patch_status(&service.name_any(), &PatchParams::default(), &Patch::Merge(patch)).await?;
     Ok(())
 }

@@ -4,7 +4,10 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 
-use super::network::{API_PORT, KUBERNETES_SERVICE_IP, NODE_IP, POD_SUBNET, SERVICE_SUBNET, api_server};
+use super::network::{
+    API_PORT, KUBERNETES_SERVICE_IP, NODE_IP, POD_SUBNET, SERVICE_SUBNET, SERVICE_SUBNET_V6, api_server,
+    per_family,
+};
 use super::{NODE, file_name};
 use crate::access::Access;
 use crate::certificates::{Ca, service_account};
@@ -87,7 +90,7 @@ pub fn apiserver(dir: &Path, tools: &ToolPaths) -> Result<Process> {
             format!("--bind-address={NODE_IP}"),
             format!("--advertise-address={NODE_IP}"),
             format!("--secure-port={API_PORT}"),
-            format!("--service-cluster-ip-range={SERVICE_SUBNET}"),
+            format!("--service-cluster-ip-range={}", per_family(SERVICE_SUBNET, SERVICE_SUBNET_V6).join(",")),
             format!("--client-ca-file={}", file("pki/ca.crt")),
             format!("--tls-cert-file={}", file("pki/apiserver.crt")),
             format!("--tls-private-key-file={}", file("pki/apiserver.key")),

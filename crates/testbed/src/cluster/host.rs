@@ -87,7 +87,9 @@ pub fn prepare(dir: &Path) -> Result<()> {
     fs::write(dir.join("before.json"), serde_json::to_vec(&Before { folders })?)?;
     let _ = crate::run::run("modprobe", &["br_netfilter"]);
     let known = |name: &str| Path::new("/proc/sys").join(name.replace('.', "/")).exists();
-    let settings: Vec<_> = SETTINGS.into_iter().filter(|(name, _)| known(name)).collect();
+    // The network plugin would turn it on for good.
+    let ipv6 = super::network::is_dual_stack().then_some(("net.ipv6.conf.all.forwarding", "1"));
+    let settings: Vec<_> = SETTINGS.into_iter().chain(ipv6).filter(|(name, _)| known(name)).collect();
     sysctls::hold(HOLDER, &settings)
 }
 

@@ -2,7 +2,7 @@
 //!
 //! Pods have 10.210.0.0/24, the node has 10.210.0.1 (the address of the bridge), Services have 10.211.0.0/16 and load
 //! balancers 10.212.0.0/24. Machines have 10.213.0.0/16. These differ from the defaults of k0s (10.244.0.0/16 and
-//! 10.96.0.0/12), which workload clusters use.
+//! 10.96.0.0/12), which workload clusters use. With `K0SMOTRON_DUAL_STACK=1` all but machines have IPv6 addresses too.
 
 use std::path::Path;
 use std::process::{Command, Stdio};
@@ -23,12 +23,30 @@ pub const KUBERNETES_SERVICE_IP: &str = "10.211.0.1";
 pub const LOAD_BALANCER_SUBNET: &str = "10.212.0.0/24";
 /// The addresses of load balancers and machines together.
 const LOAD_BALANCERS_AND_MACHINES: &str = "10.212.0.0/15";
+/// The IPv6 address of the node.
+pub const NODE_IPV6: &str = "fd6b:3073:210::1";
+/// The IPv6 addresses of pods.
+pub const POD_SUBNET_V6: &str = "fd6b:3073:210::/64";
+/// The IPv6 addresses of Services.
+pub const SERVICE_SUBNET_V6: &str = "fd6b:3073:211::/112";
+/// The beginning of the IPv6 addresses of load balancers.
+pub const LOAD_BALANCER_PREFIX_V6: &str = "fd6b:3073:212::";
 /// The bridge to which pods are connected.
 pub const BRIDGE: &str = "k0stestbed0";
 /// The nftables table of the test bed.
 pub const TABLE: &str = "k0smotron-testbed";
 /// The port of the API server.
 pub const API_PORT: u16 = 6443;
+
+/// Whether the cluster has both IP families.
+pub fn is_dual_stack() -> bool {
+    std::env::var_os("K0SMOTRON_DUAL_STACK").is_some_and(|value| value == "1")
+}
+
+/// The first, or both if the cluster has both IP families.
+pub(super) fn per_family<T>(ipv4: T, ipv6: T) -> Vec<T> {
+    [ipv4].into_iter().chain(is_dual_stack().then_some(ipv6)).collect()
+}
 
 /// The URL of the API server.
 pub fn api_server() -> String {
@@ -52,6 +70,11 @@ pub fn up() -> Result<()> {
     // The address must exist before the first pod, because the API server listens on it.
     run("ip", &["address", "add", &format!("{NODE_IP}/24"), "dev", BRIDGE])?;
     run("ip", &["link", "set", BRIDGE, "up"])?;
+    if is_dual_stack() {
+        // The whole range leads to the bridge, and goes with it. kube-proxy forwards what is meant for Services.
+        run("ip", &["address", "add", &format!("{NODE_IPV6}/64"), "dev", BRIDGE, "nodad"])?;
+        run("ip", &["route", "add", "fd6b:3073::/32", "dev", BRIDGE])?;
+    }
     // This computer accepts packets for load balancers, and kube-proxy forwards them to the pods.
     run("ip", &["route", "add", "local", LOAD_BALANCER_SUBNET, "dev", "lo"])?;
     // Managers go on calling machines that have been removed. That must not leave this computer by its default route.

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, bail};
 use serde_json::json;
 
-use super::network::{BRIDGE, NODE_IP, POD_SUBNET};
+use super::network::{BRIDGE, NODE_IP, NODE_IPV6, POD_SUBNET, POD_SUBNET_V6, per_family};
 use super::{NODE, cgroups};
 use crate::image::PAUSE;
 use crate::process::{Lifetime, Process, Program};
@@ -34,8 +34,11 @@ pub fn containerd(dir: &Path) -> Result<Process> {
             "type": "bridge", "bridge": BRIDGE, "isGateway": true, "hairpinMode": true,
             "ipam": {
                 "type": "host-local", "dataDir": dir.join("addresses"),
-                "ranges": [[{"subnet": POD_SUBNET, "rangeStart": "10.210.0.10", "gateway": NODE_IP}]],
-                "routes": [{"dst": "0.0.0.0/0"}],
+                "ranges": per_family(
+                    json!([{"subnet": POD_SUBNET, "rangeStart": "10.210.0.10", "gateway": NODE_IP}]),
+                    json!([{"subnet": POD_SUBNET_V6, "gateway": NODE_IPV6}]),
+                ),
+                "routes": per_family(json!({"dst": "0.0.0.0/0"}), json!({"dst": "::/0"})),
             },
         }],
     });
@@ -134,7 +137,7 @@ pub fn kubelet(dir: &Path, tools: &ToolPaths) -> Result<Process> {
             format!("--kubeconfig={}", dir.join("kubelet.kubeconfig").display()),
             format!("--root-dir={}", dir.join("kubelet").display()),
             format!("--cert-dir={}", dir.join("kubelet-pki").display()),
-            format!("--node-ip={NODE_IP}"),
+            format!("--node-ip={}", per_family(NODE_IP, NODE_IPV6).join(",")),
             format!("--hostname-override={NODE}"),
         ])
         .start(dir)
@@ -143,8 +146,8 @@ pub fn kubelet(dir: &Path, tools: &ToolPaths) -> Result<Process> {
 pub fn kube_proxy(dir: &Path, tools: &ToolPaths) -> Result<Process> {
     let config = json!({
         "apiVersion": "kubeproxy.config.k8s.io/v1alpha1", "kind": "KubeProxyConfiguration",
-        "mode": "nftables", "clusterCIDR": POD_SUBNET, "hostnameOverride": NODE,
-        "bindAddress": NODE_IP, "nodePortAddresses": [format!("{NODE_IP}/32")],
+        "mode": "nftables", "clusterCIDR": per_family(POD_SUBNET, POD_SUBNET_V6).join(","), "hostnameOverride": NODE,
+        "bindAddress": NODE_IP, "nodePortAddresses": per_family(format!("{NODE_IP}/32"), format!("{NODE_IPV6}/128")),
         "clientConnection": {"kubeconfig": dir.join("kube-proxy.kubeconfig")},
         "healthzBindAddress": format!("{NODE_IP}:10256"), "metricsBindAddress": format!("{NODE_IP}:10249"),
         // The settings of this computer stay unchanged.

@@ -38,11 +38,11 @@ impl Balancer {
     /// Passes these TCP ports of the network's gateway to the same ports of the hosts. Installs HAProxy if it is
     /// missing. Its configuration, log and pid file are in `dir`.
     pub async fn start(dir: &Path, network: &Network, ports: &[u16], hosts: &[Ipv4Addr]) -> Result<Self> {
-        tokio::task::spawn_blocking(install).await??;
+        let program = tokio::task::spawn_blocking(haproxy).await??;
         let address = network.gateway();
         let file = dir.join("haproxy.cfg");
         std::fs::write(&file, config(address, ports, hosts)).with_context(|| file.display().to_string())?;
-        let process = Program::new("haproxy", Path::new(HAPROXY), Lifetime::ThisProcess)
+        let process = Program::new("haproxy", program, Lifetime::ThisProcess)
             .args(["-db", "-f"])
             .args([&file])
             .start(dir)?;
@@ -90,15 +90,16 @@ fn config(address: Ipv4Addr, ports: &[u16], hosts: &[Ipv4Addr]) -> String {
     lines.join("\n") + "\n"
 }
 
-/// The package starts a service and enables it for the next boot; both are undone. An HAProxy that was there before
-/// is left alone.
-fn install() -> Result<()> {
+/// The program, which is installed if it is missing. The package starts a service and enables it for the next boot; both
+/// are undone. An HAProxy that was there before is left alone.
+pub fn haproxy() -> Result<&'static Path> {
     static ONE_AT_A_TIME: std::sync::Mutex<()> = std::sync::Mutex::new(());
     let _turn = ONE_AT_A_TIME.lock();
-    if Path::new(HAPROXY).exists() {
-        return Ok(());
+    let program = Path::new(HAPROXY);
+    if !program.exists() {
+        debian::ensure(&["haproxy"])?;
+        shell::run("service", &["haproxy", "stop"])?;
+        shell::run("update-rc.d", &["haproxy", "disable"])?;
     }
-    debian::ensure(&["haproxy"])?;
-    shell::run("service", &["haproxy", "stop"])?;
-    shell::run("update-rc.d", &["haproxy", "disable"]).map(drop)
+    Ok(program)
 }

@@ -31,7 +31,7 @@ mod shell;
 mod sweep;
 pub mod sysctls;
 
-pub use balancer::Balancer;
+pub use balancer::{Balancer, haproxy};
 pub use disk::{conflist, containerd};
 pub use host::Machine;
 pub use inside::Output;

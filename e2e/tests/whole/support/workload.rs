@@ -17,7 +17,7 @@ pub async fn workload_client(run: &TestRun, name: &str) -> Result<Client> {
         .as_ref()
         .and_then(|data| data.get("value"))
         .context("no value in the kubeconfig Secret")?;
-    let kubeconfig = Kubeconfig::from_yaml(std::str::from_utf8(&text.0)?)?;
+    let kubeconfig = Kubeconfig::from_yaml(std::str::from_utf8(&e2e::demo::reachable(text.0.clone())?)?)?;
     Ok(Client::try_from(workload_config(run, kubeconfig).await?)?)
 }
 

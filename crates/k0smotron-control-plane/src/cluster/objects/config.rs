@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use api::defaults::{KINE_PLACEHOLDER, KineSource};
 use api::hosted::{ServiceType, StorageType};
-use k0s::{digest, sorted};
+use k0s::{Feature, digest, sorted};
 use kube::api::DynamicObject;
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
@@ -24,12 +24,14 @@ pub struct Discovered<'a> {
     pub ports: (u16, u16),
     /// Former external addresses, which workers that joined under them still use.
     pub former_addresses: &'a [String],
+    /// Further addresses of the Service. Pods have those of the time at which their template was built.
+    pub other_addresses: Vec<String>,
 }
 
 impl Discovered<'_> {
     /// A new value means that the address has changed. Besides changes by users only this makes a new pod template.
     pub fn digest(&self) -> String {
-        let Self { endpoint, cluster_ips, ports, former_addresses } = self;
+        let Self { endpoint, cluster_ips, ports, former_addresses, other_addresses: _ } = self;
         // The name of the node is left out, because workers know its address only.
         digest(&json!([endpoint.host, endpoint.port, cluster_ips, ports.0, ports.1, former_addresses]))
     }
@@ -52,6 +54,18 @@ pub fn config(wanted: &Wanted<'_>, discovered: &Discovered<'_>, source: Option<&
         },
         "konnectivity": {"agentPort": discovered.ports.1},
     }));
+    if let Some(routing) = wanted.spec.routing() {
+        let pinned = wanted.spec.pinned_address().map(|address| address.trim_matches(['[', ']']));
+        config.add_sans(pinned.into_iter().chain([routing.konnectivity_host]).map(str::to_owned));
+        config.merge_spec(json!({
+            "api": {
+                "externalAddress": discovered.endpoint.host_and_port(),
+                // The Service `kubernetes` leads to the proxy on each worker.
+                "extraArgs": {"endpoint-reconciler-type": "none"},
+            },
+            "konnectivity": {"externalAddress": konnectivity_address(wanted)},
+        }));
+    }
     let mut whole = config.to_value();
     if let Some(spec) = whole.get_mut("spec").and_then(Value::as_object_mut) {
         // Replaced and not merged, because k0s would start an empty cluster with any other storage (H-15).
@@ -62,6 +76,13 @@ pub fn config(wanted: &Wanted<'_>, discovered: &Discovered<'_>, source: Option<&
     }
     whole["metadata"] = json!({"name": "k0s"});
     sorted(&whole)
+}
+
+/// Where the agents of konnectivity connect to behind an Ingress or a Gateway, if this version of k0s can be told.
+fn konnectivity_address(wanted: &Wanted<'_>) -> Option<String> {
+    let routing =
+        wanted.spec.routing().filter(|_| Feature::KonnectivityAddress.in_version(&wanted.version))?;
+    Some(format!("{}:{}", routing.konnectivity_host, routing.port))
 }
 
 /// Names and addresses for which the certificate of the API server is valid. The name of the Service depends on its
@@ -80,6 +101,7 @@ fn sans(wanted: &Wanted<'_>, discovered: &Discovered<'_>, external: &str) -> Vec
         ]);
     }
     sans.extend(discovered.former_addresses.iter().cloned());
+    sans.extend(discovered.other_addresses.iter().cloned());
     sans.extend(discovered.cluster_ips.iter().cloned());
     sans
 }
@@ -114,6 +136,9 @@ fn static_part(config: &Value) -> Map<String, Value> {
 pub fn dynamic_part(wanted: &Wanted<'_>) -> (Value, String) {
     let mut part = wanted.config.dynamic_part();
     part["konnectivity"]["agentPort"] = wanted.spec.konnectivity_port().into();
+    if let Some(address) = konnectivity_address(wanted) {
+        part["konnectivity"]["externalAddress"] = address.into();
+    }
     let part = sorted(&part);
     let digest = digest(&part);
     (part, digest)

@@ -5,7 +5,7 @@ use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
 use super::config::Discovered;
-use super::probes;
+use super::{konnectivity, probes};
 use crate::cluster::labels::{Component, clean};
 use crate::cluster::template::Template;
 use crate::cluster::wanted::{DataVolume, Wanted, canonical};
@@ -105,6 +105,9 @@ pub fn template(wanted: &Wanted<'_>, discovered: &Discovered<'_>, config_secret:
     }
     mounts.push(json!({"name": wanted.names.own_volume("telemetry"), "mountPath": "/var/lib/k0s/manifests/k0s-telemetry", "readOnly": true}));
     mounts.push(json!({"name": wanted.names.own_volume("endpoint"), "mountPath": "/var/lib/k0s/manifests/k0smotron-endpoint", "readOnly": true}));
+    if konnectivity::is_needed(wanted) {
+        mounts.push(json!({"name": wanted.names.own_volume("konnectivity"), "mountPath": "/var/lib/k0s/manifests/konnectivity", "readOnly": true}));
+    }
     for volume in &wanted.volumes {
         mounts.push(json!({"name": volume.name, "mountPath": volume.path, "readOnly": volume.read_only.then_some(true)}));
     }
@@ -208,7 +211,19 @@ fn volumes(wanted: &Wanted<'_>, config_secret: &str) -> Vec<Value> {
     }
     volumes.push(json!({"name": wanted.names.own_volume("telemetry"), "configMap": {"name": wanted.names.telemetry()}}));
     // The address may become known when the pod already runs. The kubelet then adds the file to the volume.
-    volumes.push(json!({"name": wanted.names.own_volume("endpoint"), "configMap": {"name": wanted.names.endpoint(), "optional": true}}));
+    let endpoint = json!({"name": wanted.names.endpoint(), "optional": true});
+    let name = wanted.names.own_volume("endpoint");
+    // The proxy shares this folder with a manifest that every cluster has. So k0s removes it from the workload cluster when
+    // it is no longer there, which it would not do for a folder that is missing at its start.
+    volumes.push(match wanted.spec.routing() {
+        None => json!({"name": name, "configMap": endpoint}),
+        Some(_) => json!({"name": name, "projected": {"defaultMode": MODE_KEY, "sources": [
+            {"configMap": endpoint}, {"secret": {"name": wanted.names.worker_proxy()}},
+        ]}}),
+    });
+    if konnectivity::is_needed(wanted) {
+        volumes.push(json!({"name": wanted.names.own_volume("konnectivity"), "configMap": {"name": wanted.names.konnectivity()}}));
+    }
     volumes.extend(wanted.volumes.iter().map(|volume| volume.volume.clone()));
     volumes
 }

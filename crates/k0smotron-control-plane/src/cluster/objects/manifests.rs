@@ -31,6 +31,17 @@ pub fn endpoint(wanted: &Wanted<'_>, endpoint: &Endpoint) -> DynamicObject {
     wanted.origin.object(("v1", "ConfigMap"), &wanted.names.endpoint(), Component::ControlPlane, body)
 }
 
+/// A manifest with these objects.
+pub fn documents(objects: &[serde_json::Value]) -> String {
+    objects.iter().map(|object| format!("---\n{}", yaml(object))).collect::<Vec<_>>().concat()
+}
+
+/// A file name that changes with the text. k0s applies a folder again when a `.yaml` file comes or goes, but does not
+/// notice when the kubelet replaces the content of one.
+pub fn file_name(subject: &str, text: &str) -> String {
+    format!("{subject}-{}.yaml", &workload::digest(text.as_bytes())[..10])
+}
+
 /// JSON is YAML that every parser reads in the same way.
 fn yaml(manifest: &serde_json::Value) -> String {
     let mut text = serde_json::to_string_pretty(manifest).unwrap_or_default();

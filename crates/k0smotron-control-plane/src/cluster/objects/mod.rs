@@ -4,7 +4,10 @@
 pub mod config;
 pub mod control_plane;
 pub mod etcd;
+pub mod konnectivity;
 pub mod manifests;
 pub mod probes;
+pub mod routes;
 pub mod secrets;
 pub mod service;
+pub mod worker_proxy;

@@ -15,6 +15,18 @@ pub fn pair(wanted: &Wanted<'_>, name: &str, pair: &PemPair, issued_for: Option<
     secret(wanted, name, Component::Certificates, &pair_data(pair), issued_for, BTreeMap::new())
 }
 
+/// The Secret with the certificate of the proxy on workers, and with its manifest.
+pub fn worker_proxy(
+    wanted: &Wanted<'_>,
+    pair: &PemPair,
+    (file, manifest): &(String, String),
+    issued_for: &str,
+) -> DynamicObject {
+    let mut data = vec![(file.as_str(), manifest.as_bytes())];
+    data.extend(pair_data(pair));
+    secret(wanted, &wanted.names.worker_proxy(), Component::Ingress, &data, Some(issued_for), BTreeMap::new())
+}
+
 /// The Secret with the kubeconfig.
 pub fn kubeconfig(wanted: &Wanted<'_>, name: &str, text: &SecretBytes, issued_for: &str) -> DynamicObject {
     let metadata = wanted.spec.kubeconfig_secret_metadata.clone().unwrap_or_default();

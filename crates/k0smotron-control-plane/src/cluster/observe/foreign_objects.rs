@@ -5,12 +5,14 @@ use api::hosted::StorageType;
 use kube::api::DynamicObject;
 use kube::core::PartialObjectMeta;
 use kube::{Api, ResourceExt as _};
-use reconcile::{Cache, Reconcile};
+use reconcile::{Cache, Reconcile, Served};
 
 use super::{ForeignObject, Observed};
-use crate::cluster::Hosted;
 use crate::cluster::facts::Seen;
 use crate::cluster::names::Names;
+use crate::cluster::objects::{konnectivity, routes};
+use crate::cluster::routing::TLS_ROUTE;
+use crate::cluster::{Hosted, validation};
 
 /// What has a name that the cluster needs.
 enum Found {
@@ -46,6 +48,16 @@ impl Hosted {
         if etcd {
             services.extend([names.etcd_peers(), names.etcd_clients()]);
             maps.push(names.etcd_members());
+        }
+        let wanted = seen.spec.routing().and_then(|_| validation::wanted(seen).ok());
+        maps.extend(wanted.as_ref().filter(|it| konnectivity::is_needed(it)).map(|_| names.konnectivity()));
+        for route in wanted.iter().flat_map(|wanted| routes::routes(wanted, &seen.routes)).collect::<Vec<_>>()
+        {
+            let cache = match self.tls_routes.now() {
+                Served::Yes(cache) if route.types.as_ref().is_some_and(|it| it.kind == TLS_ROUTE.1) => cache,
+                _ => self.ingresses.clone(),
+            };
+            found.push(self.find(reconcile, ask, &cache, &route.name_any()).await?);
         }
         for name in services {
             found.push(self.find(reconcile, ask, &self.services, &name).await?);

@@ -53,6 +53,9 @@ impl Hosted {
             needed.extend(purposes.iter().map(secret));
             needed.extend(etcd.then(|| names.secret("etcd-client")));
         }
+        if reconcile.found_name_taken() && seen.spec.routing().is_some() {
+            needed.push(names.worker_proxy());
+        }
         // The kubeconfig does not matter before a replica is Ready, and the reconcile that sees the first one creates it.
         let was_ready = seen.status.version.is_some() || seen.status.ready_replicas.unwrap_or_default() > 0;
         if seen.ready() > 0 && (was_ready || reconcile.found_name_taken()) {

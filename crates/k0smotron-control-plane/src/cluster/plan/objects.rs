@@ -13,7 +13,7 @@ use crate::cluster::facts::{ClaimFact, Seen};
 use crate::cluster::labels::CLUSTER_UID;
 use crate::cluster::membership::MemberStep;
 use crate::cluster::names::ordinal;
-use crate::cluster::objects::{config, control_plane, etcd, manifests, service};
+use crate::cluster::objects::{config, control_plane, etcd, konnectivity, manifests, routes, service};
 use crate::cluster::observe::Observed;
 use crate::cluster::record::Record;
 use crate::cluster::situation::Situation;
@@ -43,6 +43,8 @@ pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, members
         }
         endpoint => plan.independent.extend(endpoint.map(Effect::apply)),
     }
+    let routes = routes::routes(wanted, &situation.seen.routes);
+    plan.independent.extend(routes.into_iter().map(Effect::apply));
     let unlabelled = claims::unlabelled(situation.seen, wanted);
     plan.independent.extend(unlabelled.into_iter().map(|claim| Effect::apply(label(situation.seen, claim))));
     let seen = situation.seen;
@@ -83,6 +85,10 @@ fn for_pods(situation: &Situation<'_>, members: Option<&MemberStep>) -> Vec<Effe
     {
         effects.push(Effect::Act(Action::WriteConfig(name.clone())));
     }
+    if situation.certificates.proxy_due {
+        effects.push(Effect::Act(Action::WriteWorkerProxy));
+    }
+    effects.extend(konnectivity::agents(wanted).map(Effect::apply));
     if wanted.uses_etcd() {
         effects.extend(for_etcd(situation, members));
     }

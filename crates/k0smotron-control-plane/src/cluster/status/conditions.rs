@@ -2,14 +2,13 @@
 
 use std::cmp::Ordering;
 
-use api::hosted::ServiceType;
 use api::reasons::cluster::{
     available, certificates_available as certificates, config_applied, control_plane_exposed as exposed,
     control_plane_functional as functional, control_plane_scaling as scaling,
     control_plane_up_to_date as up_to_date, deleting, etcd_healthy,
     kubeconfig_secret_available as kubeconfig, reconciled,
 };
-use cluster_api::ValidationError;
+use cluster_api::{Reason, ValidationError};
 use k0s::quorum;
 use reconcile::{Condition, ConditionStatus};
 use workload::keys::KubeconfigState;
@@ -23,7 +22,7 @@ use crate::cluster::observe::{Observed, Source, count};
 use crate::cluster::record::{Phase, Record};
 use crate::cluster::rollout::{Restart, Rollout};
 use crate::cluster::situation::Situation;
-use crate::cluster::{accepted, volumes};
+use crate::cluster::{accepted, routing, volumes};
 
 /// The conditions of a cluster with a valid spec.
 pub(super) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
@@ -40,8 +39,9 @@ pub(super) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
 }
 
 /// The conditions of a cluster whose spec is invalid and has never been valid.
-pub(super) fn of_rejected(seen: &Observed, message: &str) -> Vec<Condition> {
-    let reconciled = Condition::new(reconciled::TYPE, false, reconciled::INVALID_SPEC, message);
+pub(super) fn of_rejected(seen: &Observed, errors: &[ValidationError]) -> Vec<Condition> {
+    let reconciled =
+        Condition::new(reconciled::TYPE, false, reason_for(seen, errors), ValidationError::join(errors));
     let functional = functional(seen);
     let cause = if functional.status == ConditionStatus::True { &functional } else { &reconciled };
     vec![available(std::slice::from_ref(cause)), functional, reconciled]
@@ -62,7 +62,15 @@ pub fn invalid_spec(seen: &Observed, errors: &[ValidationError]) -> Condition {
     if accepted::record_of(seen).is_some() {
         message.push_str("; until this is corrected, the last valid spec is followed");
     }
-    Condition::new(reconciled::TYPE, false, reconciled::INVALID_SPEC, message)
+    Condition::new(reconciled::TYPE, false, reason_for(seen, errors), message)
+}
+
+/// An obstacle has a reason of its own, because it may go away without a change of the spec.
+fn reason_for(seen: &Observed, errors: &[ValidationError]) -> Reason {
+    match seen.routes.obstacle.as_ref().map(routing::Obstacle::explained) {
+        Some((reason, error)) if errors.iter().all(|one| one == error) => reason,
+        _ => reconciled::INVALID_SPEC,
+    }
 }
 
 fn available(parts: &[Condition]) -> Condition {
@@ -107,11 +115,24 @@ fn exposed(situation: &Situation<'_>) -> Condition {
     match &situation.exposure {
         Exposure::Waiting(reason, message) => Condition::new(exposed::TYPE, false, *reason, message.clone()),
         Exposure::Known(endpoint) => {
-            let spec = situation.wanted.spec;
-            let inside = spec.service_type() == ServiceType::ClusterIp && spec.pinned_address().is_none();
-            let reason =
-                if inside { exposed::IN_CLUSTER_SERVICE } else { exposed::CLUSTER_WITH_EXTERNAL_ADDRESS };
-            Condition::new(exposed::TYPE, true, reason, format!("reachable at {}", endpoint.host_and_port()))
+            let (seen, spec) = (situation.seen, situation.wanted.spec);
+            // Condition `Reconciled` tells of routes that are not in use yet.
+            let in_use = seen.routes.next.is_none();
+            if let Some((reason, message)) = routing::problem(seen).filter(|_| in_use) {
+                return Condition::new(exposed::TYPE, false, reason, message);
+            }
+            let reason = match (&spec.ingress, &spec.gateway) {
+                (Some(_), _) => exposed::INGRESS_HOST,
+                (_, Some(_)) => exposed::GATEWAY_HOST,
+                _ if spec.is_internal() => exposed::IN_CLUSTER_SERVICE,
+                _ => exposed::CLUSTER_WITH_EXTERNAL_ADDRESS,
+            };
+            let address = endpoint.host_and_port();
+            let message = match routing::doubt(seen).filter(|_| in_use) {
+                None => format!("reachable at {address}"),
+                Some(doubt) => format!("the address is {address}; {doubt}"),
+            };
+            Condition::new(exposed::TYPE, true, reason, message)
         }
     }
 }
@@ -274,6 +295,12 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
     }
     if let Source::Missing(message) = &situation.seen.source {
         return Condition::new(type_, false, reconciled::DATA_SOURCE_MISSING, message.clone());
+    }
+    if let Some((_, problem)) =
+        routing::problem(situation.seen).filter(|_| situation.seen.routes.next.is_some())
+    {
+        let message = format!("{problem}; meanwhile the cluster keeps its address");
+        return Condition::new(type_, false, reconciled::WAITING_FOR_ROUTE, message);
     }
     let changed_volumes = volumes::changed(situation.seen, &situation.wanted);
     if !changed_volumes.is_empty() {

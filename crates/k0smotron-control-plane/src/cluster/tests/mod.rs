@@ -16,6 +16,7 @@ mod plans;
 mod pruning;
 mod retention;
 mod rollouts;
+mod routing;
 mod settled;
 mod volumes;
 mod world;

@@ -1,0 +1,195 @@
+//! HAProxy on each worker of a cluster behind an Ingress or a Gateway (H-39).
+//!
+//! Pods reach the API through the Service `kubernetes`, with a server name that all clusters share or with none. So
+//! HAProxy answers for that Service, and connects to the host name of the cluster. k0s applies it as a manifest, which
+//! is in a Secret because it contains a private key.
+
+use std::net::IpAddr;
+
+use api::defaults::Routing;
+use k0s::digest;
+use k8s_openapi::ByteString;
+use pki::PemPair;
+use serde_json::{Value, json};
+
+use super::manifests::{documents, file_name};
+use crate::cluster::wanted::Wanted;
+
+const NAME: &str = "k0smotron-haproxy";
+/// Its port on each worker.
+const PORT: u16 = 7443;
+/// The user of the official image.
+const USER: u32 = 99;
+
+/// Subject and names of its certificate.
+pub fn certificate(wanted: &Wanted<'_>) -> pki::CertificateTemplate {
+    pki::ingress_haproxy(wanted.config.cluster_domain(), wanted.config.kubernetes_service())
+}
+
+/// A digest of everything in its Secret besides the certificate itself. `ca` is the digest of the CA's certificate.
+pub fn issued_for(wanted: &Wanted<'_>, routing: &Routing<'_>, ca: &str) -> String {
+    let names: Vec<_> = certificate(wanted).sans.iter().map(ToString::to_string).collect();
+    digest(&json!([ca, names, objects(wanted, routing, &Value::Null)]))
+}
+
+/// Name and text of the manifest. `ca` is the certificate of the cluster's CA.
+pub fn manifest(wanted: &Wanted<'_>, routing: &Routing<'_>, pair: &PemPair, ca: &[u8]) -> (String, String) {
+    let server = [pair.certificate.as_bytes(), pair.key.expose()].concat();
+    let files = json!({"server.pem": ByteString(server), "ca.crt": ByteString(ca.to_vec())});
+    let text = documents(&objects(wanted, routing, &files));
+    (file_name("haproxy", &text), text)
+}
+
+fn objects(wanted: &Wanted<'_>, routing: &Routing<'_>, files: &Value) -> Vec<Value> {
+    let address = wanted.config.kubernetes_service();
+    let config = config(routing, address);
+    let revision = digest(&json!([config, files]));
+    let mut all = endpoints_that_stay(address).to_vec();
+    all.extend([
+        json!({"apiVersion": "v1", "kind": "Secret", "metadata": in_default(&format!("{NAME}-tls")), "data": files}),
+        json!({
+            "apiVersion": "v1", "kind": "ConfigMap", "metadata": in_default(&format!("{NAME}-config")),
+            "data": {"haproxy.cfg": config},
+        }),
+        daemon_set(wanted, routing, &revision),
+        json!({
+            "apiVersion": "v1", "kind": "Service",
+            "metadata": {
+                "name": "kubernetes", "namespace": "default",
+                "labels": {"component": "apiserver", "provider": "kubernetes"},
+            },
+            "spec": {
+                "clusterIP": address,
+                "selector": {"app": NAME},
+                "internalTrafficPolicy": "Local",
+                "ports": [{"name": "https", "port": 443, "protocol": "TCP", "targetPort": PORT}],
+            },
+        }),
+    ]);
+    all
+}
+
+/// A Service selects pods of its own namespace only.
+fn in_default(name: &str) -> Value {
+    json!({"name": name, "namespace": "default"})
+}
+
+/// k0s publishes the configuration for workers only while the Endpoints `kubernetes` have an address, and no worker can
+/// join without it. They would have none while there is no worker. So they begin with an address that leads nowhere, and a
+/// policy keeps them from becoming empty. Traffic follows the EndpointSlices, which are not affected.
+fn endpoints_that_stay(service: IpAddr) -> [Value; 3] {
+    let policy = "k0smotron-kubernetes-endpoints";
+    let rule = json!({
+        "apiGroups": [""], "apiVersions": ["v1"], "resources": ["endpoints"], "resourceNames": ["kubernetes"],
+        "operations": ["UPDATE"],
+    });
+    let nowhere = if service.is_ipv6() { "2001:db8::1" } else { "192.0.2.1" };
+    [
+        json!({
+            "apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingAdmissionPolicy",
+            "metadata": {"name": policy},
+            "spec": {
+                "failurePolicy": "Ignore",
+                "matchConstraints": {"resourceRules": [rule]},
+                "validations": [{
+                    "expression": "request.namespace != 'default' || has(object.subsets) && object.subsets.exists(s, has(s.addresses))",
+                    "message": "k0s needs an address here even while no worker is Ready; this does not affect traffic",
+                }],
+            },
+        }),
+        json!({
+            "apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingAdmissionPolicyBinding",
+            "metadata": {"name": policy},
+            "spec": {"policyName": policy, "validationActions": ["Deny"]},
+        }),
+        json!({
+            "apiVersion": "v1", "kind": "Endpoints", "metadata": in_default("kubernetes"),
+            "subsets": [{"addresses": [{"ip": nowhere}], "ports": [{"name": "https", "port": PORT, "protocol": "TCP"}]}],
+        }),
+    ]
+}
+
+/// The first servers follow the addresses in DNS. The last one keeps the address from the start, for names in
+/// `/etc/hosts` and while DNS is away. There are no health checks, because thousands of workers share one gateway.
+fn config(routing: &Routing<'_>, service: IpAddr) -> String {
+    let Routing { api_host, port, .. } = routing;
+    let (any, family) = if service.is_ipv6() { ("::", "ipv6") } else { ("0.0.0.0", "ipv4") };
+    format!(
+        "global
+  maxconn 8192
+  no strict-limits
+  hard-stop-after 5s
+  log stdout format raw daemon notice
+
+resolvers node
+  parse-resolv-conf
+  timeout resolve 30s
+
+listen kubernetes
+  mode tcp
+  log global
+  bind {any}:{PORT} ssl crt /etc/haproxy/certs/server.pem
+  option tcpka
+  option redispatch 1
+  retries 3
+  timeout connect 5s
+  timeout client 4h
+  timeout server 4h
+  default-server ssl verify required ca-file /etc/haproxy/certs/ca.crt sni str({api_host})
+  server-template dns 4 {api_host}:{port} resolvers node resolve-prefer {family} init-addr none
+  server start {api_host}:{port} init-addr libc,none backup
+"
+    )
+}
+
+/// It uses the network of its node, because the network provider needs the API before there is a pod network. It declares
+/// no port, so that its successor can start beside it. `revision` restarts it, as HAProxy reads its files only once.
+fn daemon_set(wanted: &Wanted<'_>, routing: &Routing<'_>, revision: &str) -> Value {
+    let settings = routing.proxy.cloned().unwrap_or_default();
+    let tolerations = settings.tolerations.map_or_else(|| json!([{"operator": "Exists"}]), |own| json!(own));
+    let requests = json!({"requests": {"cpu": "10m", "memory": "32Mi"}});
+    let container = json!({
+        "name": "haproxy",
+        "image": wanted.proxy_image,
+        "imagePullPolicy": wanted.config.pull_policy(),
+        "command": ["haproxy", "-W", "-db", "-f", "/etc/haproxy/config/haproxy.cfg"],
+        "resources": settings.resources.map_or(requests, |own| json!(own)),
+        "securityContext": {
+            "allowPrivilegeEscalation": false, "readOnlyRootFilesystem": true, "capabilities": {"drop": ["ALL"]},
+        },
+        "readinessProbe": {"tcpSocket": {"port": PORT}, "periodSeconds": 10},
+        "volumeMounts": [
+            {"name": "config", "mountPath": "/etc/haproxy/config", "readOnly": true},
+            {"name": "certs", "mountPath": "/etc/haproxy/certs", "readOnly": true},
+        ],
+    });
+    json!({
+        "apiVersion": "apps/v1", "kind": "DaemonSet", "metadata": in_default(NAME),
+        "spec": {
+            "selector": {"matchLabels": {"app": NAME}},
+            "minReadySeconds": 5,
+            "updateStrategy": {"type": "RollingUpdate", "rollingUpdate": {"maxSurge": "10%", "maxUnavailable": 0}},
+            "template": {
+                "metadata": {"labels": {"app": NAME}, "annotations": {"k0smotron.io/revision": revision}},
+                "spec": {
+                    "hostNetwork": true,
+                    "dnsPolicy": "Default",
+                    "automountServiceAccountToken": false,
+                    "enableServiceLinks": false,
+                    "priorityClassName": "system-node-critical",
+                    "nodeSelector": {"kubernetes.io/os": "linux"},
+                    "tolerations": tolerations,
+                    "securityContext": {
+                        "runAsNonRoot": true, "runAsUser": USER, "runAsGroup": USER, "fsGroup": USER,
+                        "seccompProfile": {"type": "RuntimeDefault"},
+                    },
+                    "containers": [container],
+                    "volumes": [
+                        {"name": "config", "configMap": {"name": format!("{NAME}-config")}},
+                        {"name": "certs", "secret": {"secretName": format!("{NAME}-tls"), "defaultMode": 0o440}},
+                    ],
+                },
+            },
+        },
+    })
+}

@@ -1,0 +1,151 @@
+//! Clusters behind an Ingress or a Gateway (H-39, H-40): what is known of their routes, and whether these work.
+//!
+//! A running cluster gets a new host name in two steps. First routes are added for it, while everything else keeps the
+//! recorded address. Pods, kubeconfig and workers follow when nothing speaks against these routes.
+
+mod attempt;
+mod facts;
+mod host_names;
+
+use api::HostedControlPlaneSpec;
+use api::hosted::RoutingStatus;
+use api::reasons::cluster::{control_plane_exposed as exposed, reconciled};
+use cluster_api::{Reason, ValidationError};
+use serde::{Deserialize, Serialize};
+use workload::Handshake;
+
+use super::facts::Seen;
+use super::observe::Observed;
+
+pub use attempt::Attempt;
+pub use facts::{RouteFact, route};
+pub use host_names::{changed_hosts, taken, wants_any};
+
+/// API group, kind and plural of the routes of a Gateway.
+pub const TLS_ROUTE: (&str, &str, &str) = ("gateway.networking.k8s.io", "TLSRoute", "tlsroutes");
+
+/// What a reconcile observes about routes.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Routes {
+    /// The Ingress and the TLSRoutes of the cluster, also those that it no longer needs.
+    pub objects: Vec<Seen<RouteFact>>,
+    /// The `apiVersion` of TLSRoutes, if they are served.
+    pub tls_route_version: Option<String>,
+    /// What keeps the user's spec from being followed, although it has no error by itself.
+    pub obstacle: Option<Obstacle>,
+    /// The user's spec, while the cluster keeps its address because the routes of that spec do not work yet.
+    pub next: Option<Box<HostedControlPlaneSpec>>,
+    /// The last handshake through the routes as they are now.
+    pub attempt: Option<Attempt>,
+}
+
+/// Why routes cannot be created.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Obstacle {
+    /// Another cluster has a host name.
+    HostTaken(ValidationError),
+    /// TLSRoutes are not served.
+    GatewayApiMissing(ValidationError),
+}
+
+impl Obstacle {
+    /// The reason of condition `Reconciled`, and the error.
+    pub fn explained(&self) -> (Reason, &ValidationError) {
+        match self {
+            Self::HostTaken(error) => (reconciled::HOST_TAKEN, error),
+            Self::GatewayApiMissing(error) => (reconciled::GATEWAY_API_MISSING, error),
+        }
+    }
+}
+
+/// The spec whose routes are checked.
+pub fn target(seen: &Observed) -> &HostedControlPlaneSpec {
+    seen.routes.next.as_deref().unwrap_or(&seen.spec)
+}
+
+/// Why the routes do not work: reason and message of condition `ControlPlaneExposed`.
+pub fn problem(seen: &Observed) -> Option<(Reason, String)> {
+    let spec = target(seen);
+    let routing = spec.routing()?;
+    if spec.gateway.is_some()
+        && let Some(problem) = routing.hosts().iter().find_map(|(_, host)| not_accepted(seen, host))
+    {
+        return Some(problem);
+    }
+    let attempt = seen.routes.attempt.as_ref()?;
+    let address = format!("{}:{}", routing.api_host, routing.port);
+    match &attempt.result {
+        Handshake::Foreign(_) | Handshake::Broken if attempt.early => {
+            Some((exposed::WAITING_FOR_ROUTE, format!("{address} does not lead to this cluster yet")))
+        }
+        Handshake::Foreign(subject) => {
+            let remedy = if spec.gateway.is_some() {
+                "check that the name resolves to the Gateway, and that its listener has the TLS mode Passthrough"
+            } else {
+                "check spec.ingress.className, and enable TLS passthrough in the ingress controller and in \
+                 spec.ingress.annotations"
+            };
+            let message = format!(
+                "{address} answers with the certificate {subject:?}, which the CA of this cluster has not signed; {remedy}"
+            );
+            Some((exposed::TLS_NOT_PASSED_THROUGH, message))
+        }
+        Handshake::Passed | Handshake::Broken | Handshake::Unreachable => None,
+    }
+}
+
+/// Why no Gateway serves this host name.
+fn not_accepted(seen: &Observed, host: &str) -> Option<(Reason, String)> {
+    if seen.routes.tls_route_version.is_none() {
+        let message = "TLSRoutes are not served; install the CRDs of the Gateway API".to_owned();
+        return Some((exposed::ROUTE_NOT_ACCEPTED, message));
+    }
+    let mut routes = seen.routes.objects.iter().filter(|route| !route.fact.is_ingress);
+    let Some(route) = routes.find(|route| route.fact.hosts.iter().any(|one| one == host)) else {
+        return Some((exposed::WAITING_FOR_ROUTE, format!("the TLSRoute for {host} is being created")));
+    };
+    let (name, fact) = (&route.name, &route.fact);
+    // An answer about a former generation is good enough for a condition, but not for a change of the address.
+    if fact.accepted && (fact.current || seen.routes.next.is_none()) {
+        return None;
+    }
+    Some(match fact.refusal.as_ref().filter(|_| !fact.accepted) {
+        Some(refusal) => (exposed::ROUTE_NOT_ACCEPTED, format!("TLSRoute {name} is refused by {refusal}")),
+        None => (
+            exposed::WAITING_FOR_ROUTE,
+            format!(
+                "no Gateway has accepted TLSRoute {name} yet; check that those in spec.gateway.parentRefs exist and have a controller"
+            ),
+        ),
+    })
+}
+
+/// What the manager could not find out, for the message of a condition that is true.
+pub fn doubt(seen: &Observed) -> Option<&'static str> {
+    match seen.routes.attempt.as_ref()?.result {
+        Handshake::Unreachable => {
+            Some("the manager cannot connect to it, so it does not know whether TLS is passed through")
+        }
+        Handshake::Broken => {
+            Some("the manager gets no certificate from it, so it does not know whether TLS is passed through")
+        }
+        Handshake::Passed | Handshake::Foreign(_) => None,
+    }
+}
+
+/// `status.routing`. A host name stays the cluster's own for as long as a route has it.
+pub fn status(seen: &Observed) -> Option<RoutingStatus> {
+    let routings = [seen.spec.routing(), target(seen).routing()];
+    let wanted = routings.iter().flatten().flat_map(|routing| [routing.api_host, routing.konnectivity_host]);
+    let routed = seen.routes.objects.iter().flat_map(|route| &route.fact.hosts).map(String::as_str);
+    let mut host_names: Vec<_> = wanted.chain(routed).map(str::to_owned).collect();
+    host_names.sort();
+    host_names.dedup();
+    let former = seen.status.routing.clone().unwrap_or_default();
+    let (checked, verified) = match &seen.routes.attempt {
+        Some(attempt) => (Some(attempt.digest.clone()), attempt.again.is_none().then_some(true)),
+        None => (former.checked, former.verified),
+    };
+    (!host_names.is_empty()).then_some(RoutingStatus { host_names, checked, verified })
+}

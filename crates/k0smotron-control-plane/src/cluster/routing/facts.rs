@@ -1,0 +1,57 @@
+//! What the caches keep of Ingresses and TLSRoutes.
+
+use kube::api::DynamicObject;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+/// An Ingress or a TLSRoute.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct RouteFact {
+    /// It is an Ingress, whose status says nothing about its rules.
+    pub is_ingress: bool,
+    /// Its host names.
+    pub hosts: Vec<String>,
+    /// A Gateway has accepted it and found its Service.
+    pub accepted: bool,
+    /// That Gateway has seen its newest generation.
+    pub current: bool,
+    /// The first Gateway that refuses it, and why.
+    pub refusal: Option<String>,
+}
+
+/// Reads one of them.
+#[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
+pub fn route(object: DynamicObject) -> anyhow::Result<RouteFact> {
+    let spec = &object.data["spec"];
+    // The items of a list have no kind.
+    let is_ingress = spec.get("parentRefs").is_none();
+    let hosts = list(&spec["rules"]).map(|rule| &rule["host"]).chain(list(&spec["hostnames"]));
+    let hosts = hosts.filter_map(Value::as_str).map(str::to_owned).collect();
+    let mut fact = RouteFact { is_ingress, hosts, ..RouteFact::default() };
+    // A controller that has stopped leaves its answer behind.
+    let is_wanted = |parent: &&Value| {
+        list(&spec["parentRefs"]).any(|wanted| wanted["name"] == parent["parentRef"]["name"])
+    };
+    for parent in list(&object.data["status"]["parents"]).filter(is_wanted) {
+        let condition = |type_: &str, status: &str| {
+            list(&parent["conditions"]).find(|one| one["type"] == type_ && one["status"] == status)
+        };
+        if let Some(refusal) = condition("Accepted", "False").or_else(|| condition("ResolvedRefs", "False")) {
+            let [gateway, reason, message] =
+                [&parent["parentRef"]["name"], &refusal["reason"], &refusal["message"]]
+                    .map(|text| text.as_str().unwrap_or_default());
+            let details = if message.is_empty() { String::new() } else { format!(" ({message})") };
+            fact.refusal.get_or_insert(format!("Gateway {gateway}: {reason}{details}"));
+        } else if let Some(accepted) = condition("Accepted", "True") {
+            let observed = accepted["observedGeneration"].as_i64();
+            fact.accepted = true;
+            fact.current |= observed.is_none() || observed == object.metadata.generation;
+        }
+    }
+    Ok(fact)
+}
+
+fn list(value: &Value) -> impl Iterator<Item = &Value> {
+    value.as_array().into_iter().flatten()
+}

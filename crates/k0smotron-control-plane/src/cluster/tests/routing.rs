@@ -1,0 +1,167 @@
+//! Clusters behind an Ingress or a Gateway.
+
+use api::HostedCluster;
+use api::hosted::RoutingStatus;
+use jiff::SignedDuration;
+use reconcile::Effect;
+use serde_json::{Value, json};
+use workload::Handshake;
+
+use super::world::{after, effects, exposed, kind, noon, running, serving, with_keys, with_spec};
+use crate::cluster::facts::{SecretFact, Seen};
+use crate::cluster::observe::Observed;
+use crate::cluster::plan::plan;
+use crate::cluster::routing::{self, Attempt};
+
+const INGRESS: &str =
+    "storage: {type: kine}\ningress: {apiHost: api.example.com, konnectivityHost: agents.example.com}";
+
+fn applied(seen: &Observed, kind_and_name: (&str, &str)) -> Value {
+    let plan = plan(seen);
+    let mut objects = plan.all_effects().filter_map(|effect| match effect {
+        Effect::Apply(object) if (kind(object), object.metadata.name.as_deref()?) == kind_and_name => {
+            Some(json!(object))
+        }
+        _ => None,
+    });
+    objects.next().unwrap_or_default()
+}
+
+fn config(seen: &Observed) -> Value {
+    let map = applied(seen, ("ConfigMap", "kmc-one-config"));
+    serde_saphyr::from_str::<Value>(map["data"]["K0SMOTRON_K0S_YAML"].as_str().unwrap()).unwrap()["spec"]
+        .clone()
+}
+
+#[test]
+fn h39_k0s_is_told_both_host_names_and_leaves_the_service_kubernetes_to_the_proxy() {
+    let seen = exposed(with_keys(with_spec(&format!("version: v1.35.1\n{INGRESS}"))));
+    let config = config(&seen);
+    assert_eq!(config["api"]["externalAddress"], "api.example.com:443");
+    assert_eq!(config["api"]["extraArgs"]["endpoint-reconciler-type"], "none");
+    assert_eq!(config["konnectivity"]["externalAddress"], "agents.example.com:443");
+    assert!(config["api"]["sans"].as_array().unwrap().contains(&json!("agents.example.com")));
+    let set = applied(&seen, ("StatefulSet", "kmc-one")).to_string();
+    assert!(
+        set.contains("--disable-components=endpoint-reconciler") && !set.contains("manifests/konnectivity")
+    );
+    let order = effects(&plan(&seen));
+    let place = |effect: &str| order.iter().position(|one| one == effect).unwrap();
+    assert!(place("WriteWorkerProxy") < place("apply StatefulSet kmc-one"), "pods mount that Secret");
+}
+
+#[test]
+fn k0s_1_34_gets_our_agents_of_konnectivity_and_an_older_one_is_refused() {
+    let seen = exposed(with_keys(with_spec(&format!("version: v1.34.1\n{INGRESS}"))));
+    assert!(config(&seen)["konnectivity"]["externalAddress"].is_null());
+    let agents = applied(&seen, ("ConfigMap", "kmc-one-ingress-konnectivity")).to_string();
+    assert!(agents.contains("--proxy-server-host=agents.example.com"), "{agents}");
+    assert!(applied(&seen, ("StatefulSet", "kmc-one")).to_string().contains("manifests/konnectivity"));
+
+    // Admission cannot know the version of a cluster whose spec has none.
+    let mut old = serving("version: v1.33.5\nstorage: {type: kine}");
+    old.spec = with_spec(INGRESS).spec;
+    assert!(plan(&old).message.contains("needs k0s v1.34.1 or newer, not v1.33.5"), "{}", plan(&old).message);
+}
+
+#[test]
+fn the_secret_of_the_proxy_stays_until_no_pod_mounts_it() {
+    let mut seen =
+        serving(&format!("version: v1.36.3\n{INGRESS}\npersistence: {{type: hostPath, hostPath: /d}}"));
+    let controller = Some(seen.origin.uid.clone());
+    let secret: Seen<SecretFact> = Seen { name: "one-ingress-haproxy".into(), controller, ..Seen::default() };
+    seen.secrets.push(secret);
+    seen.spec.ingress = None;
+    let deletes =
+        |seen: &Observed| effects(&plan(seen)).contains(&"delete Secret one-ingress-haproxy".to_owned());
+    assert!(!deletes(&seen));
+    let next = plan(&seen);
+    let seen = after(seen, &next);
+    assert!(!deletes(&seen), "the pod has the former template");
+    assert!(deletes(&running(seen)));
+}
+
+fn cluster(name: &str, second: u32, wants: &str, holds: &[&str]) -> HostedCluster {
+    serde_json::from_value(json!({
+        "metadata": {"name": name, "namespace": "ns", "uid": name, "creationTimestamp": format!("2026-01-01T00:00:0{second}Z")},
+        "spec": {"ingress": {"apiHost": wants, "konnectivityHost": format!("agents.{name}")}},
+        "status": {"routing": {"hostNames": holds}},
+    }))
+    .unwrap()
+}
+
+#[test]
+fn a_host_name_belongs_to_the_cluster_that_has_it_and_otherwise_to_the_older_one() {
+    let refused = |all: [HostedCluster; 2]| all.each_ref().map(|one| routing::taken(one, &all).is_some());
+    assert_eq!(refused([cluster("z", 1, "h", &[]), cluster("a", 2, "h", &[])]), [false, true]);
+    assert_eq!(refused([cluster("z", 1, "h", &[]), cluster("a", 1, "h", &[])]), [true, false]);
+    assert_eq!(refused([cluster("old", 1, "h", &["g"]), cluster("new", 2, "h", &["h"])]), [true, false]);
+    assert_eq!(refused([cluster("old", 1, "h", &["h"]), cluster("new", 2, "h", &["h"])]), [false, true]);
+    assert_eq!(refused([cluster("old", 1, "h", &[]), cluster("moving", 2, "i", &["h", "i"])]), [true, false]);
+    assert_eq!(refused([cluster("old", 1, "h", &[]), cluster("new", 2, "agents.old", &[])]), [false, true]);
+}
+
+#[test]
+fn a_handshake_is_repeated_only_until_one_has_passed_with_the_settings_in_effect() {
+    let at = |seconds| noon() + SignedDuration::from_secs(seconds);
+    let status = |checked: &str| RoutingStatus { checked: Some(checked.into()), ..RoutingStatus::default() };
+    let first = |status: Option<RoutingStatus>, result| {
+        Attempt::after(None, status.as_ref(), "new".into(), result, at(0))
+    };
+    let then =
+        |last: &Attempt, result, seconds| Attempt::after(Some(last), None, "new".into(), result, at(seconds));
+    let foreign = || Handshake::Foreign("CN=x".into());
+    assert_eq!(first(None, Handshake::Passed).again, None);
+
+    let stale = first(Some(status("old")), Handshake::Passed);
+    assert_eq!(stale.again, Some(at(10)), "the ingress controller may still follow the former settings");
+    assert_eq!(then(&stale, Handshake::Passed, 10).again, None);
+    assert_eq!(then(&stale, foreign(), 3600).again, Some(at(3660)));
+    assert_eq!(then(&stale, Handshake::Unreachable, 7200).again, Some(at(10800)));
+
+    assert!(first(None, foreign()).early);
+    assert!(!first(Some(status("new")), foreign()).early, "a restart of the manager changes no condition");
+}
+
+#[test]
+fn h40_a_route_counts_if_one_of_its_gateways_accepts_it() {
+    let parent = |name: &str, status: &str, generation: i64| {
+        let accepted =
+            json!({"type": "Accepted", "status": status, "reason": "Why", "observedGeneration": generation});
+        json!({"parentRef": {"name": name}, "conditions": [accepted]})
+    };
+    let read = |parents: Value| {
+        let route = json!({
+            "metadata": {"name": "r", "generation": 2}, "spec": {"parentRefs": [{"name": "a"}, {"name": "b"}]},
+            "status": {"parents": parents},
+        });
+        let fact = routing::route(serde_json::from_value(route).unwrap()).unwrap();
+        (fact.accepted, fact.current, fact.refusal)
+    };
+    let refusal = Some("Gateway a: Why".to_owned());
+    assert_eq!(read(json!([parent("a", "False", 2), parent("b", "True", 2)])), (true, true, refusal));
+    assert_eq!(read(json!([parent("b", "True", 1)])), (true, false, None));
+    assert_eq!(read(json!([parent("former", "True", 1)])), (false, false, None));
+}
+
+#[test]
+fn all_addresses_of_a_load_balancer_are_in_the_certificate_and_only_a_second_family_restarts_pods() {
+    let mut seen = exposed(with_keys(with_spec(
+        "version: v1.36.3\nstorage: {type: kine}\nservice: {type: LoadBalancer}",
+    )));
+    seen.services[0].fact.cluster_ips.push("fd96::a".into());
+    let mut revision_with = |balancers: &[&str]| {
+        seen.services[0].fact.balancers = balancers.iter().map(ToString::to_string).collect();
+        let sans = config(&seen)["api"]["sans"].clone();
+        assert!(balancers.iter().all(|address| sans.as_array().unwrap().contains(&json!(address))), "{sans}");
+        let next = plan(&seen);
+        seen = after(seen.clone(), &next);
+        seen.control_plane.as_ref().unwrap().fact.template()
+    };
+    let first = revision_with(&["192.0.2.7"]);
+    assert_eq!(revision_with(&["192.0.2.7", "192.0.2.8"]), first);
+    let both = revision_with(&["192.0.2.7", "2001:db8::7"]);
+    assert_ne!(both, first);
+    assert_eq!(revision_with(&["192.0.2.7"]), both);
+    assert_eq!(revision_with(&["192.0.2.7", "2001:db8::8"]), both);
+}
