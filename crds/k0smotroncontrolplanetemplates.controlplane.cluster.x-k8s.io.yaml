@@ -120,9 +120,9 @@ spec:
                           is determined from the Service.
                         type: string
                       gateway:
-                        description: >-
-                          Access to the API through TLSRoutes of the Gateway API. Cannot be combined with
-                          `ingress`. Not supported yet.
+                        description: |-
+                          Access to the API through TLSRoutes of the Gateway API. Cannot be combined with `ingress`. Needs k0s v1.34.1
+                          or newer.
                         properties:
                           annotations:
                             additionalProperties:
@@ -179,6 +179,86 @@ spec:
                             maximum: 65535.0
                             minimum: 1.0
                             type: integer
+                          proxy:
+                            description: The proxy on worker nodes through which pods reach the API.
+                            properties:
+                              image:
+                                description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
+                                type: string
+                              resources:
+                                description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
+                                properties:
+                                  claims:
+                                    description: >-
+                                      Claims lists the names of resources, defined in spec.resourceClaims, that are
+                                      used by this container.
+                                    items:
+                                      description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                                      properties:
+                                        name:
+                                          description: >-
+                                            Name must match the name of one entry in pod.spec.resourceClaims of the Pod
+                                            where this field is used.
+                                          type: string
+                                        request:
+                                          description: Request is the name chosen for a request in the referenced claim.
+                                          type: string
+                                      required:
+                                      - name
+                                      type: object
+                                    type: array
+                                    x-kubernetes-list-map-keys:
+                                    - name
+                                    x-kubernetes-list-type: map
+                                  limits:
+                                    additionalProperties:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      pattern: >-
+                                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                      x-kubernetes-int-or-string: true
+                                    description: Limits describes the maximum amount of compute resources allowed.
+                                    type: object
+                                  requests:
+                                    additionalProperties:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      pattern: >-
+                                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                      x-kubernetes-int-or-string: true
+                                    description: Requests describes the minimum amount of compute resources required.
+                                    type: object
+                                type: object
+                              tolerations:
+                                description: "Its tolerations. Default: every taint."
+                                items:
+                                  description: >-
+                                    The pod this Toleration is attached to tolerates any taint that matches the
+                                    triple <key,value,effect> using the matching operator <operator>.
+                                  properties:
+                                    effect:
+                                      description: Effect indicates the taint effect to match.
+                                      type: string
+                                    key:
+                                      description: Key is the taint key that the toleration applies to.
+                                      type: string
+                                    operator:
+                                      description: Operator represents a key's relationship to the value.
+                                      type: string
+                                    tolerationSeconds:
+                                      description: >-
+                                        TolerationSeconds represents the period of time the toleration (which must be
+                                        of effect NoExecute, otherwise this field is ignored) tolerates the taint.
+                                      format: int64
+                                      type: integer
+                                    value:
+                                      description: Value is the taint value the toleration matches to.
+                                      type: string
+                                  type: object
+                                type: array
+                            type: object
                         required:
                         - parentRefs
                         - apiHost
@@ -195,8 +275,8 @@ spec:
                         type: string
                       ingress:
                         description: |-
-                          Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
-                          yet.
+                          Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Needs k0s
+                          v1.34.1 or newer.
                         properties:
                           annotations:
                             additionalProperties:
@@ -228,10 +308,10 @@ spec:
                             description: The proxy on worker nodes through which pods reach the API.
                             properties:
                               image:
-                                description: Its image. Default `haproxy:2.8`.
+                                description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
                                 type: string
                               resources:
-                                description: Its resources.
+                                description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
                                 properties:
                                   claims:
                                     description: >-
@@ -3967,9 +4047,9 @@ spec:
                           is determined from the Service.
                         type: string
                       gateway:
-                        description: >-
-                          Access to the API through TLSRoutes of the Gateway API. Cannot be combined with
-                          `ingress`. Not supported yet.
+                        description: |-
+                          Access to the API through TLSRoutes of the Gateway API. Cannot be combined with `ingress`. Needs k0s v1.34.1
+                          or newer.
                         properties:
                           annotations:
                             additionalProperties:
@@ -4026,6 +4106,70 @@ spec:
                             maximum: 65535.0
                             minimum: 1.0
                             type: integer
+                          proxy:
+                            description: The proxy on worker nodes through which pods reach the API.
+                            properties:
+                              image:
+                                description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
+                                type: string
+                              resources:
+                                description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
+                                properties:
+                                  claims:
+                                    items:
+                                      description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                                      properties:
+                                        name:
+                                          type: string
+                                        request:
+                                          type: string
+                                      required:
+                                      - name
+                                      type: object
+                                    type: array
+                                    x-kubernetes-list-map-keys:
+                                    - name
+                                    x-kubernetes-list-type: map
+                                  limits:
+                                    additionalProperties:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      pattern: >-
+                                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                      x-kubernetes-int-or-string: true
+                                    type: object
+                                  requests:
+                                    additionalProperties:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      pattern: >-
+                                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                      x-kubernetes-int-or-string: true
+                                    type: object
+                                type: object
+                              tolerations:
+                                description: "Its tolerations. Default: every taint."
+                                items:
+                                  description: >-
+                                    The pod this Toleration is attached to tolerates any taint that matches the
+                                    triple <key,value,effect> using the matching operator <operator>.
+                                  properties:
+                                    effect:
+                                      type: string
+                                    key:
+                                      type: string
+                                    operator:
+                                      type: string
+                                    tolerationSeconds:
+                                      format: int64
+                                      type: integer
+                                    value:
+                                      type: string
+                                  type: object
+                                type: array
+                            type: object
                         required:
                         - parentRefs
                         - apiHost
@@ -4042,8 +4186,8 @@ spec:
                         type: string
                       ingress:
                         description: |-
-                          Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
-                          yet.
+                          Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Needs k0s
+                          v1.34.1 or newer.
                         properties:
                           annotations:
                             additionalProperties:
@@ -4075,10 +4219,10 @@ spec:
                             description: The proxy on worker nodes through which pods reach the API.
                             properties:
                               image:
-                                description: Its image. Default `haproxy:2.8`.
+                                description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
                                 type: string
                               resources:
-                                description: Its resources.
+                                description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
                                 properties:
                                   claims:
                                     items:

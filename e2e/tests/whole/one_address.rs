@@ -4,7 +4,7 @@
 use anyhow::{Result, ensure};
 use e2e::demo::Demo;
 use e2e::images;
-use kube::ResourceExt as _;
+use kube::ResourceExt;
 use serde_json::{Value, json};
 use testbed::cluster::network::NODE_IP;
 use testbed::control_plane::apply;
@@ -129,7 +129,7 @@ async fn a_host_name_of_another_cluster_is_refused(run: &TestRun) -> Result<()> 
 }
 
 async fn the_cluster_moves_to_a_gateway_without_a_restart(run: &TestRun, demo: &Demo) -> Result<()> {
-    let uids = async || anyhow::Ok(pods(run, TEAM).await?.iter().map(|pod| pod.uid()).collect::<Vec<_>>());
+    let uids = async || anyhow::Ok(pods(run, TEAM).await?.iter().map(ResourceExt::uid).collect::<Vec<_>>());
     let (before, path) = (uids().await?, demo.kubeconfig(&run.bed.cluster)?);
     let to = |gateway: Value| {
         run.patch(HOSTED_CONTROL_PLANE, TEAM, json!({"spec": {"ingress": null, "gateway": gateway}}))
@@ -145,6 +145,7 @@ async fn the_cluster_moves_to_a_gateway_without_a_restart(run: &TestRun, demo: &
     open["proxy"] = json!({"resources": {"requests": {"memory": "40Mi"}}});
     to(open).await?;
     run.until_condition(CLUSTER, TEAM, "ControlPlaneExposed", "GatewayHost", &["reachable at"]).await?;
+    ten_minutes_pass(run, TEAM).await?;
     eventually("the Ingress is deleted", || async {
         Ok(kubectl(&run.kubeconfig(), &["get", "ingresses", "-o", "name"]).await?.is_empty())
     })
@@ -159,6 +160,17 @@ async fn the_cluster_moves_to_a_gateway_without_a_restart(run: &TestRun, demo: &
     ensure!(uids().await? == before, "a pod of the control plane has restarted");
     run.log("the cluster has moved from an Ingress to a Gateway, and its proxy was replaced");
     Ok(())
+}
+
+/// Former routes would stay for so long.
+async fn ten_minutes_pass(run: &TestRun, name: &str) -> Result<()> {
+    let is_unused = |seen: &Value| seen["status"]["routing"]["formerUnusedSince"].is_string();
+    run.until(CLUSTER, name, "its former routes are unused", is_unused).await?;
+    let patch = json!({"status": {"routing": {"formerUnusedSince": "2000-01-01T00:00:00Z"}}}).to_string();
+    kubectl(&run.kubeconfig(), &["patch", "kmc", name, "--subresource=status", "--type=merge", "-p", &patch])
+        .await?;
+    // A change of the status alone triggers no reconcile.
+    run.annotate(CLUSTER, name, "k0smotron.io/changed", "now").await
 }
 
 fn bare(run: &TestRun, arguments: &[&str]) -> impl Future<Output = Result<String>> {
@@ -204,6 +216,7 @@ async fn workers_get_their_configuration_although_there_is_none(run: &TestRun) -
 async fn the_proxy_is_removed_with_the_gateway(run: &TestRun) -> Result<()> {
     let node_ports = json!({"type": "NodePort", "portAllocation": "Auto"});
     run.patch(CLUSTER, BARE, json!({"spec": {"gateway": null, "service": node_ports}})).await?;
+    ten_minutes_pass(run, BARE).await?;
     run.until(CLUSTER, BARE, "it has no routes", |seen| seen["status"]["routing"].is_null()).await?;
     hosted_ready(run, BARE, 1, 1).await?;
     let of_service = "jsonpath={.items[*].endpoints[*].addresses[*]}";

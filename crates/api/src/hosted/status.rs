@@ -76,6 +76,9 @@ pub struct RoutingStatus {
     /// Whether that handshake has reached this cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub verified: Option<bool>,
+    /// Since when no pod has needed the routes or host names that the spec no longer has. They are removed ten minutes later.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub former_unused_since: Option<Time>,
 }
 
 /// Fields that exist only for clients of older API versions.

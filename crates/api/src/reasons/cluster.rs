@@ -311,7 +311,7 @@ reasons! {
             remedy: "Install the CRDs of the Gateway API, including TLSRoute.",
         }
         WAITING_FOR_ROUTE "WaitingForRoute" {
-            meaning: "The spec gives a running cluster a new host name, whose route does not work yet.",
+            meaning: "The spec gives a running cluster a new host name, whose route is not known to work yet.",
             next: "Until it does, the cluster keeps its address, and no pod restarts for the new one.",
             remedy: "If that takes long, correct what the message names.",
         }

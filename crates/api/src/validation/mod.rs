@@ -10,7 +10,7 @@ mod ignition;
 mod not_yet;
 mod pooled_remote_machine;
 mod remote_machine;
-mod routing;
+pub(crate) mod routing;
 mod text;
 mod token;
 mod tunnel;

@@ -55,8 +55,8 @@ impl Routing<'_> {
     }
 }
 
-/// A last label of digits alone would make it an address, which clients do not send as a server name.
-fn is_host_name(text: &str) -> bool {
+/// Whether clients can send this as a server name. A last label of digits alone would make it an address.
+pub fn is_host_name(text: &str) -> bool {
     let is_number = |label: &str| label.bytes().all(|byte| byte.is_ascii_digit());
     text.len() <= LONGEST_HOST_NAME
         && text.split('.').all(is_dns_label)

@@ -2,6 +2,7 @@
 
 use api::HostedCluster;
 use api::hosted::DynamicConfigStatus;
+use k0s::Feature;
 use reconcile::Reconcile;
 use workload::{Applied, PushFailure, Reach};
 
@@ -37,8 +38,9 @@ impl Hosted {
     ) -> anyhow::Result<bool> {
         let (mut part, _) = dynamic_part(wanted);
         // If the cluster was created behind an ingress, k0s has written this field too, so an apply cannot remove it.
-        if k0s::Feature::KonnectivityAddress.in_version(&wanted.version)
-            && part["konnectivity"]["externalAddress"].is_null()
+        let runs = reconcile.object.status.as_ref().and_then(|status| status.version.as_ref()?.parse().ok());
+        if part["konnectivity"].get("externalAddress").is_none()
+            && runs.is_some_and(|runs| Feature::KonnectivityAddress.in_version(&runs))
         {
             part["konnectivity"]["externalAddress"] = "".into();
         }

@@ -53,12 +53,15 @@ pub fn of_conditions(conditions: &[Condition]) -> Vec<Event> {
 
 /// The event for objects that were deleted because nothing needs them any more (H-8). Disruptive plans have their own
 /// events.
-pub fn of_pruned<Action>(effects: &[Effect<Action>], disruptive: bool) -> Option<Event> {
+pub fn of_pruned<'a, Action: 'a>(
+    effects: impl Iterator<Item = &'a Effect<Action>>,
+    disruptive: bool,
+) -> Option<Event> {
     let deleted = |effect: &Effect<Action>| match effect {
         Effect::Delete { what, .. } => Some(format!("{} {}", what.resource.kind, what.name)),
         _ => None,
     };
-    let deleted: Vec<_> = effects.iter().filter_map(deleted).collect();
+    let deleted: Vec<_> = effects.filter_map(deleted).collect();
     (!disruptive && !deleted.is_empty()).then(|| {
         Event::normal(event::PRUNED, format!("deleted, because not needed any more: {}", deleted.join(", ")))
     })

@@ -83,13 +83,12 @@ pub struct ServiceFact {
 }
 
 impl ServiceFact {
-    /// Whether it has two IP families, and its load balancer has addresses in only one of them so far.
-    pub fn lacks_a_family(&self) -> bool {
-        let all =
-            |is: fn(&IpAddr) -> bool| self.balancers.iter().all(|one| one.parse().is_ok_and(|ip| is(&ip)));
-        self.cluster_ips.len() > 1
-            && !self.balancers.is_empty()
-            && (all(IpAddr::is_ipv4) || all(IpAddr::is_ipv6))
+    /// Whether its load balancer has addresses in both IP families; `None` if it has no address, or the Service has one
+    /// family.
+    pub fn has_both_families(&self) -> Option<bool> {
+        let addresses = || self.balancers.iter().filter_map(|address| address.parse::<IpAddr>().ok());
+        let first = addresses().next().filter(|_| self.cluster_ips.len() > 1)?;
+        Some(addresses().any(|other| other.is_ipv6() != first.is_ipv6()))
     }
 }
 

@@ -260,6 +260,7 @@ pub(super) async fn observe(
     hosted.read_workload_cluster(&mut seen, &reconcile.key).await?;
     hosted.keep_address_of_held_back_pods(&mut seen, reconcile).await?;
     hosted.try_routes(reconcile, &mut seen).await?;
+    hosted.find_forbidden_hosts(&reconcile.object, &mut seen);
     // The type of the Service may be another one now.
     read_nodes(hosted, &mut seen);
     Ok(seen)

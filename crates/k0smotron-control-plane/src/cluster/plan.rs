@@ -2,6 +2,7 @@
 
 mod objects;
 mod prune;
+mod prune_routes;
 
 use std::time::Duration;
 
@@ -22,6 +23,7 @@ use super::observe::{Observed, Request};
 use super::replacement::{self, Replace};
 use super::retention::{self, Keep};
 use super::rollout::Rollout;
+use super::routing::former;
 use super::situation::Situation;
 use super::upgrade::needs_kubelets;
 use super::{events, status, validation};
@@ -91,7 +93,8 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
     // A record is deleted only if live reads confirm that its StatefulSet exists.
     plan.disruptive |= replacement::records(seen)
         .any(|record| plan.effects.contains(&remove::<Secret>(seen, &record.name, &record.uid)));
-    plan.events.extend(events::of_pruned(&plan.effects, plan.disruptive));
+    let pruned = events::of_pruned(plan.all_effects(), plan.disruptive);
+    plan.events.extend(pruned);
     plan
 }
 
@@ -106,7 +109,9 @@ fn next_timer(situation: &Situation<'_>) -> Next {
         .filter_map(Rollout::timer)
         .chain(situation.timer)
         .chain(prune::former_service_timer(situation))
+        .chain(former::until(situation).filter(|until| *until > seen.now))
         .chain(seen.retry)
+        .chain(seen.routes.retry)
         .chain(seen.push_failed.as_ref().map(|failure| failure.again).filter(|again| *again > seen.now));
     let mut next = timers.fold(Next::OnChange, |next, at| next.or_sooner(until(seen, at)));
     if situation.blocked.is_some() && needs_kubelets(seen, &situation.wanted) {
@@ -213,6 +218,8 @@ fn reject(seen: &Observed, errors: &[ValidationError]) -> ClusterPlan {
     let mut plan = Plan::nothing("Reject", ValidationError::join(errors));
     (plan.status, plan.conditions) = status::of_rejected(seen, errors);
     plan.events = events::of_conditions(&plan.conditions);
+    plan.effects = prune_routes::give_way(seen);
+    plan.next = seen.routes.retry.map_or(Next::OnChange, |at| until(seen, at));
     plan
 }
 

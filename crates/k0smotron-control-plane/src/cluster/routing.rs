@@ -1,28 +1,36 @@
 //! Clusters behind an Ingress or a Gateway (H-39, H-40): what is known of their routes, and whether these work.
 //!
 //! A running cluster gets a new host name in two steps. First routes are added for it, while everything else keeps the
-//! recorded address. Pods, kubeconfig and workers follow when nothing speaks against these routes.
+//! recorded address. Pods, kubeconfig and workers follow when a handshake through these routes has reached the
+//! cluster. The [`former`] routes go last.
 
 mod attempt;
 mod facts;
+pub mod former;
 mod host_names;
 
 use api::HostedControlPlaneSpec;
 use api::hosted::RoutingStatus;
 use api::reasons::cluster::{control_plane_exposed as exposed, reconciled};
 use cluster_api::{Reason, ValidationError};
+use jiff::Timestamp;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use serde::{Deserialize, Serialize};
+use serde_json::json;
 use workload::Handshake;
 
 use super::facts::Seen;
 use super::observe::Observed;
 
 pub use attempt::Attempt;
-pub use facts::{RouteFact, route};
-pub use host_names::{changed_hosts, taken, wants_any};
+pub use facts::{Host, Port, RouteFact, route};
+pub use host_names::{changed_hosts, other_owner, wants_any};
 
 /// API group, kind and plural of the routes of a Gateway.
 pub const TLS_ROUTE: (&str, &str, &str) = ("gateway.networking.k8s.io", "TLSRoute", "tlsroutes");
+
+/// Annotation: the cluster moves to new host names without a handshake, because the manager cannot reach them.
+const SKIP_CHECK: &str = "k0smotron.io/skip-route-check";
 
 /// What a reconcile observes about routes.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -34,6 +42,10 @@ pub struct Routes {
     pub tls_route_version: Option<String>,
     /// What keeps the user's spec from being followed, although it has no error by itself.
     pub obstacle: Option<Obstacle>,
+    /// When to look whether it is gone, if that is not watched.
+    pub retry: Option<Timestamp>,
+    /// Host names that no route of this cluster may have.
+    pub forbidden: Vec<String>,
     /// The user's spec, while the cluster keeps its address because the routes of that spec do not work yet.
     pub next: Option<Box<HostedControlPlaneSpec>>,
     /// The last handshake through the routes as they are now.
@@ -62,6 +74,41 @@ impl Obstacle {
 /// The spec whose routes are checked.
 pub fn target(seen: &Observed) -> &HostedControlPlaneSpec {
     seen.routes.next.as_deref().unwrap_or(&seen.spec)
+}
+
+/// A digest of all settings that may decide whether the routes work.
+pub fn settings(seen: &Observed) -> String {
+    let spec = target(seen);
+    k0s::digest(&json!([spec.ingress, spec.gateway, seen.origin.service_annotations()]))
+}
+
+/// Whether the status says that a handshake with these settings has passed.
+pub fn was_verified(seen: &Observed) -> bool {
+    let status = seen.status.routing.as_ref();
+    status.is_some_and(|status| status.verified == Some(true) && status.checked == Some(settings(seen)))
+}
+
+/// Why a running cluster does not move to the address that is being tried. Here a doubt is enough, because a mistyped name
+/// would cut off its workers.
+pub fn why_not_move(seen: &Observed) -> Option<String> {
+    let routing = seen.routes.next.as_ref()?.routing()?;
+    if let Some((_, message)) = problem(seen) {
+        return Some(message);
+    }
+    let verified =
+        seen.routes.attempt.as_ref().map_or_else(|| was_verified(seen), |last| last.again.is_none());
+    if verified || seen.origin.annotations.get(SKIP_CHECK).is_some_and(|value| value == "true") {
+        return None;
+    }
+    let address = format!("{}:{}", routing.api_host, routing.port);
+    Some(match doubt(seen) {
+        Some(doubt) => format!(
+            "the new address is {address}; {doubt}; check its DNS record, or set the annotation {SKIP_CHECK}: \"true\" if only \
+             the manager cannot reach it"
+        ),
+        None if seen.ready() == 0 => format!("{address} is tried as soon as a pod is Ready"),
+        None => format!("{address} is being tried"),
+    })
 }
 
 /// Why the routes do not work: reason and message of condition `ControlPlaneExposed`.
@@ -102,7 +149,7 @@ fn not_accepted(seen: &Observed, host: &str) -> Option<(Reason, String)> {
         return Some((exposed::ROUTE_NOT_ACCEPTED, message));
     }
     let mut routes = seen.routes.objects.iter().filter(|route| !route.fact.is_ingress);
-    let Some(route) = routes.find(|route| route.fact.hosts.iter().any(|one| one == host)) else {
+    let Some(route) = routes.find(|route| route.fact.hosts.iter().any(|one| one.name == host)) else {
         return Some((exposed::WAITING_FOR_ROUTE, format!("the TLSRoute for {host} is being created")));
     };
     let (name, fact) = (&route.name, &route.fact);
@@ -134,18 +181,26 @@ pub fn doubt(seen: &Observed) -> Option<&'static str> {
     }
 }
 
-/// `status.routing`. A host name stays the cluster's own for as long as a route has it.
-pub fn status(seen: &Observed) -> Option<RoutingStatus> {
+/// The host names in the routes of the cluster, and in the specs that it follows and tries.
+pub fn host_names(seen: &Observed) -> Vec<String> {
     let routings = [seen.spec.routing(), target(seen).routing()];
     let wanted = routings.iter().flatten().flat_map(|routing| [routing.api_host, routing.konnectivity_host]);
-    let routed = seen.routes.objects.iter().flat_map(|route| &route.fact.hosts).map(String::as_str);
-    let mut host_names: Vec<_> = wanted.chain(routed).map(str::to_owned).collect();
-    host_names.sort();
-    host_names.dedup();
-    let former = seen.status.routing.clone().unwrap_or_default();
+    let routed = seen.routes.objects.iter().flat_map(|route| &route.fact.hosts).map(|host| &*host.name);
+    let mut all: Vec<_> = wanted.chain(routed).map(str::to_owned).collect();
+    all.sort();
+    all.dedup();
+    all
+}
+
+/// `status.routing`. A host name stays the cluster's own for as long as a route has it.
+pub fn status(seen: &Observed, former_unused_since: Option<Timestamp>) -> Option<RoutingStatus> {
+    let mut host_names = host_names(seen);
+    host_names.retain(|host| !seen.routes.forbidden.contains(host));
+    let known = seen.status.routing.clone().unwrap_or_default();
     let (checked, verified) = match &seen.routes.attempt {
         Some(attempt) => (Some(attempt.digest.clone()), attempt.again.is_none().then_some(true)),
-        None => (former.checked, former.verified),
+        None => (known.checked, known.verified),
     };
-    (!host_names.is_empty()).then_some(RoutingStatus { host_names, checked, verified })
+    let former_unused_since = former_unused_since.map(Time);
+    (!host_names.is_empty()).then_some(RoutingStatus { host_names, checked, verified, former_unused_since })
 }

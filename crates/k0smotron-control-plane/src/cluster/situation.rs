@@ -164,7 +164,7 @@ impl<'a> Situation<'a> {
                 let candidate = Candidate {
                     inputs: inputs::control_plane(&self.wanted, self.source()),
                     endpoint: discovered.digest(),
-                    lacks_a_family: self.service.is_some_and(|service| service.fact.lacks_a_family()),
+                    has_both_families: self.has_both_families(),
                     trusted_cas: trusted_cas.clone(),
                     network: Some(self.wanted.config.network().to_string()),
                     body: objects::control_plane::template(&self.wanted, &discovered, &name),
@@ -180,7 +180,7 @@ impl<'a> Situation<'a> {
             let candidate = Candidate {
                 inputs: inputs::etcd(&self.wanted),
                 endpoint: String::new(),
-                lacks_a_family: false,
+                has_both_families: None,
                 trusted_cas,
                 network: None,
                 body: objects::etcd::template(&self.wanted),
@@ -263,6 +263,19 @@ impl<'a> Situation<'a> {
     pub fn control_plane_applied(&self) -> bool {
         let (Some(live), Some(template)) = (&self.seen.control_plane, &self.template) else { return false };
         !template.is_new && live.annotation(INPUTS) == template.annotations.get(INPUTS).map(String::as_str)
+    }
+
+    /// Whether all control plane pods are Ready and have the template that follows from the spec.
+    pub fn is_rolled_out(&self) -> bool {
+        let pods = count(self.seen.pods.len());
+        !self.templates_held_back && pods > 0 && self.updated_replicas() == pods && self.seen.ready() == pods
+    }
+
+    /// Whether the load balancer has addresses in both IP families, if that is worth a restart.
+    fn has_both_families(&self) -> Option<bool> {
+        let spec = self.wanted.spec;
+        let is_used = spec.pinned_address().is_none() && spec.routing().is_none();
+        self.service.filter(|_| is_used && !self.wanted.loses_data_with_its_pod())?.fact.has_both_families()
     }
 
     /// How many control plane pods run the current revision.

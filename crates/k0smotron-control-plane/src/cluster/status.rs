@@ -42,7 +42,7 @@ pub fn of(situation: &Situation<'_>, step: &Step) -> StatusAndConditions {
             node: endpoint.node.clone(),
         });
     }
-    status.routing = routing::status(seen);
+    status.routing = routing::status(seen, routing::former::unused_since(situation));
     status.etcd = situation.membership.as_ref().map(|_| etcd(situation));
     status.certificates = certificates(situation);
     status.dynamic_config = dynamic_config(situation);
@@ -60,6 +60,9 @@ pub fn of_rejected(seen: &Observed, errors: &[ValidationError]) -> StatusAndCond
     let conditions = conditions::of_rejected(seen, errors);
     let mut status = with_counts(seen);
     status.observed_generation = seen.generation;
+    if let Some(routing) = &mut status.routing {
+        routing.host_names.retain(|host| !seen.routes.forbidden.contains(host));
+    }
     status.deprecated = Some(deprecated(seen, &conditions));
     (Some(status), conditions)
 }

@@ -53,9 +53,9 @@ pub struct Candidate {
     pub inputs: String,
     /// Digest of the address of the API.
     pub endpoint: String,
-    /// The address in the second IP family is still missing. Pods restart for it when it comes, but not for any further
-    /// address, because some load balancers list the nodes that serve at the moment.
-    pub lacks_a_family: bool,
+    /// Pods restart when the load balancer gets an address in its second IP family, but not for any further address,
+    /// because some load balancers list the nodes that serve at the moment.
+    pub has_both_families: Option<bool>,
     /// Digest of the CAs' certificates.
     pub trusted_cas: String,
     /// The network of the control plane; etcd has none.
@@ -68,25 +68,23 @@ pub struct Candidate {
 
 /// The template to use; `None` if there is none yet and the new one is held back.
 pub fn choose(live: Option<&Seen<SetFact>>, candidate: Candidate) -> Option<Template> {
-    let Candidate { inputs, endpoint, lacks_a_family, trusted_cas, network, body, held_back } = candidate;
+    let Candidate { inputs, endpoint, has_both_families, trusted_cas, network, body, held_back } = candidate;
     let rendered = digest(&body);
-    let is = |live: &Seen<SetFact>, key: &str, value: &str| live.annotation(key) == Some(value);
-    let lacked_a_family = live.is_some_and(|live| is(live, LACKS_A_FAMILY, "true"));
     let written = [
         (INPUTS, Some(&*inputs)),
         (LAYOUT, Some(OUR_LAYOUT)),
         (TRUSTED_CAS, Some(&*trusted_cas)),
         (ENDPOINT, Some(&*endpoint)),
         (RENDERED, Some(&*rendered)),
-        (LACKS_A_FAMILY, lacks_a_family.then_some("true")),
+        (LACKS_A_FAMILY, (has_both_families == Some(false)).then_some("true")),
         (NETWORK, network.as_deref()),
     ];
     let annotations: BTreeMap<_, _> =
         written.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value?.to_owned()))).collect();
+    let is = |live: &Seen<SetFact>, key: &str, value: &str| live.annotation(key) == Some(value);
     if let Some(live) = live {
-        let same = is(live, INPUTS, &inputs)
-            && is(live, ENDPOINT, &endpoint)
-            && (lacks_a_family || !lacked_a_family);
+        let new_family = is(live, LACKS_A_FAMILY, "true") && has_both_families == Some(true);
+        let same = is(live, INPUTS, &inputs) && is(live, ENDPOINT, &endpoint) && !new_family;
         if held_back || (same && !is(live, RENDERED, &rendered)) {
             return Some(Template::of(live));
         }
@@ -127,7 +125,7 @@ mod tests {
         Candidate {
             inputs: inputs.into(),
             endpoint: endpoint.into(),
-            lacks_a_family: false,
+            has_both_families: None,
             trusted_cas: "a".into(),
             network: None,
             body: body.clone(),

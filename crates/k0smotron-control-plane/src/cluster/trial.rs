@@ -120,7 +120,8 @@ fn objects(seen: &Observed, wanted: &Wanted<'_>) -> Vec<DynamicObject> {
         volumes::live_or_new(seen, wanted, seen.control_plane.as_ref(), control_plane::claims(wanted));
     let mut objects =
         vec![service::service(wanted), control_plane::stateful_set(wanted, &claims, &template(pods))];
-    objects.extend(routes::routes(wanted, &seen.routes));
+    objects
+        .extend(routes::wanted_routes(wanted, &seen.routes, true).iter().map(|route| route.object(wanted)));
     if wanted.uses_etcd() {
         let claims = volumes::live_or_new(seen, wanted, seen.etcd.as_ref(), etcd::claims(wanted));
         let replicas = seen.etcd.as_ref().map_or(1, |set| set.fact.replicas);

@@ -1,7 +1,7 @@
 //! Clusters behind an Ingress or a Gateway (H-39, H-40). The tests play the ingress controller and the Gateway; the
 //! scenario `one-address` of the whole-system test has a real one.
 
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Result;
@@ -15,6 +15,7 @@ use serde_json::{Value, json};
 use testbed::faults::FaultHandle;
 use testbed::tools::{self, Files};
 use tokio::net::TcpListener;
+use tokio::sync::watch;
 
 use crate::killed_manager::{Killed, KilledManager};
 use crate::stories::{available, sqlite};
@@ -23,7 +24,7 @@ use crate::world::World;
 /// Accepts TLS on a port of `localhost`, with a certificate that tests can replace.
 struct Proxy {
     port: u16,
-    config: Arc<Mutex<Arc<ServerConfig>>>,
+    config: watch::Sender<Arc<ServerConfig>>,
     _task: tokio::task::JoinSet<()>,
 }
 
@@ -31,13 +32,13 @@ impl Proxy {
     async fn that_terminates_tls() -> Result<Self> {
         let own = pki::generate_ca(CaKind::FrontProxy, KeyKind::EcdsaP256, reconcile::clock::now())?;
         let own = Ca::parse(own.certificate.as_bytes(), Some(own.key.expose()))?;
-        let config = Arc::new(Mutex::new(signed_by(&own, "default certificate")?));
+        let config = watch::Sender::new(signed_by(&own, "default certificate")?);
         let listener = TcpListener::bind("127.0.0.1:0").await?;
         let (port, shared, mut task) =
             (listener.local_addr()?.port(), config.clone(), tokio::task::JoinSet::new());
         task.spawn(async move {
             while let Ok((stream, _)) = listener.accept().await {
-                let acceptor = tokio_rustls::TlsAcceptor::from(shared.lock().unwrap().clone());
+                let acceptor = tokio_rustls::TlsAcceptor::from(shared.borrow().clone());
                 tokio::spawn(acceptor.accept(stream));
             }
         });
@@ -47,7 +48,7 @@ impl Proxy {
     async fn pass_through_to(&self, world: &World, cluster: &str) -> Result<()> {
         let data = world.api::<Secret>().get(&format!("{cluster}-ca")).await?.data.unwrap_or_default();
         let ca = Ca::parse(&data["tls.crt"].0, Some(&data["tls.key"].0))?;
-        *self.config.lock().unwrap() = signed_by(&ca, "kubernetes")?;
+        self.config.send_replace(signed_by(&ca, "kubernetes")?);
         Ok(())
     }
 
@@ -109,7 +110,7 @@ async fn terminated_tls_and_a_host_name_in_use_are_named_until_they_are_repaired
 
     drop(manager);
     // Another handshake would find a foreign certificate.
-    *proxy.config.lock().unwrap() = Proxy::that_terminates_tls().await?.config.lock().unwrap().clone();
+    proxy.config.send_replace(Proxy::that_terminates_tls().await?.config.borrow().clone());
     a_restarted_manager_writes_nothing(&world).await?;
 
     let _manager = world.manager(&faults)?;
@@ -144,6 +145,20 @@ async fn a_running_cluster_keeps_its_address_until_the_new_one_works_whenever_th
     assert_ne!(pod()?, first);
 
     world.patch("one", json!({"spec": {"ingress": null}})).await?;
+    let is_unused = |one: &HostedCluster| json!(one.status)["routing"]["formerUnusedSince"].is_string();
+    world.until("one", "the route is unused", is_unused).await?;
+    assert_eq!(get(&world, "ingresses", "{.items[*].metadata.name}")?, "kmc-one");
+    let long_ago = json!({"status": {"routing": {"formerUnusedSince": "2000-01-01T00:00:00Z"}}}).to_string();
+    world.kubectl(&[
+        "patch",
+        "clusters.k0smotron.io/one",
+        "--subresource=status",
+        "--type=merge",
+        "-p",
+        &long_ago,
+    ])?;
+    // A change of the status alone triggers no reconcile.
+    world.patch("one", json!({"metadata": {"annotations": {"k0smotron.io/changed": "now"}}})).await?;
     world
         .until("one", "back", |one| available(one) && one.status.as_ref().unwrap().routing.is_none())
         .await?;

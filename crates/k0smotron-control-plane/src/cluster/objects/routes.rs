@@ -6,86 +6,128 @@ use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
 use crate::cluster::labels::Component;
-use crate::cluster::routing::{Routes, TLS_ROUTE};
+use crate::cluster::routing::{Host, Port, Routes, TLS_ROUTE};
 use crate::cluster::wanted::Wanted;
 
+/// An Ingress or a TLSRoute.
+pub struct Route<'a> {
+    /// Its name.
+    pub name: String,
+    /// Its host names.
+    pub hosts: Vec<Host>,
+    /// What it is.
+    pub kind: Kind<'a>,
+}
+
+/// The kind of a route, with its settings.
+pub enum Kind<'a> {
+    /// The Ingress.
+    Ingress(&'a Ingress),
+    /// The TLSRoute to this port, in this `apiVersion`.
+    Tls(&'a Gateway, Port, &'a str),
+}
+
 /// The routes for the address in use, and for the one that is being tried. If both need the same object, it gets the
-/// host names of both and the newer settings.
-pub fn routes(wanted: &Wanted<'_>, seen: &Routes) -> Vec<DynamicObject> {
-    let specs = || seen.next.as_deref().into_iter().chain([wanted.spec]);
-    let mut all = Vec::new();
-    let deployed =
-        |spec: &&HostedControlPlaneSpec| spec.ingress.as_ref().is_some_and(|it| it.deploy != Some(false));
-    if let Some(settings) = specs().filter(deployed).find_map(|spec| spec.ingress.as_ref()) {
-        all.push(ingress(wanted, settings, &backends(wanted, specs().filter(deployed))));
+/// host names of both and the newer settings. `with_former`: they keep the host names that they have.
+pub fn wanted_routes<'a>(wanted: &Wanted<'a>, seen: &'a Routes, with_former: bool) -> Vec<Route<'a>> {
+    let specs = seen.next.as_deref().into_iter().chain([wanted.spec]);
+    let mut all: Vec<Route<'a>> = Vec::new();
+    for new in specs.flat_map(|spec| routes_of(spec, wanted, seen)) {
+        match all.iter_mut().find(|route| route.name == new.name) {
+            Some(route) => route.add(&new.hosts),
+            None => all.push(new),
+        }
     }
-    if let Some(settings) = specs().find_map(|spec| spec.gateway.as_ref())
-        && let Some(version) = &seen.tls_route_version
-    {
-        let backends = backends(wanted, specs().filter(|spec| spec.gateway.is_some()));
-        all.extend(backends.iter().map(|backend| tls_route(wanted, version, settings, backend)));
+    for route in &mut all {
+        if let Some(live) = seen.objects.iter().find(|live| with_former && live.name == route.name) {
+            route.add(&live.fact.hosts);
+        }
+        route.hosts.retain(|host| !seen.forbidden.contains(&host.name));
+        route.hosts.sort();
     }
+    // Without a host name it would get all traffic of the Gateway.
+    all.retain(|route| !route.hosts.is_empty());
     all
 }
 
-/// A port of the Service, and the host names that lead to it.
-struct Backend<'a> {
-    name: &'static str,
-    port: u16,
-    hosts: Vec<&'a str>,
+fn routes_of<'a>(spec: &'a HostedControlPlaneSpec, wanted: &Wanted<'_>, seen: &'a Routes) -> Vec<Route<'a>> {
+    let Some(routing) = spec.routing() else { return Vec::new() };
+    let hosts = [(Port::Api, routing.api_host), (Port::Konnectivity, routing.konnectivity_host)]
+        .map(|(port, name)| Host { port, name: name.to_owned() });
+    match (&spec.ingress, &spec.gateway, &seen.tls_route_version) {
+        (Some(ingress), ..) if ingress.deploy != Some(false) => {
+            vec![Route { name: wanted.names.ingress(), hosts: hosts.into(), kind: Kind::Ingress(ingress) }]
+        }
+        (None, Some(gateway), Some(version)) => {
+            let route = |host: Host| Route {
+                name: wanted.names.tls_route(host.port.name()),
+                kind: Kind::Tls(gateway, host.port, version),
+                hosts: vec![host],
+            };
+            hosts.map(route).into()
+        }
+        _ => Vec::new(),
+    }
 }
 
-fn backends<'a>(
-    wanted: &Wanted<'_>,
-    specs: impl Iterator<Item = &'a HostedControlPlaneSpec>,
-) -> [Backend<'a>; 2] {
-    let mut backends = [("api", wanted.spec.api_port()), ("konnectivity", wanted.spec.konnectivity_port())]
-        .map(|(name, port)| Backend { name, port, hosts: Vec::new() });
-    for routing in specs.filter_map(HostedControlPlaneSpec::routing) {
-        for (index, host) in [routing.api_host, routing.konnectivity_host].into_iter().enumerate() {
-            if backends.iter().all(|backend| !backend.hosts.contains(&host)) {
-                backends[index].hosts.push(host);
+impl Route<'_> {
+    fn add(&mut self, hosts: &[Host]) {
+        for host in hosts {
+            if self.hosts.iter().all(|known| known.name != host.name) {
+                self.hosts.push(host.clone());
             }
         }
     }
-    backends
-}
 
-/// It has no `tls`, because that would make the ingress controller terminate TLS.
-fn ingress(wanted: &Wanted<'_>, settings: &Ingress, backends: &[Backend<'_>]) -> DynamicObject {
-    let mut rules = Vec::new();
-    for backend in backends {
-        let service = json!({"name": wanted.service_name(), "port": {"number": backend.port}});
-        let paths = json!([{"path": "/", "pathType": "Prefix", "backend": {"service": service}}]);
-        rules.extend(backend.hosts.iter().map(|host| json!({"host": host, "http": {"paths": paths}})));
+    /// The object.
+    pub fn object(&self, wanted: &Wanted<'_>) -> DynamicObject {
+        match self.kind {
+            Kind::Ingress(settings) => self.ingress(wanted, settings),
+            Kind::Tls(settings, port, version) => self.tls_route(wanted, settings, port, version),
+        }
     }
-    let class = settings.class_name.as_ref().filter(|class| !class.is_empty());
-    let mut annotations = wanted.origin.service_annotations();
-    annotations.extend(settings.annotations.clone());
-    wanted.origin.object_with(
-        ("networking.k8s.io/v1", "Ingress"),
-        &wanted.names.ingress(),
-        wanted.origin.labels(Component::Ingress),
-        annotations,
-        json!({"spec": {"ingressClassName": class, "rules": rules}}),
-    )
-}
 
-/// An apply replaces its lists as a whole, so they contain the defaults of the Gateway API.
-fn tls_route(wanted: &Wanted<'_>, version: &str, settings: &Gateway, backend: &Backend<'_>) -> DynamicObject {
-    let parent = |parent: &ParentRef| -> Value {
-        let group = parent.group.clone().or(Some(TLS_ROUTE.0.to_owned()));
-        let kind = parent.kind.clone().or(Some("Gateway".to_owned()));
-        json!(ParentRef { group, kind, ..parent.clone() })
-    };
-    let service = json!({"group": "", "kind": "Service", "name": wanted.service_name(), "port": backend.port, "weight": 1});
-    let body = json!({"spec": {
-        "parentRefs": settings.parent_refs.iter().map(parent).collect::<Vec<_>>(),
-        "hostnames": backend.hosts,
-        "rules": [{"backendRefs": [service]}],
-    }});
-    let mut labels = settings.labels.clone();
-    labels.extend(wanted.origin.labels(Component::Ingress));
-    let name = wanted.names.tls_route(backend.name);
-    wanted.origin.object_with((version, TLS_ROUTE.1), &name, labels, settings.annotations.clone(), body)
+    /// It has no `tls`, because that would make the ingress controller terminate TLS.
+    fn ingress(&self, wanted: &Wanted<'_>, settings: &Ingress) -> DynamicObject {
+        let rule = |host: &Host| {
+            let service = json!({"name": wanted.service_name(), "port": {"name": host.port.name()}});
+            let path = json!({"path": "/", "pathType": "Prefix", "backend": {"service": service}});
+            json!({"host": host.name, "http": {"paths": [path]}})
+        };
+        let class = settings.class_name.as_ref().filter(|class| !class.is_empty());
+        let body = json!({"spec": {"ingressClassName": class, "rules": self.hosts.iter().map(rule).collect::<Value>()}});
+        let mut annotations = wanted.origin.service_annotations();
+        annotations.extend(settings.annotations.clone());
+        let labels = wanted.origin.labels(Component::Ingress);
+        wanted.origin.object_with(("networking.k8s.io/v1", "Ingress"), &self.name, labels, annotations, body)
+    }
+
+    /// An apply replaces its lists as a whole, so they contain the defaults of the Gateway API.
+    fn tls_route(&self, wanted: &Wanted<'_>, settings: &Gateway, port: Port, version: &str) -> DynamicObject {
+        let parent = |parent: &ParentRef| {
+            let group = parent.group.clone().or(Some(TLS_ROUTE.0.to_owned()));
+            let kind = parent.kind.clone().or(Some("Gateway".to_owned()));
+            json!(ParentRef { group, kind, ..parent.clone() })
+        };
+        let port = match port {
+            Port::Api => wanted.spec.api_port(),
+            Port::Konnectivity => wanted.spec.konnectivity_port(),
+        };
+        let service =
+            json!({"group": "", "kind": "Service", "name": wanted.service_name(), "port": port, "weight": 1});
+        let body = json!({"spec": {
+            "parentRefs": settings.parent_refs.iter().map(parent).collect::<Value>(),
+            "hostnames": self.hosts.iter().map(|host| host.name.as_str()).collect::<Value>(),
+            "rules": [{"backendRefs": [service]}],
+        }});
+        let mut labels = settings.labels.clone();
+        labels.extend(wanted.origin.labels(Component::Ingress));
+        wanted.origin.object_with(
+            (version, TLS_ROUTE.1),
+            &self.name,
+            labels,
+            settings.annotations.clone(),
+            body,
+        )
+    }
 }

@@ -26,10 +26,12 @@ pub fn certificate(wanted: &Wanted<'_>) -> pki::CertificateTemplate {
     pki::ingress_haproxy(wanted.config.cluster_domain(), wanted.config.kubernetes_service())
 }
 
-/// A digest of everything in its Secret besides the certificate itself. `ca` is the digest of the CA's certificate.
+/// A digest of what users can change in its Secret. What a release of the manager changes arrives with the next renewal,
+/// so that an upgrade does not replace the proxies of all clusters (H-28). `ca` is the digest of the CA's certificate.
 pub fn issued_for(wanted: &Wanted<'_>, routing: &Routing<'_>, ca: &str) -> String {
     let names: Vec<_> = certificate(wanted).sans.iter().map(ToString::to_string).collect();
-    digest(&json!([ca, names, objects(wanted, routing, &Value::Null)]))
+    let images = (wanted.config.text("images.repository"), wanted.config.pull_policy());
+    digest(&json!([ca, names, routing.api_host, routing.port, routing.proxy, images, wanted.version.minor()]))
 }
 
 /// Name and text of the manifest. `ca` is the certificate of the cluster's CA.
@@ -44,7 +46,7 @@ fn objects(wanted: &Wanted<'_>, routing: &Routing<'_>, files: &Value) -> Vec<Val
     let address = wanted.config.kubernetes_service();
     let config = config(routing, address);
     let revision = digest(&json!([config, files]));
-    let mut all = endpoints_that_stay(address).to_vec();
+    let mut all = endpoints_that_stay(address, wanted.version.minor()).to_vec();
     all.extend([
         json!({"apiVersion": "v1", "kind": "Secret", "metadata": in_default(&format!("{NAME}-tls")), "data": files}),
         json!({
@@ -77,13 +79,16 @@ fn in_default(name: &str) -> Value {
 /// k0s publishes the configuration for workers only while the Endpoints `kubernetes` have an address, and no worker can
 /// join without it. They would have none while there is no worker. So they begin with an address that leads nowhere, and a
 /// policy keeps them from becoming empty. Traffic follows the EndpointSlices, which are not affected.
-fn endpoints_that_stay(service: IpAddr) -> [Value; 3] {
+///
+/// A new policy takes a second to be in effect, so they may be empty all the same. k0s writes an address again only if it
+/// has changed, so there is another one for each minor version, which is when workers need a new configuration.
+fn endpoints_that_stay(service: IpAddr, minor: u32) -> [Value; 3] {
     let policy = "k0smotron-kubernetes-endpoints";
     let rule = json!({
         "apiGroups": [""], "apiVersions": ["v1"], "resources": ["endpoints"], "resourceNames": ["kubernetes"],
         "operations": ["UPDATE"],
     });
-    let nowhere = if service.is_ipv6() { "2001:db8::1" } else { "192.0.2.1" };
+    let nowhere = if service.is_ipv6() { format!("2001:db8::{minor}") } else { format!("192.0.2.{minor}") };
     [
         json!({
             "apiVersion": "admissionregistration.k8s.io/v1", "kind": "ValidatingAdmissionPolicy",
@@ -110,7 +115,8 @@ fn endpoints_that_stay(service: IpAddr) -> [Value; 3] {
 }
 
 /// The first servers follow the addresses in DNS. The last one keeps the address from the start, for names in
-/// `/etc/hosts` and while DNS is away. There are no health checks, because thousands of workers share one gateway.
+/// `/etc/hosts` and while DNS is away. There are no health checks, because thousands of workers share one gateway. No single
+/// client can take all connections.
 fn config(routing: &Routing<'_>, service: IpAddr) -> String {
     let Routing { api_host, port, .. } = routing;
     let (any, family) = if service.is_ipv6() { ("::", "ipv6") } else { ("0.0.0.0", "ipv4") };
@@ -129,6 +135,9 @@ listen kubernetes
   mode tcp
   log global
   bind {any}:{PORT} ssl crt /etc/haproxy/certs/server.pem
+  stick-table type ipv6 size 10k expire 10s store conn_cur
+  tcp-request connection track-sc0 src
+  tcp-request connection reject if {{ sc0_conn_cur gt 2048 }}
   option tcpka
   option redispatch 1
   retries 3

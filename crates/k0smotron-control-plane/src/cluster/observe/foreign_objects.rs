@@ -10,8 +10,8 @@ use reconcile::{Cache, Reconcile, Served};
 use super::{ForeignObject, Observed};
 use crate::cluster::facts::Seen;
 use crate::cluster::names::Names;
-use crate::cluster::objects::{konnectivity, routes};
-use crate::cluster::routing::TLS_ROUTE;
+use crate::cluster::objects::konnectivity;
+use crate::cluster::objects::routes::{Kind, wanted_routes};
 use crate::cluster::{Hosted, validation};
 
 /// What has a name that the cluster needs.
@@ -51,13 +51,15 @@ impl Hosted {
         }
         let wanted = seen.spec.routing().and_then(|_| validation::wanted(seen).ok());
         maps.extend(wanted.as_ref().filter(|it| konnectivity::is_needed(it)).map(|_| names.konnectivity()));
-        for route in wanted.iter().flat_map(|wanted| routes::routes(wanted, &seen.routes)).collect::<Vec<_>>()
+        for route in
+            wanted.iter().flat_map(|wanted| wanted_routes(wanted, &seen.routes, false)).collect::<Vec<_>>()
         {
-            let cache = match self.tls_routes.now() {
-                Served::Yes(cache) if route.types.as_ref().is_some_and(|it| it.kind == TLS_ROUTE.1) => cache,
-                _ => self.ingresses.clone(),
+            let cache = match (route.kind, self.tls_routes.now()) {
+                (Kind::Tls(..), Served::Yes(cache)) => cache,
+                (Kind::Tls(..), _) => continue,
+                (Kind::Ingress(_), _) => self.ingresses.clone(),
             };
-            found.push(self.find(reconcile, ask, &cache, &route.name_any()).await?);
+            found.push(self.find(reconcile, ask, &cache, &route.name).await?);
         }
         for name in services {
             found.push(self.find(reconcile, ask, &self.services, &name).await?);

@@ -4,12 +4,15 @@ use anyhow::bail;
 use api::hosted::CertificateType;
 use api::{HostedCluster, HostedControlPlaneSpec};
 use cluster_api::ValidationError;
+use jiff::SignedDuration;
 use reconcile::{Key, Reconcile, Served};
-use serde_json::json;
 
 use super::{Observed, all};
 use crate::cluster::routing::{self, Attempt, Obstacle};
 use crate::cluster::{Hosted, accepted};
+
+/// A host name may be held by the route of a deleted cluster, whose removal triggers no other cluster.
+const ROUTE_MAY_BE_GONE: SignedDuration = SignedDuration::from_secs(10);
 
 impl Hosted {
     /// Finds the routes that exist, and what keeps those of the user's spec from being created. No disruptive step
@@ -41,16 +44,53 @@ impl Hosted {
             ),
         };
         routes.objects.retain(|route| route.controller.as_ref() == Some(&seen.origin.uid));
-        if seen.spec.routing().is_some() {
-            let clusters = self.clusters.all();
-            let taken = routing::taken(&reconcile.object, clusters.iter().map(|entry| &entry.fact));
-            let missing = missing.map(|why| ValidationError::new("spec.gateway", "", why));
-            routes.obstacle = taken.map(Obstacle::HostTaken).or(missing.map(Obstacle::GatewayApiMissing));
+        routes.obstacle =
+            missing.map(|why| Obstacle::GatewayApiMissing(ValidationError::new("spec.gateway", "", why)));
+        let mut hosts = seen.spec.routing().into_iter().flat_map(|routing| routing.hosts());
+        let taken =
+            hosts.find_map(|(path, host)| Some((path, host, self.other_owner(&reconcile.object, host)?)));
+        if let Some((path, host, owner)) = taken {
+            let remedy = if self.clusters.get(&owner).is_some() {
+                format!("belongs to Cluster {owner}; choose another host name")
+            } else {
+                routes.retry = seen.now.checked_add(ROUTE_MAY_BE_GONE).ok();
+                format!(
+                    "belongs to a route of Cluster {owner}; choose another host name, or delete that route"
+                )
+            };
+            routes.obstacle = Some(Obstacle::HostTaken(ValidationError::new(path, host, remedy)));
         }
         Ok(())
     }
 
-    /// Tries the routes. A running cluster keeps its recorded address for as long as new ones do not work.
+    fn other_owner(&self, cluster: &HostedCluster, host: &str) -> Option<Key> {
+        let mut routes = self.ingresses.all();
+        if let Served::Yes(cache) = self.tls_routes.now() {
+            routes.extend(cache.all());
+        }
+        let holders: Vec<_> = routes
+            .iter()
+            .filter(|route| route.fact.hosts.iter().any(|one| one.name == host))
+            .filter_map(|route| Some(Key::new(route.namespace(), route.label("cluster")?)))
+            .collect();
+        let clusters = self.clusters.all();
+        routing::other_owner(
+            cluster,
+            host,
+            &clusters.iter().map(|entry| &entry.fact).collect::<Vec<_>>(),
+            &holders,
+        )
+    }
+
+    /// Finds the host names that the cluster must not have, although they are in its routes or in the spec that it
+    /// follows. Two clusters may have taken one at the same moment, and the recorded spec can be edited.
+    pub(super) fn find_forbidden_hosts(&self, cluster: &HostedCluster, seen: &mut Observed) {
+        let mut hosts = routing::host_names(seen);
+        hosts.retain(|host| !api::is_host_name(host) || self.other_owner(cluster, host).is_some());
+        seen.routes.forbidden = hosts;
+    }
+
+    /// Tries the routes. A running cluster keeps its recorded address until new ones work.
     pub(super) async fn try_routes(
         &self,
         reconcile: &Reconcile<HostedCluster>,
@@ -60,47 +100,48 @@ impl Hosted {
             self.remember(&reconcile.key, |memory| memory.attempt = None);
             return Ok(());
         }
-        seen.routes.attempt = self.shake_hands(&reconcile.key, seen).await?;
         let may_move = seen.control_plane.is_some()
             && seen.refused.is_empty()
             && accepted::record_of(seen).is_some()
             && !accepted::is_recorded(seen);
-        if may_move
-            && let Some(recorded) = self.recorded_spec(reconcile).await?
-            && address(&recorded) != address(&seen.spec)
-        {
+        let recorded = if may_move { self.recorded_spec(reconcile).await? } else { None };
+        let former = recorded.filter(|recorded| address(recorded) != address(&seen.spec));
+        seen.routes.attempt = self.shake_hands(&reconcile.key, seen, former.is_some()).await?;
+        if let Some(former) = former {
             seen.routes.next = Some(Box::new(seen.spec.clone()));
-            match routing::problem(seen) {
-                Some(_) => accepted::keep_address(&mut seen.spec, recorded),
+            match routing::why_not_move(seen) {
+                Some(_) => accepted::keep_address(&mut seen.spec, former),
                 None => seen.routes.next = None,
             }
         }
         Ok(())
     }
 
-    /// The last handshake with these settings, which is made now if one is due.
-    async fn shake_hands(&self, key: &Key, seen: &Observed) -> anyhow::Result<Option<Attempt>> {
+    /// The last handshake with these settings, which is made now if one is due. `awaited`: the cluster waits for it.
+    async fn shake_hands(
+        &self,
+        key: &Key,
+        seen: &Observed,
+        awaited: bool,
+    ) -> anyhow::Result<Option<Attempt>> {
         let spec = &seen.spec;
         let Some(routing) = spec.routing() else { return Ok(None) };
-        let digest = k0s::digest(&json!([spec.ingress, spec.gateway, seen.origin.service_annotations()]));
+        let digest = routing::settings(seen);
         let last = self.remember(key, |memory| memory.attempt.clone()).filter(|last| last.digest == digest);
-        let status = seen.status.routing.as_ref();
         let due = match &last {
             Some(last) => last.again.is_some_and(|again| again <= seen.now),
-            None => {
-                !status.is_some_and(|it| it.verified == Some(true) && it.checked.as_ref() == Some(&digest))
-            }
+            None => !routing::was_verified(seen),
         };
         let ca = spec.certificate_secret(&key.name, CertificateType::Ca);
         let has_ca = seen.secret(&ca).is_some_and(|ca| ca.fact.certificate.is_some());
-        let is_valid = seen.errors.is_empty() || !seen.refused.is_empty();
         // Without a Ready pod the routes lead nowhere.
-        if !due || !is_valid || !has_ca || seen.ready() == 0 {
+        if !due || !api::is_host_name(routing.api_host) || !has_ca || seen.ready() == 0 {
             return Ok(last);
         }
         let (ca, _) = workload::keys::read_ca(self.context.client(), &key.namespace, &ca).await?;
         let result = workload::handshake(routing.api_host, routing.port, &ca).await?;
-        let attempt = Attempt::after(last.as_ref(), status, digest, result, seen.now);
+        let attempt = Attempt::after(last.as_ref(), seen.status.routing.as_ref(), digest, result, seen.now);
+        let attempt = if awaited { attempt.awaited(seen.now) } else { attempt };
         self.remember(key, |memory| memory.attempt = Some(attempt.clone()));
         Ok(Some(attempt))
     }

@@ -7,7 +7,7 @@ use reconcile::{Effect, Guard, ObjectId, part_of};
 use serde_json::json;
 use workload::keys::KubeconfigState;
 
-use super::{ClusterPlan, prune::prune};
+use super::{ClusterPlan, prune::prune, prune_routes};
 use crate::cluster::act::Action;
 use crate::cluster::facts::{ClaimFact, Seen};
 use crate::cluster::labels::CLUSTER_UID;
@@ -16,6 +16,7 @@ use crate::cluster::names::ordinal;
 use crate::cluster::objects::{config, control_plane, etcd, konnectivity, manifests, routes, service};
 use crate::cluster::observe::Observed;
 use crate::cluster::record::Record;
+use crate::cluster::routing::former;
 use crate::cluster::situation::Situation;
 use crate::cluster::{accepted, claims, volumes};
 
@@ -43,8 +44,9 @@ pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, members
         }
         endpoint => plan.independent.extend(endpoint.map(Effect::apply)),
     }
-    let routes = routes::routes(wanted, &situation.seen.routes);
-    plan.independent.extend(routes.into_iter().map(Effect::apply));
+    let routes = routes::wanted_routes(wanted, &situation.seen.routes, !former::are_due(situation));
+    plan.independent.extend(routes.iter().map(|route| Effect::apply(route.object(wanted))));
+    plan.independent.extend(prune_routes::prune(situation));
     let unlabelled = claims::unlabelled(situation.seen, wanted);
     plan.independent.extend(unlabelled.into_iter().map(|claim| Effect::apply(label(situation.seen, claim))));
     let seen = situation.seen;
@@ -85,7 +87,9 @@ fn for_pods(situation: &Situation<'_>, members: Option<&MemberStep>) -> Vec<Effe
     {
         effects.push(Effect::Act(Action::WriteConfig(name.clone())));
     }
-    if situation.certificates.proxy_due {
+    // The proxy would refuse the certificates of pods that do not have the new host name yet.
+    let moves = former::exist(situation) && !situation.is_rolled_out() && seen.routes.next.is_none();
+    if situation.certificates.proxy_due && !(moves && seen.secret(&wanted.names.worker_proxy()).is_some()) {
         effects.push(Effect::Act(Action::WriteWorkerProxy));
     }
     effects.extend(konnectivity::agents(wanted).map(Effect::apply));

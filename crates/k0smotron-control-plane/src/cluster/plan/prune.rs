@@ -1,22 +1,16 @@
 //! Deletes what is no longer needed (H-8): config Secrets that no pod uses, the record of a StatefulSet that has been
-//! replaced, the Service of a former type, and former routes.
+//! replaced, and the Service of a former type.
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::{ConfigMap, Secret, Service};
-use k8s_openapi::api::networking::v1::Ingress;
-use kube::ResourceExt as _;
-use kube::api::{ApiResource, GroupVersionKind};
-use reconcile::{Effect, ObjectId};
+use k8s_openapi::api::core::v1::{Secret, Service};
+use reconcile::Effect;
 
 use super::remove;
 use crate::cluster::act::Action;
 use crate::cluster::facts::{SecretFact, Seen, SetFact};
 use crate::cluster::growth::Growth;
 use crate::cluster::labels::{CLUSTER_UID, COMPONENT};
-use crate::cluster::objects::{konnectivity, routes};
-use crate::cluster::observe::count;
 use crate::cluster::replacement;
-use crate::cluster::routing::TLS_ROUTE;
 use crate::cluster::situation::Situation;
 
 /// How long the Service of a former type stays after the new one was created, so that workers and users can learn the
@@ -60,39 +54,6 @@ pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
         });
         effects.extend(former.map(|service| remove::<Service>(seen, &service.name, &service.uid)));
     }
-    if serves && !situation.templates_held_back && situation.updated_replicas() == count(seen.pods.len()) {
-        effects.extend(former_routing(situation));
-    }
-    effects
-}
-
-/// Routes that the spec no longer has, and the manifests for workers behind them. No pod mounts these any more.
-fn former_routing(situation: &Situation<'_>) -> Vec<Effect<Action>> {
-    let (seen, wanted) = (situation.seen, &situation.wanted);
-    let needed = routes::routes(wanted, &seen.routes);
-    let mut effects = Vec::new();
-    for route in &seen.routes.objects {
-        if route.deleting || needed.iter().any(|needed| needed.name_any() == route.name) {
-            continue;
-        }
-        let mut what = ObjectId::of::<Ingress>(&seen.origin.namespace, &route.name);
-        if !route.fact.is_ingress {
-            let version = seen.routes.tls_route_version.as_deref().and_then(|it| it.split_once('/'));
-            let Some((group, version)) = version else { continue };
-            what.resource = ApiResource::from_gvk_with_plural(
-                &GroupVersionKind::gvk(group, version, TLS_ROUTE.1),
-                TLS_ROUTE.2,
-            );
-        }
-        effects.push(Effect::Delete { what, uid: route.uid.clone() });
-    }
-    let ours = |controller: &Option<String>| controller.as_ref() == Some(&seen.origin.uid);
-    let proxy = seen.secret(&wanted.names.worker_proxy()).filter(|_| wanted.spec.routing().is_none());
-    let proxy = proxy.filter(|secret| !secret.deleting && ours(&secret.controller));
-    effects.extend(proxy.map(|secret| remove::<Secret>(seen, &secret.name, &secret.uid)));
-    let agents = seen.config_map(&wanted.names.konnectivity()).filter(|_| !konnectivity::is_needed(wanted));
-    let agents = agents.filter(|map| !map.deleting && ours(&map.controller));
-    effects.extend(agents.map(|map| remove::<ConfigMap>(seen, &map.name, &map.uid)));
     effects
 }
 

@@ -58,4 +58,10 @@ impl Attempt {
         };
         Self { digest, result, early, again: pause.map(|pause| now + pause), since, replaces }
     }
+
+    /// The same for a cluster that waits for a handshake to pass.
+    #[must_use]
+    pub fn awaited(self, now: Timestamp) -> Self {
+        Self { again: self.again.map(|again| again.min(now + LONGEST_PAUSE)), ..self }
+    }
 }

@@ -1,8 +1,39 @@
 //! What the caches keep of Ingresses and TLSRoutes.
 
+use kube::ResourceExt as _;
 use kube::api::DynamicObject;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+
+use crate::cluster::names::Names;
+
+/// A port of the Service.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Port {
+    /// That of the API server.
+    Api,
+    /// That for the agents of konnectivity.
+    Konnectivity,
+}
+
+impl Port {
+    /// Its name in the Service.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Api => "api",
+            Self::Konnectivity => "konnectivity",
+        }
+    }
+}
+
+/// A host name in a route.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Host {
+    /// Where it leads.
+    pub port: Port,
+    /// The name.
+    pub name: String,
+}
 
 /// An Ingress or a TLSRoute.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -11,7 +42,7 @@ pub struct RouteFact {
     /// It is an Ingress, whose status says nothing about its rules.
     pub is_ingress: bool,
     /// Its host names.
-    pub hosts: Vec<String>,
+    pub hosts: Vec<Host>,
     /// A Gateway has accepted it and found its Service.
     pub accepted: bool,
     /// That Gateway has seen its newest generation.
@@ -26,8 +57,21 @@ pub fn route(object: DynamicObject) -> anyhow::Result<RouteFact> {
     let spec = &object.data["spec"];
     // The items of a list have no kind.
     let is_ingress = spec.get("parentRefs").is_none();
-    let hosts = list(&spec["rules"]).map(|rule| &rule["host"]).chain(list(&spec["hostnames"]));
-    let hosts = hosts.filter_map(Value::as_str).map(str::to_owned).collect();
+    let host = |name: &Value, to_api: bool| {
+        Some(Host {
+            port: if to_api { Port::Api } else { Port::Konnectivity },
+            name: name.as_str()?.to_owned(),
+        })
+    };
+    let of_rules = list(&spec["rules"]).filter_map(|rule| {
+        host(
+            &rule["host"],
+            rule["http"]["paths"][0]["backend"]["service"]["port"]["name"] == Port::Api.name(),
+        )
+    });
+    let cluster = object.labels().get("cluster").map_or("", String::as_str);
+    let to_api = object.name_any() == Names::new(cluster).tls_route(Port::Api.name());
+    let hosts = of_rules.chain(list(&spec["hostnames"]).filter_map(|name| host(name, to_api))).collect();
     let mut fact = RouteFact { is_ingress, hosts, ..RouteFact::default() };
     // A controller that has stopped leaves its answer behind.
     let is_wanted = |parent: &&Value| {

@@ -1,33 +1,37 @@
 //! Which cluster has a host name. With two routes for one name, a gateway would send the clients of one cluster to the
 //! other.
 //!
-//! A name belongs to the cluster that has it in its status, so that an older cluster cannot take it by an edit. If that
-//! does not decide, as for clusters that are created at the same time, it belongs to the older one.
+//! A name belongs to the cluster that has it in its status or in a route, so that an older cluster cannot take it by an
+//! edit, and nobody can while the cluster is being restored. If that does not decide, as for clusters that are created at
+//! the same time, it belongs to the older one.
 
 use api::HostedCluster;
-use cluster_api::ValidationError;
 use kube::ResourceExt as _;
+use reconcile::Key;
 
-/// The error if a host name in the spec of `cluster` belongs to one of the others.
-pub fn taken<'a>(
+/// The cluster to which a host name belongs instead of to `cluster`. `routed` are the clusters that have a route with
+/// that name, which need not exist any more.
+pub fn other_owner(
     cluster: &HostedCluster,
-    all: impl IntoIterator<Item = &'a HostedCluster>,
-) -> Option<ValidationError> {
-    let hosts = cluster.spec.routing()?.hosts();
-    all.into_iter().filter(|other| other.metadata.uid != cluster.metadata.uid).find_map(|other| {
-        let (path, host) =
-            hosts.iter().find(|(_, host)| match (holds(other, host), holds(cluster, host)) {
-                (true, false) => true,
-                (false, true) => false,
-                (held, _) => (held || wanted(other).any(|one| one == *host)) && rank(other) < rank(cluster),
-            })?;
-        let (namespace, name) = (other.namespace().unwrap_or_default(), other.name_any());
-        let remedy = format!("belongs to Cluster {namespace}/{name}; choose another host name");
-        Some(ValidationError::new(path, host, remedy))
-    })
+    host: &str,
+    all: &[&HostedCluster],
+    routed: &[Key],
+) -> Option<Key> {
+    let key = |cluster: &HostedCluster| Key::new(cluster.namespace().unwrap_or_default(), cluster.name_any());
+    let holds = |cluster: &HostedCluster| {
+        held(cluster).any(|one| one == host) || routed.iter().any(|routed| is(cluster, routed))
+    };
+    let is_ours = holds(cluster);
+    let mut others = all.iter().filter(|other| other.metadata.uid != cluster.metadata.uid);
+    let owner = others.find(|other| match (holds(other), is_ours) {
+        (true, false) => true,
+        (false, true) => false,
+        (held, _) => (held || wants_any(other, &[host])) && rank(other) < rank(cluster),
+    });
+    owner.map(|owner| key(owner)).or_else(|| routed.first().filter(|_| !is_ours).cloned())
 }
 
-/// The host names for which [`taken`] may have another result after this change of a cluster.
+/// The host names for which [`other_owner`] may have another result after this change of a cluster.
 pub fn changed_hosts<'a>(
     before: Option<&'a HostedCluster>,
     after: Option<&'a HostedCluster>,
@@ -52,8 +56,9 @@ fn held(cluster: &HostedCluster) -> impl Iterator<Item = &str> {
     routing.into_iter().flat_map(|routing| &routing.host_names).map(String::as_str)
 }
 
-fn holds(cluster: &HostedCluster, host: &str) -> bool {
-    held(cluster).any(|one| one == host)
+fn is(cluster: &HostedCluster, key: &Key) -> bool {
+    let metadata = &cluster.metadata;
+    metadata.name.as_ref() == Some(&key.name) && metadata.namespace.as_ref() == Some(&key.namespace)
 }
 
 /// Creation times have whole seconds only.

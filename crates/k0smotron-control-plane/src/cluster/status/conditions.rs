@@ -296,9 +296,7 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
     if let Source::Missing(message) = &situation.seen.source {
         return Condition::new(type_, false, reconciled::DATA_SOURCE_MISSING, message.clone());
     }
-    if let Some((_, problem)) =
-        routing::problem(situation.seen).filter(|_| situation.seen.routes.next.is_some())
-    {
+    if let Some(problem) = routing::why_not_move(situation.seen) {
         let message = format!("{problem}; meanwhile the cluster keeps its address");
         return Condition::new(type_, false, reconciled::WAITING_FOR_ROUTE, message);
     }

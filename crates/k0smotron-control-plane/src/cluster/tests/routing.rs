@@ -2,8 +2,9 @@
 
 use api::HostedCluster;
 use api::hosted::RoutingStatus;
+use cluster_api::ValidationError;
 use jiff::SignedDuration;
-use reconcile::Effect;
+use reconcile::{Effect, Key};
 use serde_json::{Value, json};
 use workload::Handshake;
 
@@ -11,7 +12,7 @@ use super::world::{after, effects, exposed, kind, noon, running, serving, with_k
 use crate::cluster::facts::{SecretFact, Seen};
 use crate::cluster::observe::Observed;
 use crate::cluster::plan::plan;
-use crate::cluster::routing::{self, Attempt};
+use crate::cluster::routing::{self, Attempt, Obstacle};
 
 const INGRESS: &str =
     "storage: {type: kine}\ningress: {apiHost: api.example.com, konnectivityHost: agents.example.com}";
@@ -92,13 +93,100 @@ fn cluster(name: &str, second: u32, wants: &str, holds: &[&str]) -> HostedCluste
 
 #[test]
 fn a_host_name_belongs_to_the_cluster_that_has_it_and_otherwise_to_the_older_one() {
-    let refused = |all: [HostedCluster; 2]| all.each_ref().map(|one| routing::taken(one, &all).is_some());
+    let refused = |all: [HostedCluster; 2]| {
+        let has_rival = |one: &HostedCluster| {
+            let hosts = one.spec.routing().unwrap().hosts();
+            hosts.iter().any(|(_, host)| routing::other_owner(one, host, &all.each_ref(), &[]).is_some())
+        };
+        all.each_ref().map(has_rival)
+    };
     assert_eq!(refused([cluster("z", 1, "h", &[]), cluster("a", 2, "h", &[])]), [false, true]);
     assert_eq!(refused([cluster("z", 1, "h", &[]), cluster("a", 1, "h", &[])]), [true, false]);
     assert_eq!(refused([cluster("old", 1, "h", &["g"]), cluster("new", 2, "h", &["h"])]), [true, false]);
     assert_eq!(refused([cluster("old", 1, "h", &["h"]), cluster("new", 2, "h", &["h"])]), [false, true]);
     assert_eq!(refused([cluster("old", 1, "h", &[]), cluster("moving", 2, "i", &["h", "i"])]), [true, false]);
     assert_eq!(refused([cluster("old", 1, "h", &[]), cluster("new", 2, "agents.old", &[])]), [false, true]);
+}
+
+#[test]
+fn a_route_keeps_its_host_name_for_a_cluster_that_is_restored() {
+    let (waiting, restored) = (cluster("waiting", 1, "h", &[]), cluster("restored", 2, "h", &[]));
+    let routed = [Key::new("ns", "restored")];
+    assert_eq!(routing::other_owner(&waiting, "h", &[&waiting], &routed).as_ref(), routed.first());
+    assert_eq!(routing::other_owner(&waiting, "h", &[&waiting, &restored], &routed).as_ref(), routed.first());
+    assert_eq!(routing::other_owner(&restored, "h", &[&waiting, &restored], &routed), None);
+}
+
+/// The observation has the Ingress that its plan applies.
+fn with_its_ingress(mut seen: Observed) -> Observed {
+    let fact =
+        routing::route(serde_json::from_value(applied(&seen, ("Ingress", "kmc-one"))).unwrap()).unwrap();
+    seen.routes.objects = vec![Seen { name: "kmc-one".into(), fact, ..Seen::default() }];
+    seen
+}
+
+fn routed_hosts(seen: &Observed) -> Vec<String> {
+    let ingress = applied(seen, ("Ingress", "kmc-one"));
+    let rules = ingress["spec"]["rules"].as_array().into_iter().flatten();
+    rules.map(|rule| rule["host"].as_str().unwrap().to_owned()).collect()
+}
+
+#[test]
+fn h38_a_former_host_name_is_served_until_ten_minutes_after_the_pods_have_moved() {
+    let mut seen = with_its_ingress(serving(&format!("version: v1.36.3\n{INGRESS}")));
+    seen.secrets.push(Seen {
+        name: "one-ingress-haproxy".into(),
+        controller: Some("uid-1".into()),
+        ..Seen::default()
+    });
+    seen.spec.ingress.as_mut().unwrap().api_host = "new.example.com".into();
+    let writes_proxy = |seen: &Observed| effects(&plan(seen)).contains(&"WriteWorkerProxy".to_owned());
+    assert_eq!(routed_hosts(&seen), ["api.example.com", "new.example.com", "agents.example.com"]);
+    assert!(!writes_proxy(&seen), "the pod has no certificate for the new name");
+
+    let next = plan(&seen);
+    let mut seen = running(after(with_its_ingress(seen), &next));
+    assert!(writes_proxy(&seen));
+    seen.status = plan(&seen).status.unwrap();
+    assert_eq!(seen.status.routing.as_ref().unwrap().host_names.len(), 3);
+    seen.now += SignedDuration::from_mins(9);
+    assert_eq!(routed_hosts(&seen).len(), 3);
+    seen.now += SignedDuration::from_mins(1);
+    assert_eq!(routed_hosts(&seen), ["new.example.com", "agents.example.com"]);
+}
+
+#[test]
+fn h40_a_cluster_that_has_lost_a_host_name_removes_it_from_its_routes() {
+    let mut seen = with_its_ingress(serving(&format!("version: v1.36.3\n{INGRESS}")));
+    seen.routes.forbidden = vec!["api.example.com".into()];
+    assert_eq!(routed_hosts(&seen), ["agents.example.com"]);
+    assert_eq!(plan(&seen).status.unwrap().routing.unwrap().host_names, ["agents.example.com"]);
+    seen.routes.obstacle =
+        Some(Obstacle::HostTaken(ValidationError::new("spec.ingress.apiHost", "", "taken")));
+    assert_eq!(effects(&plan(&seen)), ["delete Ingress kmc-one"], "without a last valid spec");
+}
+
+#[test]
+fn h40_a_running_cluster_moves_only_after_a_handshake_has_passed_or_if_the_user_says_so() {
+    let mut seen = serving("version: v1.36.3\nstorage: {type: kine}");
+    seen.routes.next = Some(Box::new(with_spec(INGRESS).spec));
+    assert!(routing::why_not_move(&seen).is_some(), "before any handshake");
+    let former = RoutingStatus { checked: Some("of other routes".into()), ..RoutingStatus::default() };
+    let early = Attempt::after(None, Some(&former), String::new(), Handshake::Passed, noon());
+    let later = |result| {
+        Attempt::after(Some(&early), None, String::new(), result, noon() + SignedDuration::from_mins(1))
+    };
+    for (attempt, waits) in [
+        (early.clone(), true),
+        (later(Handshake::Passed), false),
+        (later(Handshake::Broken), true),
+        (later(Handshake::Unreachable), true),
+    ] {
+        seen.routes.attempt = Some(attempt);
+        assert_eq!(routing::why_not_move(&seen).is_some(), waits, "{:?}", seen.routes.attempt);
+    }
+    seen.origin.annotations.insert("k0smotron.io/skip-route-check".into(), "true".into());
+    assert_eq!(routing::why_not_move(&seen), None);
 }
 
 #[test]
@@ -146,9 +234,7 @@ fn h40_a_route_counts_if_one_of_its_gateways_accepts_it() {
 
 #[test]
 fn all_addresses_of_a_load_balancer_are_in_the_certificate_and_only_a_second_family_restarts_pods() {
-    let mut seen = exposed(with_keys(with_spec(
-        "version: v1.36.3\nstorage: {type: kine}\nservice: {type: LoadBalancer}",
-    )));
+    let mut seen = exposed(with_keys(with_spec("version: v1.36.3\nservice: {type: LoadBalancer}")));
     seen.services[0].fact.cluster_ips.push("fd96::a".into());
     let mut revision_with = |balancers: &[&str]| {
         seen.services[0].fact.balancers = balancers.iter().map(ToString::to_string).collect();
@@ -160,8 +246,23 @@ fn all_addresses_of_a_load_balancer_are_in_the_certificate_and_only_a_second_fam
     };
     let first = revision_with(&["192.0.2.7"]);
     assert_eq!(revision_with(&["192.0.2.7", "192.0.2.8"]), first);
+    assert_eq!(revision_with(&["192.0.2.7"]), first);
     let both = revision_with(&["192.0.2.7", "2001:db8::7"]);
     assert_ne!(both, first);
     assert_eq!(revision_with(&["192.0.2.7"]), both);
     assert_eq!(revision_with(&["192.0.2.7", "2001:db8::8"]), both);
+}
+
+#[test]
+fn a_second_family_does_not_restart_a_pod_that_has_the_only_copy_of_the_data() {
+    let mut seen = exposed(with_keys(with_spec(
+        "version: v1.36.3\nstorage: {type: kine}\nservice: {type: LoadBalancer}",
+    )));
+    seen.services[0].fact.cluster_ips.push("fd96::a".into());
+    seen.services[0].fact.balancers.push("192.0.2.7".into());
+    let first = plan(&seen);
+    let mut seen = after(seen, &first);
+    seen.services[0].fact.balancers.push("2001:db8::7".into());
+    let template = &applied(&seen, ("StatefulSet", "kmc-one"))["spec"]["template"];
+    assert_eq!(*template, seen.control_plane.unwrap().fact.template());
 }

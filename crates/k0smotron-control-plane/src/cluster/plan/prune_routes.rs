@@ -1,0 +1,58 @@
+//! Deletes the routes that a cluster no longer needs or must not have, and the manifests for workers behind them.
+
+use k8s_openapi::api::core::v1::{ConfigMap, Secret};
+use k8s_openapi::api::networking::v1::Ingress;
+use kube::api::{ApiResource, GroupVersionKind};
+use reconcile::{Effect, ObjectId};
+
+use super::remove;
+use crate::cluster::act::Action;
+use crate::cluster::facts::Seen;
+use crate::cluster::objects::konnectivity;
+use crate::cluster::objects::routes::wanted_routes;
+use crate::cluster::observe::Observed;
+use crate::cluster::routing::{RouteFact, TLS_ROUTE, former};
+use crate::cluster::situation::Situation;
+
+pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
+    let (seen, wanted) = (situation.seen, &situation.wanted);
+    let needed = wanted_routes(wanted, &seen.routes, false);
+    let are_due = former::are_due(situation);
+    let mut effects = delete_routes(seen, |route| {
+        needed.iter().all(|needed| needed.name != route.name) && (are_due || is_forbidden(seen, route))
+    });
+    // Until then pods may mount them.
+    if situation.is_rolled_out() {
+        let ours = |controller: &Option<String>| controller.as_ref() == Some(&seen.origin.uid);
+        let proxy = seen.secret(&wanted.names.worker_proxy()).filter(|_| wanted.spec.routing().is_none());
+        let proxy = proxy.filter(|secret| !secret.deleting && ours(&secret.controller));
+        effects.extend(proxy.map(|secret| remove::<Secret>(seen, &secret.name, &secret.uid)));
+        let agents =
+            seen.config_map(&wanted.names.konnectivity()).filter(|_| !konnectivity::is_needed(wanted));
+        let agents = agents.filter(|map| !map.deleting && ours(&map.controller));
+        effects.extend(agents.map(|map| remove::<ConfigMap>(seen, &map.name, &map.uid)));
+    }
+    effects
+}
+
+/// For a cluster whose spec is rejected: the routes with a host name of another cluster.
+pub(super) fn give_way(seen: &Observed) -> Vec<Effect<Action>> {
+    delete_routes(seen, |route| is_forbidden(seen, route))
+}
+
+fn is_forbidden(seen: &Observed, route: &Seen<RouteFact>) -> bool {
+    route.fact.hosts.iter().any(|host| seen.routes.forbidden.contains(&host.name))
+}
+
+fn delete_routes(seen: &Observed, which: impl Fn(&Seen<RouteFact>) -> bool) -> Vec<Effect<Action>> {
+    let delete = |route: &Seen<RouteFact>| {
+        let mut what = ObjectId::of::<Ingress>(&seen.origin.namespace, &route.name);
+        if !route.fact.is_ingress {
+            let (group, version) = seen.routes.tls_route_version.as_ref()?.split_once('/')?;
+            let kind = GroupVersionKind::gvk(group, version, TLS_ROUTE.1);
+            what.resource = ApiResource::from_gvk_with_plural(&kind, TLS_ROUTE.2);
+        }
+        Some(Effect::Delete { what, uid: route.uid.clone() })
+    };
+    seen.routes.objects.iter().filter(|route| !route.deleting && which(route)).filter_map(delete).collect()
+}
