@@ -175,6 +175,24 @@ fn host_names_must_tell_clusters_apart_and_k0s_must_work_behind_them() {
 }
 
 #[test]
+fn a_patch_must_be_readable() {
+    let with = |type_: &str, content: &str| {
+        let target = json!({"kind": "Service", "component": "etcd"});
+        json!({"patches": [{"target": target, "patch": {"type": type_, "content": content}}]})
+    };
+    for (spec, expected) in [
+        (with("merge", "a: [b"), "spec.patches[0].patch.content: is neither YAML nor JSON"),
+        (with("json", "a: b"), "spec.patches[0].patch.content: must be a list of operations"),
+        (with("strategic", "[]"), "spec.patches[0].patch.content: must be a part of the object"),
+        (with("merge", &"a".repeat(200_000)), "spec.patches: have 200000 bytes"),
+    ] {
+        let message = message::<HostedControlPlaneSpec>(&spec);
+        assert!(message.starts_with(expected), "{message}");
+    }
+    assert_eq!(message::<HostedControlPlaneSpec>(&with("merge", "a: b")), "");
+}
+
+#[test]
 fn a_field_without_effect_is_refused_unless_it_asks_for_what_happens_anyway() {
     each::<HostedControlPlaneSpec>(&[
         (
@@ -186,18 +204,6 @@ fn a_field_without_effect_is_refused_unless_it_asks_for_what_happens_anyway() {
         (
             json!({"storage": {"type": "nats"}}),
             "spec.storage.type: has no effect in this release yet; use etcd or kine instead of nats",
-        ),
-        (
-            json!({"patches": [{"target": {"kind": "Service", "component": "c"}, "patch": {"type": "json", "content": ""}}]}),
-            "spec.patches: has no effect in this release yet; remove it",
-        ),
-        (
-            json!({"podTemplate": {"metadata": {}}}),
-            "spec.podTemplate: has no effect in this release yet; remove all of it but spec.imagePullSecrets",
-        ),
-        (
-            json!({"storage": {"etcd": {"podTemplate": {"spec": {"hostNetwork": true}}}}}),
-            "spec.storage.etcd.podTemplate: has no effect in this release yet; remove all of it but spec.imagePullSecrets",
         ),
         (
             json!({"storage": {"etcd": {"defragJob": {"enabled": true}}}}),

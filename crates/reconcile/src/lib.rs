@@ -58,7 +58,7 @@ pub use listen::listen;
 pub use metrics::{ActiveReconcile, Metrics};
 pub use objects::{Holder, if_absent, part_of, read_secret, read_value};
 pub use optional::{OptionalKind, Served, served_versions};
-pub use owned::Owned;
+pub use owned::{Owned, STORED_FORM, stored_differently};
 pub use pairs::Pairs;
 pub use pause::PAUSED_ANNOTATION;
 pub use permit::{with_permit, without_permit};

@@ -3,6 +3,10 @@
 //! `managedFields` lists the fields that a field manager set with its last server-side apply. Their values in the live
 //! object are what was applied, unless somebody has changed them since. So if their digest is the one of the wanted
 //! object, applying it again would change nothing.
+//!
+//! That fails for an object that the API server stores in another form than it was sent: with defaults inside a list, or
+//! another spelling of a quantity. Such an object has an annotation with the digests of both forms. While it still has the
+//! stored one, it counts as having the one that was sent.
 
 use std::fmt;
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
@@ -12,6 +16,20 @@ use serde_json::{Map, Value};
 use sha2::{Digest as _, Sha256};
 
 use crate::field_manager::FieldManager;
+
+/// That annotation. It is empty in both forms.
+pub const STORED_FORM: &str = "k0smotron.io/stored-form";
+
+/// Marks an object that the API server may store in another form, because users have written parts of it. Each apply
+/// that is sent is then preceded by a dry run.
+pub fn stored_differently(object: &mut DynamicObject) {
+    object.metadata.annotations.get_or_insert_default().insert(STORED_FORM.to_owned(), String::new());
+}
+
+/// The value of [`STORED_FORM`].
+pub(crate) fn forms(sent: &Digest, stored: &Digest) -> String {
+    hex::encode([sent.0, stored.0].concat())
+}
 
 /// The digest of a set of fields with their values.
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -39,6 +57,21 @@ pub struct Owned(Box<[(u64, Digest)]>);
 impl Owned {
     /// `entries` is the `metadata.managedFields` of the object.
     pub(crate) fn of(object: &Value, entries: &Value) -> Self {
+        let forms =
+            object["metadata"]["annotations"][STORED_FORM].as_str().and_then(|text| hex::decode(text).ok());
+        let Some(([sent, stored], [])) = forms.as_deref().map(<[u8]>::as_chunks::<32>) else {
+            return Self::as_stored(object, entries);
+        };
+        let mut object = object.clone();
+        object["metadata"]["annotations"][STORED_FORM] = "".into();
+        let mut owned = Self::as_stored(&object, entries);
+        for (_, digest) in owned.0.iter_mut().filter(|(_, digest)| digest.0 == *stored) {
+            digest.0 = *sent;
+        }
+        owned
+    }
+
+    fn as_stored(object: &Value, entries: &Value) -> Self {
         let digest = |entry: &Value| {
             let manager = entry["manager"].as_str().filter(|name| FieldManager::is_ours(name))?;
             let fields = entry["fieldsV1"].as_object().filter(|_| entry["operation"] == "Apply")?;

@@ -23,7 +23,7 @@ use crate::entry::Key;
 use crate::errors::code;
 use crate::field_manager::FieldManager;
 use crate::objects::NO_VERSION;
-use crate::owned::{Part, is_empty, wanted_digest};
+use crate::owned::{Digest, Part, STORED_FORM, forms, is_empty, wanted_digest};
 use crate::stored::Stored;
 
 /// What a cache must show before the next reconcile of the object begins.
@@ -220,6 +220,8 @@ impl Writer {
         }
         let api: Api<DynamicObject> = api(self.context.client(), &resource, &key.namespace);
         let how = PatchParams::apply(manager.name()).force();
+        let annotated = self.with_stored_form(&resource, object, manager, &wanted).await;
+        let object = annotated.as_ref().unwrap_or(object);
         let sent = match part {
             Part::Main => api.patch(&key.name, &how, &Patch::Apply(object)).await,
             Part::Status => api.patch_status(&key.name, &how, &Patch::Apply(object)).await,
@@ -252,6 +254,26 @@ impl Writer {
             lock(&self.restored).push(format!("{} {}", resource.kind, key.name));
         }
         Ok(changed)
+    }
+
+    /// The object with the digest of its stored form, if it is marked for that. If the dry run fails, the apply itself
+    /// reports why; if that passes, the next one tries again.
+    async fn with_stored_form(
+        &self,
+        resource: &ApiResource,
+        object: &DynamicObject,
+        manager: FieldManager,
+        wanted: &Digest,
+    ) -> Option<DynamicObject> {
+        object.annotations().get(STORED_FORM)?;
+        let key = Key::of(object);
+        let api: Api<Stored> = api(self.context.client(), resource, &key.namespace);
+        let how = PatchParams::apply(manager.name()).force().dry_run();
+        let stored = api.patch(&key.name, &how, &Patch::Apply(object)).await.ok()?;
+        let forms = forms(wanted, stored.owned().digest(manager, Part::Main)?);
+        let mut annotated = object.clone();
+        annotated.annotations_mut().insert(STORED_FORM.to_owned(), forms);
+        Some(annotated)
     }
 
     pub(crate) async fn create(&self, object: &DynamicObject) -> anyhow::Result<bool> {

@@ -133,6 +133,13 @@ impl HostedControlPlaneSpec {
         volume(self.etcd().and_then(|etcd| etcd.persistence.as_ref()))
     }
 
+    /// Whether it has patches or pod templates.
+    pub fn is_customised(&self) -> bool {
+        !self.patches.is_empty()
+            || self.pod_template.is_some()
+            || self.etcd().is_some_and(|etcd| etcd.pod_template.is_some())
+    }
+
     /// The pull secrets of the control plane pods.
     pub fn pull_secrets(&self) -> Option<&Value> {
         self.pod_template.as_ref()?.pull_secrets()

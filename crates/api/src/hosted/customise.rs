@@ -70,8 +70,7 @@ pub struct PodTemplate {
     /// Labels and annotations of the pods.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub metadata: Option<LabelsAndAnnotations>,
-    /// A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-    /// appended.
+    /// A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub spec: Option<FreeForm>,
 }

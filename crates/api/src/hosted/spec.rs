@@ -88,11 +88,11 @@ pub struct HostedControlPlaneSpec {
     /// Labels and annotations of the Secret `<name>-kubeconfig`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub kubeconfig_secret_metadata: Option<LabelsAndAnnotations>,
-    /// Patches for generated objects. They are applied last, in this order. Not supported yet.
+    /// Patches for generated objects. They are applied last, in this order.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub patches: Vec<Patch>,
     /// Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-    /// selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+    /// selector, security context, pull secrets, sidecars.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod_template: Option<PodTemplate>,
     /// PodDisruptionBudgets for control plane and etcd pods. Not supported yet.

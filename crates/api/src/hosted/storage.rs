@@ -76,8 +76,8 @@ pub struct EtcdStorage {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 0))]
     pub scale_down_delay_seconds: Option<i32>,
-    /// Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-    /// `spec.imagePullSecrets`, whose default is that of the control plane pods.
+    /// Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+    /// that of the control plane pods.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod_template: Option<PodTemplate>,
 }

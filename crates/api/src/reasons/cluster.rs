@@ -300,6 +300,11 @@ reasons! {
             next: "Until they are corrected, the controller follows the last valid spec, if there is one.",
             remedy: "Correct the fields that the message names.",
         }
+        INVALID_PATCH "InvalidPatch" {
+            meaning: "A patch or a pod template cannot be applied, or the API server refuses the result.",
+            next: "Until it is corrected, the controller follows the last valid spec, if there is one.",
+            remedy: "Correct or remove what the message names.",
+        }
         HOST_TAKEN "HostTaken" {
             meaning: "A host name in spec.ingress or spec.gateway belongs to another cluster.",
             next: "Until it is free, the controller follows the last valid spec, if there is one.",

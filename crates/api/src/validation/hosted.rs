@@ -15,7 +15,7 @@ use crate::{
     },
 };
 
-use super::{not_yet, routing, text};
+use super::{not_yet, patches, routing, text};
 
 /// Where the control plane pod mounts its own volumes. The API server would reject a pod that has a second volume at
 /// the same path.
@@ -61,6 +61,7 @@ impl Validate for HostedControlPlaneSpec {
         volumes(self, &mut errors);
         flags(self, &mut errors);
         config(self, &mut errors);
+        errors.extend(patches::errors(&self.patches));
         errors.extend(not_yet::hosted(self));
         errors
     }

@@ -8,6 +8,7 @@ mod host;
 mod hosted;
 mod ignition;
 mod not_yet;
+mod patches;
 mod pooled_remote_machine;
 mod remote_machine;
 pub(crate) mod routing;

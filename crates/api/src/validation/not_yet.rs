@@ -9,7 +9,7 @@ use cluster_api::ValidationError;
 use crate::{
     control_plane::K0sControlPlaneSpec,
     defaults::HostSpec,
-    hosted::{HostedControlPlaneSpec, PodTemplate, StorageType},
+    hosted::{HostedControlPlaneSpec, StorageType},
     join_token_request::{JoinRole, JoinTokenRequestSpec},
     remote_machine::RemoteMachineSpec,
     worker_config::{Platform, ProvisionerType},
@@ -24,19 +24,10 @@ fn refuse<const N: usize>(fields: [(bool, &str, &str); N]) -> Vec<ValidationErro
     .collect()
 }
 
-const ONLY_PULL_SECRETS: &str = "remove all of it but spec.imagePullSecrets";
-
-fn has_more_than_pull_secrets(template: &PodTemplate) -> bool {
-    template.metadata.is_some()
-        || template.spec.iter().flat_map(|spec| spec.keys()).any(|key| key != "imagePullSecrets")
-}
-
 /// Fields of a hosted control plane.
 pub(super) fn hosted(spec: &HostedControlPlaneSpec) -> Vec<ValidationError> {
     let HostedControlPlaneSpec {
         remote_host_cluster,
-        patches,
-        pod_template,
         network_policy,
         pod_disruption_budget,
         monitoring,
@@ -52,17 +43,6 @@ pub(super) fn hosted(spec: &HostedControlPlaneSpec) -> Vec<ValidationError> {
             "remove it: the pods run in this cluster",
         ),
         (spec.storage_type() == StorageType::Nats, "spec.storage.type", "use etcd or kine instead of nats"),
-        (!patches.is_empty(), "spec.patches", "remove it"),
-        (
-            pod_template.as_ref().is_some_and(has_more_than_pull_secrets),
-            "spec.podTemplate",
-            ONLY_PULL_SECRETS,
-        ),
-        (
-            etcd.and_then(|etcd| etcd.pod_template.as_ref()).is_some_and(has_more_than_pull_secrets),
-            "spec.storage.etcd.podTemplate",
-            ONLY_PULL_SECRETS,
-        ),
         (
             etcd.and_then(|etcd| etcd.defrag_job.as_ref()).and_then(|job| job.enabled) == Some(true),
             "spec.storage.etcd.defragJob.enabled",

@@ -143,7 +143,8 @@ impl Hosted {
     ) -> anyhow::Result<bool> {
         let wanted = &situation.wanted;
         let discovered = situation.discovered().context("the address of the API is not known")?;
-        let hash = revision(wanted, &discovered, situation.source());
+        let invalid = |error| anyhow!("the spec is invalid: {}", ValidationError::join(&[error]));
+        let hash = revision(wanted, &discovered, situation.source()).map_err(invalid)?;
         if wanted.names.config_revision(&hash) != *name {
             bail!(
                 "Secret {name} with the k0s configuration of the running pods is gone; set the annotation k0smotron.io/restart-at to restart them with a new one"
@@ -154,7 +155,7 @@ impl Hosted {
         {
             bail!("the address of the database has changed meanwhile");
         }
-        reconcile.create(&config_secret(wanted, name, &discovered, source.as_deref())).await
+        reconcile.create(&config_secret(wanted, name, &discovered, source.as_deref()).map_err(invalid)?).await
     }
 
     /// The address of the SQL database.

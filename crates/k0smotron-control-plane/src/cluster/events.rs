@@ -15,7 +15,7 @@ use super::template::Template;
 /// which needs no warning.
 pub fn of_conditions(conditions: &[Condition]) -> Vec<Event> {
     /// Reasons that mean that something has failed or that a user must act.
-    const WARNINGS: [Reason; 23] = [
+    const WARNINGS: [Reason; 24] = [
         certificates_available::CA_LOST,
         certificates_available::SIGNING_KEY_MISSING,
         certificates_available::INVALID_CERTIFICATE_REF,
@@ -33,6 +33,7 @@ pub fn of_conditions(conditions: &[Condition]) -> Vec<Event> {
         etcd_healthy::MEMBERSHIP_UNKNOWN,
         etcd_healthy::MEMBER_NOT_READY,
         reconciled::INVALID_SPEC,
+        reconciled::INVALID_PATCH,
         reconciled::HOST_TAKEN,
         reconciled::GATEWAY_API_MISSING,
         reconciled::DATA_SOURCE_MISSING,

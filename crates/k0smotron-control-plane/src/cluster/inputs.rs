@@ -8,6 +8,7 @@ use k0s::{sorted, without_empty};
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 
+use super::customise::{self, CONFIG, CONTROL_PLANE, ENTRYPOINT, ETCD};
 use super::wanted::{DataVolume, Wanted, canonical};
 
 /// The version of this list of inputs. Another one would restart the pods of all clusters.
@@ -48,6 +49,7 @@ pub fn control_plane(wanted: &Wanted<'_>, source: Option<&str>) -> String {
         "topologySpreadConstraints": canonical(json!(spec.topology_spread_constraints)),
         "resources": spec.resources.as_ref().map(|resources| canonical(json!(resources))),
         "podTemplate": {"spec": {"imagePullSecrets": spec.pull_secrets()}},
+        "customised": customise::digest(wanted, &[CONTROL_PLANE, CONFIG, ENTRYPOINT]),
         "restartAt": wanted.restart_at().0,
     }))
 }
@@ -64,6 +66,7 @@ pub fn etcd(wanted: &Wanted<'_>) -> String {
         "topologySpreadConstraints": canonical(json!(spec.topology_spread_constraints)),
         "resources": etcd.and_then(|etcd| etcd.resources.as_ref()).map(|resources| canonical(json!(resources))),
         "podTemplate": {"spec": {"imagePullSecrets": spec.etcd_pull_secrets()}},
+        "customised": customise::digest(wanted, &[ETCD]),
         "restartAt": wanted.restart_at().1,
     }))
 }

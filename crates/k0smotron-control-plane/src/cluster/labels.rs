@@ -23,6 +23,8 @@ pub enum Component {
     ClusterConfig,
     /// StatefulSet, Service, endpoint.
     ControlPlane,
+    /// The script that starts k0s.
+    Entrypoint,
     /// Everything of etcd.
     Etcd,
     /// Routes, and what workers behind them need.
@@ -40,6 +42,7 @@ impl Component {
             Self::Certificates => "certificates",
             Self::ClusterConfig => "cluster-config",
             Self::ControlPlane => "control-plane",
+            Self::Entrypoint => "entrypoint",
             Self::Etcd => "etcd",
             Self::Ingress => "ingress",
             Self::Kubeconfig => "kubeconfig",

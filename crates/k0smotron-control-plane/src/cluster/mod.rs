@@ -8,6 +8,7 @@ pub mod accepted;
 pub mod act;
 pub mod certificates;
 mod claims;
+pub mod customise;
 pub mod decide;
 mod dynamic_config;
 mod etcd;
@@ -23,6 +24,7 @@ pub mod names;
 pub mod objects;
 pub mod observe;
 pub mod plan;
+mod preview;
 pub mod quantity;
 pub mod record;
 pub mod replacement;
@@ -260,10 +262,14 @@ impl Controller for Hosted {
     ) -> Option<Condition> {
         let (Effect::Apply(object), kube::Error::Api(status)) = (effect, error) else { return None };
         let kind = object.types.as_ref().map_or("", |types| types.kind.as_str());
-        if !trial::is_refusal(status) || !["Service", "StatefulSet", "Ingress", TLS_ROUTE.1].contains(&kind) {
+        let sources =
+            validation::wanted(observed).ok().and_then(|wanted| customise::sources(&wanted, object));
+        let from_spec =
+            sources.is_some() || ["Service", "StatefulSet", "Ingress", TLS_ROUTE.1].contains(&kind);
+        if !trial::is_refusal(status) || !from_spec {
             return None;
         }
-        let refusal = self.remember_refusal(observed, status).await.refusal?;
+        let refusal = self.remember_refusal(observed, status, sources).await.refusal?;
         if refusal.path == "spec.service" {
             let (type_, reason) = (control_plane_exposed::TYPE, control_plane_exposed::NODE_PORT_TAKEN);
             return Some(Condition::new(type_, false, reason, refusal.remedy));

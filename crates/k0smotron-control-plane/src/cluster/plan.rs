@@ -26,7 +26,7 @@ use super::rollout::Rollout;
 use super::routing::former;
 use super::situation::Situation;
 use super::upgrade::needs_kubelets;
-use super::{events, status, validation};
+use super::{customise, events, status, validation};
 use objects::{declare, open};
 
 pub use prune::FORMER_SERVICE;
@@ -83,9 +83,11 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
         Step::Settled => declare(&mut plan, situation, None),
     }
     for effect in plan.effects.iter_mut().chain(&mut plan.independent) {
-        if let Effect::Apply(object) = effect
-            && seen.lacks(object)
-        {
+        let Effect::Apply(object) = effect else { continue };
+        if let Err(error) = customise::declared(&situation.wanted, object) {
+            return reject(seen, &[error]);
+        }
+        if seen.lacks(object) {
             // Somebody else may have an object of this name that the caches lack (H-7).
             reconcile::if_absent(object);
         }

@@ -19,7 +19,7 @@ use super::observe::{Observed, Source, count};
 use super::rollout::Rollout;
 use super::template::{self, Candidate, INPUTS, TRUSTED_CAS, Template};
 use super::wanted::Wanted;
-use super::{upgrade, validation};
+use super::{customise, upgrade, validation};
 
 /// What the observation of a cluster means that is not being deleted.
 pub struct Situation<'a> {
@@ -102,7 +102,7 @@ impl<'a> Situation<'a> {
         // Without a Ready pod no handshake is tried.
         let attempt = seen.routes.attempt.as_ref().filter(|_| seen.ready() > 0);
         situation.sooner(attempt.and_then(|attempt| attempt.again).filter(|again| *again > seen.now));
-        situation.choose_templates();
+        situation.choose_templates().map_err(|error| vec![error])?;
         situation.check_kubeconfig();
         situation.derive_membership();
         Ok(situation)
@@ -147,7 +147,7 @@ impl<'a> Situation<'a> {
         };
     }
 
-    fn choose_templates(&mut self) {
+    fn choose_templates(&mut self) -> Result<(), ValidationError> {
         let source_missing = matches!(self.seen.source, Source::Missing(_));
         let held_back = self.blocked.is_some()
             || self.certificates.problem.is_some()
@@ -159,15 +159,16 @@ impl<'a> Situation<'a> {
         let live = self.seen.control_plane.as_ref();
         let chosen = match self.discovered() {
             Some(discovered) => {
-                let hash = objects::config::revision(&self.wanted, &discovered, self.source());
+                let hash = objects::config::revision(&self.wanted, &discovered, self.source())?;
                 let name = self.wanted.names.config_revision(&hash);
+                let body = objects::control_plane::template(&self.wanted, &discovered, &name);
                 let candidate = Candidate {
                     inputs: inputs::control_plane(&self.wanted, self.source()),
                     endpoint: discovered.digest(),
                     has_both_families: self.has_both_families(),
                     trusted_cas: trusted_cas.clone(),
                     network: Some(self.wanted.config.network().to_string()),
-                    body: objects::control_plane::template(&self.wanted, &discovered, &name),
+                    body: customise::template(&self.wanted, customise::CONTROL_PLANE, body)?,
                     held_back,
                 };
                 template::choose(live, candidate)
@@ -183,11 +184,16 @@ impl<'a> Situation<'a> {
                 has_both_families: None,
                 trusted_cas,
                 network: None,
-                body: objects::etcd::template(&self.wanted),
+                body: customise::template(
+                    &self.wanted,
+                    customise::ETCD,
+                    objects::etcd::template(&self.wanted),
+                )?,
                 held_back,
             };
             self.etcd_template = template::choose(self.seen.etcd.as_ref(), candidate);
         }
+        Ok(())
     }
 
     fn check_kubeconfig(&mut self) {

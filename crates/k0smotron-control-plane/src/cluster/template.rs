@@ -42,7 +42,9 @@ pub struct Template {
 impl Template {
     /// The one that a StatefulSet has.
     pub fn of(live: &Seen<SetFact>) -> Self {
-        Self { body: live.fact.template(), annotations: live.annotations.clone(), is_new: false }
+        let mut annotations = live.annotations.clone();
+        annotations.remove(reconcile::STORED_FORM);
+        Self { body: live.fact.template(), annotations, is_new: false }
     }
 }
 

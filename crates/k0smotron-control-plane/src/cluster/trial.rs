@@ -10,18 +10,13 @@ use api::HostedCluster;
 use api::hosted::former_service_annotations;
 use cluster_api::ValidationError;
 use jiff::{SignedDuration, Timestamp};
-use kube::api::DynamicObject;
 use kube::core::Status;
 use reconcile::{Key, Reconcile};
 
-use super::exposure::Endpoint;
-use super::objects::config::Discovered;
-use super::objects::{control_plane, etcd, routes, service};
+use super::customise::{self, Customised};
 use super::observe::Observed;
-use super::template::Template;
 use super::validation::wanted;
-use super::wanted::Wanted;
-use super::{Hosted, volumes};
+use super::{Hosted, preview};
 
 /// A refused spec is tried again after this time, because a quota or a policy may have changed, which is not watched.
 const RETRY: SignedDuration = SignedDuration::from_mins(5);
@@ -59,9 +54,10 @@ impl Hosted {
             return Ok(Some(known));
         }
         let Ok(wanted) = wanted(seen) else { return Ok(None) };
-        for object in objects(seen, &wanted) {
+        for Customised { object, .. } in preview::objects(seen, &wanted).unwrap_or_default() {
             if let Some(status) = reconcile.refusal(&object).await? {
-                return Ok(Some(self.remember_refusal(seen, &status).await));
+                let sources = customise::sources(&wanted, &object);
+                return Ok(Some(self.remember_refusal(seen, &status, sources).await));
             }
         }
         let until = seen.now.checked_add(RETRY).unwrap_or(seen.now);
@@ -70,8 +66,14 @@ impl Hosted {
         Ok(Some(trial))
     }
 
-    /// Remembers that the API server has refused an object that follows from the spec.
-    pub(super) async fn remember_refusal(&self, seen: &Observed, status: &Status) -> Trial {
+    /// Remembers that the API server has refused an object that follows from the spec. `sources` are the patches
+    /// that change it.
+    pub(super) async fn remember_refusal(
+        &self,
+        seen: &Observed,
+        status: &Status,
+        sources: Option<String>,
+    ) -> Trial {
         let origin = &seen.origin;
         let port = workload::taken_node_port(&status.message);
         let delay = if port.is_none() && is_refusal(status) { RETRY } else { RETRY_SOON };
@@ -83,7 +85,7 @@ impl Hosted {
                 ValidationError::new("spec.service", "", message)
             }
             None => ValidationError::new(
-                "spec",
+                sources.as_deref().unwrap_or("spec"),
                 "",
                 format!("the API server refuses an object generated from it: {}", status.message),
             ),
@@ -98,34 +100,6 @@ impl Hosted {
 
 /// Whether the API server, a quota or a policy refuses an object because of its content.
 pub fn is_refusal(status: &Status) -> bool {
-    [400, 403, 422].contains(&status.code)
-}
-
-/// The objects with fields that come from the spec and that only the API server checks.
-fn objects(seen: &Observed, wanted: &Wanted<'_>) -> Vec<DynamicObject> {
-    let spec = wanted.spec;
-    // The address of the API may not be known yet. Nothing that is checked depends on it.
-    let endpoint = Endpoint { host: "192.0.2.1".to_owned(), port: spec.api_port(), node: None };
-    let ports = (spec.api_port(), spec.konnectivity_port());
-    let discovered = Discovered {
-        endpoint: &endpoint,
-        cluster_ips: &[],
-        ports,
-        former_addresses: &[],
-        other_addresses: Vec::new(),
-    };
-    let template = |body| Template { body, annotations: BTreeMap::new(), is_new: true };
-    let pods = control_plane::template(wanted, &discovered, &wanted.names.config_revision("trial"));
-    let claims =
-        volumes::live_or_new(seen, wanted, seen.control_plane.as_ref(), control_plane::claims(wanted));
-    let mut objects =
-        vec![service::service(wanted), control_plane::stateful_set(wanted, &claims, &template(pods))];
-    objects
-        .extend(routes::wanted_routes(wanted, &seen.routes, true).iter().map(|route| route.object(wanted)));
-    if wanted.uses_etcd() {
-        let claims = volumes::live_or_new(seen, wanted, seen.etcd.as_ref(), etcd::claims(wanted));
-        let replicas = seen.etcd.as_ref().map_or(1, |set| set.fact.replicas);
-        objects.push(etcd::stateful_set(wanted, replicas, &claims, &template(etcd::template(wanted))));
-    }
-    objects
+    // An apply with an unknown field is answered with an internal error.
+    [400, 403, 422].contains(&status.code) || status.message.contains("failed to create typed patch object")
 }

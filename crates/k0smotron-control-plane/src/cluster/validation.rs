@@ -6,12 +6,18 @@ use serde_json::{Value, json};
 
 use super::observe::Observed;
 use super::template::NETWORK;
-use super::volumes;
 use super::wanted::{Running, Wanted, config_error};
+use super::{preview, volumes};
 
 /// All errors of the spec.
 pub fn errors(seen: &Observed) -> Vec<ValidationError> {
-    let mut errors = ValidationError::merge(seen.errors.clone(), wanted(seen).err().unwrap_or_default());
+    let own = match wanted(seen) {
+        Ok(wanted) if seen.spec.is_customised() && seen.errors.is_empty() => {
+            preview::objects(seen, &wanted).err().into_iter().collect()
+        }
+        wanted => wanted.err().unwrap_or_default(),
+    };
+    let mut errors = ValidationError::merge(seen.errors.clone(), own);
     errors.extend(seen.routes.obstacle.as_ref().map(|obstacle| obstacle.explained().1.clone()));
     errors
 }

@@ -9,6 +9,7 @@ use serde_json::{Map, Value, json};
 
 use super::labels::{Origin, clean};
 use super::names::{Names, mount_volume};
+use super::objects::control_plane;
 use super::quantity;
 
 /// Settings of the manager that matter for each cluster.
@@ -86,6 +87,8 @@ pub struct Wanted<'a> {
     pub proxy_image: String,
     /// Arguments of `k0s controller`.
     pub flags: Vec<String>,
+    /// The script that starts k0s, if patches change it.
+    pub script: Option<String>,
     /// The user's k0s configuration.
     pub config: k0s::ClusterConfig,
     /// The name of the data volume, which is also that of its PVC.
@@ -141,7 +144,7 @@ impl<'a> Wanted<'a> {
         let own_proxy = routing.and_then(|routing| routing.proxy?.image.clone()).filter(|it| !it.is_empty());
         let proxy_image = own_proxy.unwrap_or_else(|| config.in_repository(&operator.image(PROXY_IMAGE)));
         let domain = operator.cluster_domain.clone();
-        Ok(Self {
+        let mut wanted = Self {
             origin,
             names,
             spec,
@@ -150,12 +153,15 @@ impl<'a> Wanted<'a> {
             etcd_image,
             proxy_image,
             flags,
+            script: None,
             config,
             data_name,
             data,
             volumes,
             domain,
-        })
+        };
+        wanted.script = control_plane::patched_script(&wanted).map_err(|error| vec![error])?;
+        Ok(wanted)
     }
 
     /// Whether etcd runs in pods of its own.

@@ -2,6 +2,7 @@
 //! test reports that they are Ready.
 
 mod control_planes;
+mod customise;
 mod etcds;
 mod growth;
 mod history;

@@ -18,7 +18,7 @@ use tokio::net::TcpListener;
 use tokio::sync::watch;
 
 use crate::killed_manager::{Killed, KilledManager};
-use crate::stories::{available, sqlite};
+use crate::stories::{a_restarted_manager_writes_nothing, available, has, sqlite};
 use crate::world::World;
 
 /// Accepts TLS on a port of `localhost`, with a certificate that tests can replace.
@@ -65,13 +65,6 @@ fn signed_by(ca: &Ca, name: &str) -> Result<Arc<ServerConfig>> {
     Ok(Arc::new(ServerConfig::builder().with_no_client_auth().with_single_cert(chain, key)?))
 }
 
-fn has(type_: &str, reason: &str, text: &str) -> impl Fn(&HostedCluster) -> bool {
-    move |cluster| {
-        let mut all = cluster.status.iter().flat_map(|status| &status.conditions);
-        all.any(|one| one.type_ == type_ && one.reason == reason && one.message.contains(text))
-    }
-}
-
 fn with(field: &str, value: Value) -> Value {
     let mut spec = sqlite();
     spec[field] = value;
@@ -80,14 +73,6 @@ fn with(field: &str, value: Value) -> Value {
 
 fn get(world: &World, what: &str, path: &str) -> Result<String> {
     world.kubectl(&["get", what, "-o", &format!("jsonpath={path}")])
-}
-
-async fn a_restarted_manager_writes_nothing(world: &World) -> Result<()> {
-    let again = FaultHandle::new();
-    let _manager = world.manager(&again)?;
-    world.quiet(&again, Duration::from_secs(4)).await?;
-    assert!(again.writes().is_empty(), "{:?}", again.writes());
-    Ok(())
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

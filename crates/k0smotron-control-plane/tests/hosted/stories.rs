@@ -23,6 +23,22 @@ pub fn available(cluster: &HostedCluster) -> bool {
     is(cluster, "Available", "True") && is(cluster, "ControlPlaneUpToDate", "True")
 }
 
+/// Whether a condition has this reason, and this text in its message.
+pub fn has(type_: &str, reason: &str, text: &str) -> impl Fn(&HostedCluster) -> bool {
+    move |cluster| {
+        let mut all = cluster.status.iter().flat_map(|status| &status.conditions);
+        all.any(|one| one.type_ == type_ && one.reason == reason && one.message.contains(text))
+    }
+}
+
+pub async fn a_restarted_manager_writes_nothing(world: &World) -> Result<()> {
+    let again = FaultHandle::new();
+    let _manager = world.manager(&again)?;
+    world.quiet(&again, Duration::from_secs(4)).await?;
+    assert!(again.writes().is_empty(), "{:?}", again.writes());
+    Ok(())
+}
+
 pub fn sqlite() -> serde_json::Value {
     json!({"version": "v1.36.3+k0s.2", "storage": {"type": "kine"}, "service": {"type": "ClusterIP"}})
 }
@@ -50,11 +66,7 @@ async fn a_kine_cluster_becomes_available_with_few_writes_and_needs_none_afterwa
     assert!(text.contains(&format!("https://kmc-one.{}.svc:30443", world.namespace())), "{text}");
 
     drop(manager);
-    let again = FaultHandle::new();
-    let _manager = world.manager(&again)?;
-    world.quiet(&again, Duration::from_secs(4)).await?;
-    assert!(again.writes().is_empty(), "a restart writes nothing: {:?}", again.writes());
-    Ok(())
+    a_restarted_manager_writes_nothing(&world).await
 }
 
 /// The pod with the bad version is replaced without help (H-24).

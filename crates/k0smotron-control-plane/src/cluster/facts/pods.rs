@@ -56,9 +56,18 @@ pub fn pod(object: DynamicObject) -> anyhow::Result<PodFact> {
         running_since: container.and_then(|container| time(&container["state"]["running"]["startedAt"])),
         problem: unscheduled
             .and_then(|why| why["message"].as_str().map(ToOwned::to_owned))
-            .or_else(|| container.and_then(container_problem)),
+            .or_else(|| container.and_then(container_problem))
+            .or_else(|| problem_of_another_container(status)),
         config: config_secret(spec),
     })
+}
+
+/// Users can add containers, which keep the pod from being Ready, too.
+fn problem_of_another_container(status: &Value) -> Option<String> {
+    let all =
+        ["initContainerStatuses", "containerStatuses"].into_iter().filter_map(|list| status[list].as_array());
+    all.flatten()
+        .find_map(|one| Some(format!("{} (container {})", container_problem(one)?, one["name"].as_str()?)))
 }
 
 /// Why a container does not run, as the kubelet reports it.

@@ -4,11 +4,13 @@ use std::collections::BTreeMap;
 
 use api::defaults::{KINE_PLACEHOLDER, KineSource};
 use api::hosted::{ServiceType, StorageType};
+use cluster_api::ValidationError;
 use k0s::{Feature, digest, sorted};
 use kube::api::DynamicObject;
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 
+use crate::cluster::customise;
 use crate::cluster::exposure::Endpoint;
 use crate::cluster::labels::Component;
 use crate::cluster::wanted::Wanted;
@@ -37,8 +39,36 @@ impl Discovered<'_> {
     }
 }
 
-/// The whole configuration. `source` is the address of the SQL database, or the placeholder for it.
-pub fn config(wanted: &Wanted<'_>, discovered: &Discovered<'_>, source: Option<&str>) -> Value {
+/// The key of the configuration in the ConfigMap.
+const KEY: &str = "K0SMOTRON_K0S_YAML";
+
+/// The whole configuration, after the patches of its ConfigMap. `source` is the address of the SQL database, or the
+/// placeholder for it.
+pub fn config(
+    wanted: &Wanted<'_>,
+    discovered: &Discovered<'_>,
+    source: Option<&str>,
+) -> Result<Value, ValidationError> {
+    let Some((path, _)) = customise::patches(wanted, customise::CONFIG).last() else {
+        return Ok(generated(wanted, discovered, source));
+    };
+    let invalid =
+        |why: String| ValidationError::new(&path, "", format!("{KEY} is no k0s configuration: {why}"));
+    let text = customise::text(wanted, config_map(wanted, discovered), KEY)?;
+    let patched: Value = serde_saphyr::from_str(&text)
+        .map_err(|error| invalid(error.to_string().lines().next().unwrap_or_default().to_owned()))?;
+    let patched =
+        k0s::ClusterConfig::from_user(Some(&patched)).map_err(|error| invalid(error.to_string()))?;
+    let unknown = k0s::unknown_fields(&patched.spec(), &wanted.version);
+    if let Some(error) = unknown.into_iter().chain(k0s::changes_refused(&wanted.config, &patched)).next() {
+        return Err(invalid(error.to_string()));
+    }
+    let mut whole = patched.to_value();
+    whole["spec"]["storage"] = storage(wanted, source);
+    Ok(sorted(&whole))
+}
+
+fn generated(wanted: &Wanted<'_>, discovered: &Discovered<'_>, source: Option<&str>) -> Value {
     let mut config = wanted.config.clone();
     let balanced = config.node_local_load_balancing();
     let external = match (wanted.spec.pinned_address(), config.text("api.externalAddress")) {
@@ -145,14 +175,18 @@ pub fn dynamic_part(wanted: &Wanted<'_>) -> (Value, String) {
 }
 
 /// The hash in the name of a config Secret. It covers the part that k0s reads at its start, and the data source.
-pub fn revision(wanted: &Wanted<'_>, discovered: &Discovered<'_>, source_digest: Option<&str>) -> String {
-    let config = config(wanted, discovered, placeholder(wanted));
+pub fn revision(
+    wanted: &Wanted<'_>,
+    discovered: &Discovered<'_>,
+    source_digest: Option<&str>,
+) -> Result<String, ValidationError> {
+    let config = config(wanted, discovered, placeholder(wanted))?;
     let file = wanted.probes_anonymously().then(authentication);
     let mut parts = vec![json!(static_part(&config)), json!(source_digest), json!(file)];
     // k0s reads its whole file at a start, so a restart that a user asks for should bring the current configuration.
     parts.extend(wanted.restart_at().0.map(|at| json!(at)));
     let text = sorted(&json!(parts)).to_string();
-    hex::encode(&Sha256::digest(text)[..5])
+    Ok(hex::encode(&Sha256::digest(text)[..5]))
 }
 
 /// What replaces the data source where its password must not appear (H-34).
@@ -164,8 +198,8 @@ pub fn placeholder(wanted: &Wanted<'_>) -> Option<&'static str> {
 
 /// The ConfigMap in which users can read the configuration.
 pub fn config_map(wanted: &Wanted<'_>, discovered: &Discovered<'_>) -> DynamicObject {
-    let text = pretty(&config(wanted, discovered, placeholder(wanted)));
-    let body = json!({"data": {"K0SMOTRON_K0S_YAML": text}});
+    let text = pretty(&generated(wanted, discovered, placeholder(wanted)));
+    let body = json!({"data": {KEY: text}});
     wanted.origin.object(("v1", "ConfigMap"), &wanted.names.config(), Component::ClusterConfig, body)
 }
 
@@ -176,13 +210,13 @@ pub fn config_secret(
     name: &str,
     discovered: &Discovered<'_>,
     source: Option<&str>,
-) -> DynamicObject {
-    let mut files = json!({"k0s.yaml": pretty(&config(wanted, discovered, source))});
+) -> Result<DynamicObject, ValidationError> {
+    let mut files = json!({"k0s.yaml": pretty(&config(wanted, discovered, source)?)});
     if wanted.probes_anonymously() {
         files["authentication.yaml"] = json!(pretty(&authentication()));
     }
     let body = json!({"type": "Opaque", "immutable": true, "stringData": files});
-    wanted.origin.secret(name, Component::ClusterConfig, BTreeMap::new(), body)
+    Ok(wanted.origin.secret(name, Component::ClusterConfig, BTreeMap::new(), body))
 }
 
 /// Where the API server finds [`authentication`].

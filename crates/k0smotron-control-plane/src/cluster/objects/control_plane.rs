@@ -1,11 +1,13 @@
 //! The StatefulSet of the control plane.
 
 use api::hosted::CertificateType;
+use cluster_api::ValidationError;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
 use super::config::Discovered;
 use super::{konnectivity, probes};
+use crate::cluster::customise;
 use crate::cluster::labels::{Component, clean};
 use crate::cluster::template::Template;
 use crate::cluster::wanted::{DataVolume, Wanted, canonical};
@@ -79,15 +81,37 @@ pub fn claim_template(name: &str, mut spec: Value) -> Value {
     })
 }
 
+fn script(wanted: &Wanted<'_>) -> String {
+    [SCRIPT, if wanted.loses_data_with_its_pod() { RUN_FOR_305_DAYS } else { RUN }].concat()
+}
+
+/// The script after its patches, if they change it. In the pod template it has a revision, and rolls out like any other
+/// change, which the content of a ConfigMap would not.
+pub fn patched_script(wanted: &Wanted<'_>) -> Result<Option<String>, ValidationError> {
+    const KEY: &str = "k0smotron-entrypoint.sh";
+    if customise::patches(wanted, customise::ENTRYPOINT).next().is_none() {
+        return Ok(None);
+    }
+    let (name, script) = (format!("kmc-entrypoint-{}-config", wanted.origin.name), script(wanted));
+    let map = wanted.origin.object(
+        ("v1", "ConfigMap"),
+        &name,
+        Component::Entrypoint,
+        json!({"data": {KEY: script}}),
+    );
+    let patched = customise::text(wanted, map, KEY)?;
+    // The kubelet would expand variables in it.
+    Ok((patched != script).then(|| patched.replace('$', "$$")))
+}
+
 /// The pod template. It follows from the spec and the static k0s configuration alone, so that nothing else restarts
 /// pods (H-28).
 pub fn template(wanted: &Wanted<'_>, discovered: &Discovered<'_>, config_secret: &str) -> Value {
     let (api, konnectivity) = discovered.ports;
-    let run = if wanted.loses_data_with_its_pod() { RUN_FOR_305_DAYS } else { RUN };
     let mut args = vec![
         json!("/bin/sh"),
         json!("-ec"),
-        json!(format!("{SCRIPT}{run}")),
+        json!(wanted.script.clone().unwrap_or_else(|| script(wanted))),
         json!("k0smotron"),
         json!("controller"),
     ];

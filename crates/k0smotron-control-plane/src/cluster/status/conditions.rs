@@ -22,7 +22,7 @@ use crate::cluster::observe::{Observed, Source, count};
 use crate::cluster::record::{Phase, Record};
 use crate::cluster::rollout::{Restart, Rollout};
 use crate::cluster::situation::Situation;
-use crate::cluster::{accepted, routing, volumes};
+use crate::cluster::{accepted, preview, routing, volumes};
 
 /// The conditions of a cluster with a valid spec.
 pub(super) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
@@ -67,8 +67,13 @@ pub fn invalid_spec(seen: &Observed, errors: &[ValidationError]) -> Condition {
 
 /// An obstacle has a reason of its own, because it may go away without a change of the spec.
 fn reason_for(seen: &Observed, errors: &[ValidationError]) -> Reason {
+    let is_of_patch = |error: &ValidationError| {
+        error.path.starts_with("spec.patches")
+            || error.path.split(',').any(|path| path.ends_with(".podTemplate"))
+    };
     match seen.routes.obstacle.as_ref().map(routing::Obstacle::explained) {
         Some((reason, error)) if errors.iter().all(|one| one == error) => reason,
+        _ if errors.iter().all(is_of_patch) => reconciled::INVALID_PATCH,
         _ => reconciled::INVALID_SPEC,
     }
 }
@@ -308,6 +313,7 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
     if let Some(refused) = situation.seen.refused_expansions.first() {
         return Condition::new(type_, false, reconciled::EXPANSION_NOT_ALLOWED, refused.message.clone());
     }
-    let message = volumes::larger(situation.seen, &situation.wanted);
-    Condition::new(type_, true, reconciled::RECONCILED, message.unwrap_or_default())
+    let mut remarks = preview::remarks(situation.seen, &situation.wanted);
+    remarks.extend(volumes::larger(situation.seen, &situation.wanted));
+    Condition::new(type_, true, reconciled::RECONCILED, remarks.join("; "))
 }

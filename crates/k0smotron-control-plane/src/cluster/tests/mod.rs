@@ -5,6 +5,7 @@ mod addresses;
 mod certificates;
 mod claims;
 mod configuration;
+mod customise;
 mod events;
 mod former;
 mod golden;

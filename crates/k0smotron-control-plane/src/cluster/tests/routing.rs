@@ -4,11 +4,11 @@ use api::HostedCluster;
 use api::hosted::RoutingStatus;
 use cluster_api::ValidationError;
 use jiff::SignedDuration;
-use reconcile::{Effect, Key};
+use reconcile::Key;
 use serde_json::{Value, json};
 use workload::Handshake;
 
-use super::world::{after, effects, exposed, kind, noon, running, serving, with_keys, with_spec};
+use super::world::{after, applied, effects, exposed, noon, running, serving, with_keys, with_spec};
 use crate::cluster::facts::{SecretFact, Seen};
 use crate::cluster::observe::Observed;
 use crate::cluster::plan::plan;
@@ -16,17 +16,6 @@ use crate::cluster::routing::{self, Attempt, Obstacle};
 
 const INGRESS: &str =
     "storage: {type: kine}\ningress: {apiHost: api.example.com, konnectivityHost: agents.example.com}";
-
-fn applied(seen: &Observed, kind_and_name: (&str, &str)) -> Value {
-    let plan = plan(seen);
-    let mut objects = plan.all_effects().filter_map(|effect| match effect {
-        Effect::Apply(object) if (kind(object), object.metadata.name.as_deref()?) == kind_and_name => {
-            Some(json!(object))
-        }
-        _ => None,
-    });
-    objects.next().unwrap_or_default()
-}
 
 fn config(seen: &Observed) -> Value {
     let map = applied(seen, ("ConfigMap", "kmc-one-config"));

@@ -274,3 +274,15 @@ pub fn effects(plan: &ClusterPlan) -> Vec<String> {
     };
     plan.all_effects().map(effect).collect()
 }
+
+/// The object of this kind and name that the plan for an observation applies.
+pub fn applied(seen: &Observed, kind_and_name: (&str, &str)) -> serde_json::Value {
+    let plan = plan(seen);
+    let mut objects = plan.all_effects().filter_map(|effect| match effect {
+        Effect::Apply(object) if (kind(object), object.metadata.name.as_deref()?) == kind_and_name => {
+            Some(json!(object))
+        }
+        _ => None,
+    });
+    objects.next().unwrap_or_default()
+}

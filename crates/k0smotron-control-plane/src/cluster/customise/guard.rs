@@ -1,0 +1,139 @@
+//! What no change by a user may touch (H-41): what identifies an object, what the controller reads back, and what has
+//! rules of its own, such as the number of etcd's members and the version of k0s.
+
+use serde_json::{Map, Value, json};
+
+use crate::cluster::labels::{COMPONENT, OURS};
+
+/// The labels by which objects are found.
+const LABELS: [&str; 6] = [
+    "app",
+    "cluster",
+    "component",
+    COMPONENT,
+    "cluster.x-k8s.io/cluster-name",
+    "cluster.x-k8s.io/control-plane",
+];
+/// The fields of the spec of a StatefulSet.
+const OF_SETS: [&str; 8] = [
+    "replicas",
+    "selector",
+    "serviceName",
+    "updateStrategy",
+    "podManagementPolicy",
+    "ordinals",
+    "volumeClaimTemplates",
+    "persistentVolumeClaimRetentionPolicy",
+];
+
+/// Restores all that in `changed`, and returns the fields that differed. `data` is the name of the data volume of control
+/// plane pods. It is an error if pods would lose their data or their configuration.
+pub(super) fn restore(changed: &mut Value, original: &Value, data: &str) -> Result<Vec<String>, String> {
+    let mut guard = Guard { changed, original, restored: Vec::new() };
+    guard.members("", |name| ["apiVersion", "kind", "status"].contains(&name))?;
+    guard.members("/metadata", |name| !["labels", "annotations"].contains(&name))?;
+    guard.labels_and_annotations("/metadata")?;
+    match original["kind"].as_str().unwrap_or_default() {
+        "StatefulSet" => {
+            guard.members("/spec", |name| OF_SETS.contains(&name))?;
+            guard.labels_and_annotations("/spec/template/metadata")?;
+            guard.members("/spec/template/spec/containers/0", |name| name == "image")?;
+            guard.volumes(&[data, "etcd-data", "k0s-config", "members"])?;
+        }
+        // The members of etcd find each other by the headless Service.
+        "Service" if original["spec"]["clusterIP"] == "None" => {
+            guard.members("/spec", |name| {
+                ["selector", "type", "clusterIP", "publishNotReadyAddresses"].contains(&name)
+            })?;
+        }
+        "Service" => guard.members("/spec", |name| name == "selector")?,
+        // Other host names would get around the check that each belongs to one cluster (H-40).
+        "Ingress" => {
+            let hosts = |ingress: &Value| {
+                list(&ingress["spec"]["rules"]).map(|rule| rule["host"].clone()).collect::<Value>()
+            };
+            let other_hosts = hosts(guard.changed) != hosts(original);
+            guard.members("/spec", |name| name == "defaultBackend" || (name == "rules" && other_hosts))?;
+        }
+        "TLSRoute" => guard.members("/spec", |name| ["hostnames", "parentRefs"].contains(&name))?,
+        _ => {}
+    }
+    Ok(guard.restored)
+}
+
+/// The controller and JSON patches find it by its index, while a strategic merge puts new containers before it.
+pub(super) fn main_container_first(changed: &mut Value, original: &Value) -> Result<(), String> {
+    let Some(name) = original.pointer("/spec/template/spec/containers/0/name") else { return Ok(()) };
+    let containers = changed.pointer_mut("/spec/template/spec/containers").and_then(Value::as_array_mut);
+    let found = containers.and_then(|all| Some((all.iter().position(|one| one["name"] == *name)?, all)));
+    let (index, containers) = found.ok_or_else(|| format!("the container {name} must stay"))?;
+    containers[..=index].rotate_right(1);
+    Ok(())
+}
+
+struct Guard<'a> {
+    changed: &'a mut Value,
+    original: &'a Value,
+    restored: Vec<String>,
+}
+
+impl Guard<'_> {
+    /// Restores those members of the map at this JSON pointer whose names are guarded.
+    fn members(&mut self, pointer: &str, is_guarded: impl Fn(&str) -> bool) -> Result<(), String> {
+        let none = Map::new();
+        let original = self.original.pointer(pointer).and_then(Value::as_object).unwrap_or(&none);
+        if original.is_empty() && self.changed.pointer(pointer).is_none() {
+            return Ok(());
+        }
+        let mut place = &mut *self.changed;
+        for name in pointer.split('/').skip(1) {
+            place = match place {
+                Value::Array(items) => name.parse().ok().and_then(|index: usize| items.get_mut(index)),
+                Value::Object(members) => Some(members.entry(name).or_insert_with(|| json!({}))),
+                _ => None,
+            }
+            .ok_or_else(|| format!("{} must stay a map", field(pointer)))?;
+        }
+        let changed = place.as_object_mut().ok_or_else(|| format!("{} must stay a map", field(pointer)))?;
+        let names: Vec<_> =
+            original.keys().chain(changed.keys()).filter(|name| is_guarded(name)).cloned().collect();
+        for name in names {
+            let before = match original.get(&name) {
+                Some(value) => changed.insert(name.clone(), value.clone()),
+                None => changed.shift_remove(&name),
+            };
+            if before.as_ref() != original.get(&name) {
+                self.restored.push(format!("{}.{name}", field(pointer)).trim_start_matches('.').to_owned());
+            }
+        }
+        Ok(())
+    }
+
+    fn labels_and_annotations(&mut self, metadata: &str) -> Result<(), String> {
+        self.members(&format!("{metadata}/labels"), |name| name.starts_with(OURS) || LABELS.contains(&name))?;
+        self.members(&format!("{metadata}/annotations"), |name| name.starts_with(OURS))
+    }
+
+    /// These volumes, and their mounts in the main container, must be as they were.
+    fn volumes(&self, names: &[&str]) -> Result<(), String> {
+        let (changed, original) =
+            (&self.changed["spec"]["template"]["spec"], &self.original["spec"]["template"]["spec"]);
+        for pointer in ["/volumes", "/containers/0/volumeMounts"] {
+            let [changed, original] =
+                [changed, original].map(|pod| pod.pointer(pointer).unwrap_or(&Value::Null));
+            let mut needed = list(original).filter(|one| names.iter().any(|name| one["name"] == *name));
+            if let Some(lost) = needed.find(|one| !list(changed).any(|other| other == *one)) {
+                return Err(format!("the volume {} and its mount must stay as they are", lost["name"]));
+            }
+        }
+        Ok(())
+    }
+}
+
+fn field(pointer: &str) -> String {
+    pointer.trim_start_matches('/').replace('/', ".")
+}
+
+fn list(value: &Value) -> impl Iterator<Item = &Value> {
+    value.as_array().into_iter().flatten()
+}

@@ -1,0 +1,35 @@
+//! JSON patches, with limits. A few operations that copy a value into itself would use all memory, or all of the stack.
+
+use json_patch::{Patch, PatchOperation};
+use serde_json::Value;
+
+const MOST_OPERATIONS: usize = 500;
+/// The API server stores no larger object.
+const MOST_BYTES: usize = 1024 * 1024;
+/// Twice as many as a StatefulSet has.
+const MOST_LEVELS: usize = 32;
+
+pub(super) fn apply(object: &mut Value, content: Value) -> Result<(), String> {
+    let Patch(operations) = serde_json::from_value(content).map_err(|error| error.to_string())?;
+    if operations.len() > MOST_OPERATIONS {
+        return Err(format!("it has more than {MOST_OPERATIONS} operations"));
+    }
+    for (index, operation) in operations.iter().enumerate() {
+        json_patch::patch(object, std::slice::from_ref(operation))
+            .map_err(|error| format!("operation {index} at {}: {}", error.path, error.kind))?;
+        let multiplies = matches!(operation, PatchOperation::Copy(_));
+        if levels(object) > MOST_LEVELS || (multiplies && object.to_string().len() > MOST_BYTES) {
+            return Err(format!("operation {index} makes the object too large"));
+        }
+    }
+    Ok(())
+}
+
+fn levels(value: &Value) -> usize {
+    let below = match value {
+        Value::Object(members) => members.values().map(levels).max(),
+        Value::Array(items) => items.iter().map(levels).max(),
+        _ => None,
+    };
+    below.map_or(0, |below| below + 1)
+}

@@ -1,0 +1,105 @@
+//! The objects that follow from a spec, before any of them is written. The address of the API may not be known yet, so
+//! they have a made-up one.
+
+use std::collections::BTreeMap;
+
+use cluster_api::ValidationError;
+use kube::api::DynamicObject;
+use serde_json::Value;
+
+use super::customise::{self, Customised, Target};
+use super::exposure::Endpoint;
+use super::objects::config::{self, Discovered};
+use super::objects::{control_plane, etcd, konnectivity, manifests, routes, service};
+use super::observe::Observed;
+use super::template::Template;
+use super::volumes;
+use super::wanted::Wanted;
+
+fn with_address<T>(wanted: &Wanted<'_>, build: impl FnOnce(&Discovered<'_>) -> T) -> T {
+    let ports = (wanted.spec.api_port(), wanted.spec.konnectivity_port());
+    let endpoint = Endpoint { host: "192.0.2.1".to_owned(), port: ports.0, node: None };
+    build(&Discovered {
+        endpoint: &endpoint,
+        cluster_ips: &[],
+        ports,
+        former_addresses: &[],
+        other_addresses: Vec::new(),
+    })
+}
+
+/// The generated pod template of one of the two StatefulSets.
+pub fn template(wanted: &Wanted<'_>, target: Target<'_>) -> Value {
+    if target == customise::ETCD {
+        return etcd::template(wanted);
+    }
+    let config = wanted.names.config_revision("trial");
+    with_address(wanted, |discovered| control_plane::template(wanted, discovered, &config))
+}
+
+/// One of the two StatefulSets as a new cluster gets it, with this pod template.
+pub fn stateful_set(wanted: &Wanted<'_>, target: Target<'_>, body: Value) -> DynamicObject {
+    let template = Template { body, annotations: BTreeMap::new(), is_new: true };
+    if target == customise::ETCD {
+        etcd::stateful_set(wanted, wanted.spec.etcd_replicas(), &etcd::claims(wanted), &template)
+    } else {
+        control_plane::stateful_set(wanted, &control_plane::claims(wanted), &template)
+    }
+}
+
+/// The objects with fields that come from the spec, after the changes of the user.
+pub fn objects(seen: &Observed, wanted: &Wanted<'_>) -> Result<Vec<Customised>, ValidationError> {
+    let pods =
+        |target| Template { body: template(wanted, target), annotations: BTreeMap::new(), is_new: true };
+    let claims =
+        volumes::live_or_new(seen, wanted, seen.control_plane.as_ref(), control_plane::claims(wanted));
+    let mut all = vec![
+        service::service(wanted),
+        control_plane::stateful_set(wanted, &claims, &pods(customise::CONTROL_PLANE)),
+    ];
+    all.extend(routes::wanted_routes(wanted, &seen.routes, true).iter().map(|route| route.object(wanted)));
+    // Of these objects only patches can be wrong.
+    let mut constant = vec![manifests::telemetry(wanted)];
+    if wanted.uses_etcd() {
+        let claims = volumes::live_or_new(seen, wanted, seen.etcd.as_ref(), etcd::claims(wanted));
+        let replicas = seen.etcd.as_ref().map_or(1, |set| set.fact.replicas);
+        all.push(etcd::stateful_set(wanted, replicas, &claims, &pods(customise::ETCD)));
+        constant.extend([etcd::peer_service(wanted), etcd::client_service(wanted)]);
+    }
+    constant.extend(konnectivity::agents(wanted));
+    with_address(wanted, |discovered| {
+        constant.extend([
+            config::config_map(wanted, discovered),
+            manifests::endpoint(wanted, discovered.endpoint),
+        ]);
+        config::config(wanted, discovered, None)
+    })?;
+    all.extend(constant.into_iter().filter(|object| customise::sources(wanted, object).is_some()));
+    all.into_iter().map(|object| customise::apply(wanted, object)).collect()
+}
+
+/// What users should know about changes that are applied without an error: that they have no effect.
+pub fn remarks(seen: &Observed, wanted: &Wanted<'_>) -> Vec<String> {
+    if !wanted.spec.is_customised() {
+        return Vec::new();
+    }
+    let all = objects(seen, wanted).unwrap_or_default();
+    let mut remarks = Vec::new();
+    for (index, patch) in wanted.spec.patches.iter().enumerate() {
+        let target = (&*patch.target.kind, &*patch.target.component);
+        if target != customise::ENTRYPOINT
+            && all.iter().all(|one| customise::target(&one.object) != Some(target))
+        {
+            let (kind, component) = target;
+            remarks.push(format!(
+                "spec.patches[{index}] has no effect: there is no {kind} of component {component} to patch"
+            ));
+        }
+    }
+    for Customised { object, restored } in all.iter().filter(|one| !one.restored.is_empty()) {
+        let sources = customise::sources(wanted, object).unwrap_or_default();
+        remarks.push(format!("{sources} cannot change {}", restored.join(", ")));
+    }
+    remarks.dedup();
+    remarks
+}

@@ -1,0 +1,138 @@
+//! Pod templates and patches (H-41).
+
+use serde_json::{Value, json};
+
+use super::world::{after, applied, effects, exposed, running, serving, with_keys, with_spec};
+use crate::cluster::observe::Observed;
+use crate::cluster::plan::plan;
+
+const SET: (&str, &str) = ("StatefulSet", "kmc-one");
+
+fn patched(mut seen: Observed, (kind, component): (&str, &str), type_: &str, content: &Value) -> Observed {
+    let patch = json!({
+        "target": {"kind": kind, "component": component}, "patch": {"type": type_, "content": content.to_string()},
+    });
+    seen.spec.patches.push(serde_json::from_value(patch).unwrap());
+    seen
+}
+
+fn new(spec: &str) -> Observed {
+    exposed(with_keys(with_spec(&format!("version: v1.36.3\n{spec}"))))
+}
+
+fn reconciled(seen: &Observed) -> (String, String) {
+    let condition = plan(seen).conditions.into_iter().find(|one| one.type_ == "Reconciled").unwrap();
+    (condition.reason, condition.message)
+}
+
+#[test]
+fn h41_a_patch_follows_the_pod_template_and_is_applied_once() {
+    let seen = new("podTemplate: {spec: {priorityClassName: a, containers: [{name: sidecar, image: s}]}}");
+    let operations = json!([
+        {"op": "replace", "path": "/spec/template/spec/priorityClassName", "value": "b"},
+        {"op": "add", "path": "/spec/template/spec/containers/0/args/-", "value": "--debug"},
+    ]);
+    let seen = patched(seen, ("StatefulSet", "control-plane"), "json", &operations);
+    let first = applied(&seen, SET);
+    let pod = &first["spec"]["template"]["spec"];
+    assert_eq!((&pod["priorityClassName"], &pod["containers"][1]["name"]), (&json!("b"), &json!("sidecar")));
+    assert_eq!(pod["containers"][0]["args"].to_string().matches("--debug").count(), 1);
+    assert!(
+        applied(&seen, ("StatefulSet", "kmc-one-etcd"))["spec"]["template"]["spec"]["priorityClassName"]
+            .is_null()
+    );
+
+    // Another release would build another template, so the one that runs is sent.
+    let next = plan(&seen);
+    let mut seen = running(after(seen, &next));
+    seen.control_plane.as_mut().unwrap().annotations.remove("k0smotron.io/template-rendered");
+    assert_eq!(applied(&seen, SET)["spec"], first["spec"]);
+}
+
+#[test]
+fn h41_what_the_controller_depends_on_is_restored_and_named() {
+    let changes = json!({
+        "metadata": {"namespace": "other", "ownerReferences": null, "labels": {"cluster": "x", "own": "y"}},
+        "spec": {"replicas": 0, "minReadySeconds": 3, "persistentVolumeClaimRetentionPolicy": {"whenScaled": "Delete"},
+            "template": {"metadata": {"labels": null}, "spec": {"containers": [{"name": "etcd", "image": "other"}]}}},
+    });
+    let seen = patched(new(""), ("StatefulSet", "etcd"), "strategic", &changes);
+    let seen = patched(seen, ("ConfigMap", "etcd"), "merge", &json!({"data": null}));
+    let mut expected = applied(&new(""), ("StatefulSet", "kmc-one-etcd"));
+    expected["metadata"]["labels"]["own"] = json!("y");
+    expected["spec"]["minReadySeconds"] = json!(3);
+    let mut set = applied(&seen, ("StatefulSet", "kmc-one-etcd"));
+    set["metadata"]["annotations"] = expected["metadata"]["annotations"].clone();
+    assert_eq!(set, expected);
+    assert!(applied(&seen, ("ConfigMap", "kmc-one-etcd-members"))["data"]["members.json"].is_string());
+    let (reason, message) = reconciled(&seen);
+    assert_eq!(reason, "Reconciled");
+    for part in [
+        "spec.patches[1] has no effect",
+        "spec.patches[0] cannot change metadata.namespace",
+        "spec.replicas",
+        "0.image",
+    ] {
+        assert!(message.contains(part), "{part}: {message}");
+    }
+}
+
+#[test]
+fn h40_a_patch_gives_a_route_no_other_host_name() {
+    let ingress = || new("ingress: {apiHost: a.example.com, konnectivityHost: k.example.com}");
+    let rule = |path: &str| {
+        let operation =
+            json!([{"op": "replace", "path": format!("/spec/rules/0/{path}"), "value": "changed"}]);
+        let seen = patched(ingress(), ("Ingress", "ingress"), "json", &operation);
+        applied(&seen, ("Ingress", "kmc-one"))["spec"]["rules"][0].to_string()
+    };
+    assert!(!rule("host").contains("changed") && rule("http/paths/0/pathType").contains("changed"));
+}
+
+#[test]
+fn a_patch_that_cannot_be_applied_is_named_and_nothing_is_written() {
+    let doubles = vec![json!({"op": "copy", "from": "/spec", "path": "/spec/a"}); 100];
+    let pod = |spec: Value| json!({"spec": {"template": {"spec": spec}}});
+    for (type_, content, text) in [
+        ("json", json!([{"op": "remove", "path": "/spec/nothing"}]), "operation 0 at /spec/nothing"),
+        ("json", json!(doubles), "makes the object too large"),
+        ("json", json!([{"op": "replace", "path": "", "value": 1}]), "must stay"),
+        ("merge", json!({"metadata": {"labels": {"a": 1}}}), "expected a string"),
+        ("merge", json!({"spec": "text"}), "must stay"),
+        (
+            "merge",
+            pod(json!({"containers": [{"name": "sidecar"}]})),
+            "the container \"controller\" must stay",
+        ),
+        ("merge", pod(json!({"volumes": []})), "the volume \"kmc-one\" and its mount must stay"),
+        ("strategic", pod(json!({"containers": [{"image": "i"}]})), "an item of containers has no name"),
+    ] {
+        let seen = patched(new(""), ("StatefulSet", "control-plane"), type_, &content);
+        let (reason, message) = reconciled(&seen);
+        assert!(
+            reason == "InvalidPatch" && message.starts_with("spec.patches[0]") && message.contains(text),
+            "{message}"
+        );
+        assert!(effects(&plan(&seen)).is_empty());
+    }
+}
+
+#[test]
+fn patches_of_the_configuration_and_the_script_restart_the_pods_and_others_do_not() {
+    let template = |target, content: Value| {
+        let seen = patched(serving("version: v1.36.3"), target, "merge", &content);
+        applied(&seen, SET)["spec"]["template"].clone()
+    };
+    let plain = applied(&serving("version: v1.36.3"), SET)["spec"]["template"].clone();
+    let labelled = json!({"metadata": {"labels": {"a": "b"}}});
+    for target in
+        [("Service", "control-plane"), ("StatefulSet", "control-plane"), ("ConfigMap", "cluster-config")]
+    {
+        assert_eq!(template(target, labelled.clone()), plain, "{target:?}");
+    }
+    let config = json!({"data": {"K0SMOTRON_K0S_YAML": "spec: {api: {port: 30443}}"}});
+    assert_ne!(template(("ConfigMap", "cluster-config"), config), plain);
+    let script =
+        template(("ConfigMap", "entrypoint"), json!({"data": {"k0smotron-entrypoint.sh": "echo $$"}}));
+    assert_eq!(script["spec"]["containers"][0]["args"][2], "echo $$$$", "the kubelet halves these");
+}
