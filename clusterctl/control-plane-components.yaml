@@ -3091,9 +3091,9 @@ spec:
                   is determined from the Service.
                 type: string
               gateway:
-                description: >-
-                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with
-                  `ingress`. Not supported yet.
+                description: |-
+                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with `ingress`. Needs k0s v1.34.1
+                  or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -3150,6 +3150,86 @@ spec:
                     maximum: 65535.0
                     minimum: 1.0
                     type: integer
+                  proxy:
+                    description: The proxy on worker nodes through which pods reach the API.
+                    properties:
+                      image:
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
+                        type: string
+                      resources:
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
+                        properties:
+                          claims:
+                            description: >-
+                              Claims lists the names of resources, defined in spec.resourceClaims, that are
+                              used by this container.
+                            items:
+                              description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                              properties:
+                                name:
+                                  description: >-
+                                    Name must match the name of one entry in pod.spec.resourceClaims of the Pod
+                                    where this field is used.
+                                  type: string
+                                request:
+                                  description: Request is the name chosen for a request in the referenced claim.
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
+                          limits:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            description: Limits describes the maximum amount of compute resources allowed.
+                            type: object
+                          requests:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            description: Requests describes the minimum amount of compute resources required.
+                            type: object
+                        type: object
+                      tolerations:
+                        description: "Its tolerations. Default: every taint."
+                        items:
+                          description: >-
+                            The pod this Toleration is attached to tolerates any taint that matches the
+                            triple <key,value,effect> using the matching operator <operator>.
+                          properties:
+                            effect:
+                              description: Effect indicates the taint effect to match.
+                              type: string
+                            key:
+                              description: Key is the taint key that the toleration applies to.
+                              type: string
+                            operator:
+                              description: Operator represents a key's relationship to the value.
+                              type: string
+                            tolerationSeconds:
+                              description: >-
+                                TolerationSeconds represents the period of time the toleration (which must be
+                                of effect NoExecute, otherwise this field is ignored) tolerates the taint.
+                              format: int64
+                              type: integer
+                            value:
+                              description: Value is the taint value the toleration matches to.
+                              type: string
+                          type: object
+                        type: array
+                    type: object
                 required:
                 - parentRefs
                 - apiHost
@@ -3166,8 +3246,8 @@ spec:
                 type: string
               ingress:
                 description: |-
-                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
-                  yet.
+                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Needs k0s
+                  v1.34.1 or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -3199,10 +3279,10 @@ spec:
                     description: The proxy on worker nodes through which pods reach the API.
                     properties:
                       image:
-                        description: Its image. Default `haproxy:2.8`.
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
                         type: string
                       resources:
-                        description: Its resources.
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
                         properties:
                           claims:
                             description: >-
@@ -5826,9 +5906,7 @@ spec:
                     type: boolean
                 type: object
               patches:
-                description: >-
-                  Patches for generated objects. They are applied last, in this order. Not
-                  supported yet.
+                description: Patches for generated objects. They are applied last, in this order.
                 items:
                   description: A patch for generated objects.
                   properties:
@@ -6156,7 +6234,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                  selector, security context, pull secrets, sidecars.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -6173,9 +6251,7 @@ spec:
                         type: object
                     type: object
                   spec:
-                    description: |-
-                      A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                      appended.
+                    description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
@@ -6455,8 +6531,8 @@ spec:
                         type: object
                       podTemplate:
                         description: |-
-                          Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                          `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                          Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                          that of the control plane pods.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -6473,9 +6549,7 @@ spec:
                                 type: object
                             type: object
                           spec:
-                            description: |-
-                              A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                              appended.
+                            description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
@@ -6991,8 +7065,8 @@ spec:
                     type: object
                   podTemplate:
                     description: |-
-                      Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                      `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                      Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                      that of the control plane pods.
                     properties:
                       metadata:
                         description: Labels and annotations of the pods.
@@ -7009,9 +7083,7 @@ spec:
                             type: object
                         type: object
                       spec:
-                        description: |-
-                          A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                          appended.
+                        description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                     type: object
@@ -7077,9 +7149,9 @@ spec:
                   is determined from the Service.
                 type: string
               gateway:
-                description: >-
-                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with
-                  `ingress`. Not supported yet.
+                description: |-
+                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with `ingress`. Needs k0s v1.34.1
+                  or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -7136,6 +7208,70 @@ spec:
                     maximum: 65535.0
                     minimum: 1.0
                     type: integer
+                  proxy:
+                    description: The proxy on worker nodes through which pods reach the API.
+                    properties:
+                      image:
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
+                        type: string
+                      resources:
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
+                        properties:
+                          claims:
+                            items:
+                              description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                              properties:
+                                name:
+                                  type: string
+                                request:
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
+                          limits:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                          requests:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                        type: object
+                      tolerations:
+                        description: "Its tolerations. Default: every taint."
+                        items:
+                          description: >-
+                            The pod this Toleration is attached to tolerates any taint that matches the
+                            triple <key,value,effect> using the matching operator <operator>.
+                          properties:
+                            effect:
+                              type: string
+                            key:
+                              type: string
+                            operator:
+                              type: string
+                            tolerationSeconds:
+                              format: int64
+                              type: integer
+                            value:
+                              type: string
+                          type: object
+                        type: array
+                    type: object
                 required:
                 - parentRefs
                 - apiHost
@@ -7152,8 +7288,8 @@ spec:
                 type: string
               ingress:
                 description: |-
-                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
-                  yet.
+                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Needs k0s
+                  v1.34.1 or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -7185,10 +7321,10 @@ spec:
                     description: The proxy on worker nodes through which pods reach the API.
                     properties:
                       image:
-                        description: Its image. Default `haproxy:2.8`.
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
                         type: string
                       resources:
-                        description: Its resources.
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
                         properties:
                           claims:
                             items:
@@ -9150,9 +9286,7 @@ spec:
                     type: boolean
                 type: object
               patches:
-                description: >-
-                  Patches for generated objects. They are applied last, in this order. Not
-                  supported yet.
+                description: Patches for generated objects. They are applied last, in this order.
                 items:
                   description: A patch for generated objects.
                   properties:
@@ -9417,7 +9551,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                  selector, security context, pull secrets, sidecars.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -9434,9 +9568,7 @@ spec:
                         type: object
                     type: object
                   spec:
-                    description: |-
-                      A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                      appended.
+                    description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
@@ -10020,9 +10152,9 @@ spec:
                           is determined from the Service.
                         type: string
                       gateway:
-                        description: >-
-                          Access to the API through TLSRoutes of the Gateway API. Cannot be combined with
-                          `ingress`. Not supported yet.
+                        description: |-
+                          Access to the API through TLSRoutes of the Gateway API. Cannot be combined with `ingress`. Needs k0s v1.34.1
+                          or newer.
                         properties:
                           annotations:
                             additionalProperties:
@@ -10079,6 +10211,86 @@ spec:
                             maximum: 65535.0
                             minimum: 1.0
                             type: integer
+                          proxy:
+                            description: The proxy on worker nodes through which pods reach the API.
+                            properties:
+                              image:
+                                description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
+                                type: string
+                              resources:
+                                description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
+                                properties:
+                                  claims:
+                                    description: >-
+                                      Claims lists the names of resources, defined in spec.resourceClaims, that are
+                                      used by this container.
+                                    items:
+                                      description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                                      properties:
+                                        name:
+                                          description: >-
+                                            Name must match the name of one entry in pod.spec.resourceClaims of the Pod
+                                            where this field is used.
+                                          type: string
+                                        request:
+                                          description: Request is the name chosen for a request in the referenced claim.
+                                          type: string
+                                      required:
+                                      - name
+                                      type: object
+                                    type: array
+                                    x-kubernetes-list-map-keys:
+                                    - name
+                                    x-kubernetes-list-type: map
+                                  limits:
+                                    additionalProperties:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      pattern: >-
+                                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                      x-kubernetes-int-or-string: true
+                                    description: Limits describes the maximum amount of compute resources allowed.
+                                    type: object
+                                  requests:
+                                    additionalProperties:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      pattern: >-
+                                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                      x-kubernetes-int-or-string: true
+                                    description: Requests describes the minimum amount of compute resources required.
+                                    type: object
+                                type: object
+                              tolerations:
+                                description: "Its tolerations. Default: every taint."
+                                items:
+                                  description: >-
+                                    The pod this Toleration is attached to tolerates any taint that matches the
+                                    triple <key,value,effect> using the matching operator <operator>.
+                                  properties:
+                                    effect:
+                                      description: Effect indicates the taint effect to match.
+                                      type: string
+                                    key:
+                                      description: Key is the taint key that the toleration applies to.
+                                      type: string
+                                    operator:
+                                      description: Operator represents a key's relationship to the value.
+                                      type: string
+                                    tolerationSeconds:
+                                      description: >-
+                                        TolerationSeconds represents the period of time the toleration (which must be
+                                        of effect NoExecute, otherwise this field is ignored) tolerates the taint.
+                                      format: int64
+                                      type: integer
+                                    value:
+                                      description: Value is the taint value the toleration matches to.
+                                      type: string
+                                  type: object
+                                type: array
+                            type: object
                         required:
                         - parentRefs
                         - apiHost
@@ -10095,8 +10307,8 @@ spec:
                         type: string
                       ingress:
                         description: |-
-                          Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
-                          yet.
+                          Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Needs k0s
+                          v1.34.1 or newer.
                         properties:
                           annotations:
                             additionalProperties:
@@ -10128,10 +10340,10 @@ spec:
                             description: The proxy on worker nodes through which pods reach the API.
                             properties:
                               image:
-                                description: Its image. Default `haproxy:2.8`.
+                                description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
                                 type: string
                               resources:
-                                description: Its resources.
+                                description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
                                 properties:
                                   claims:
                                     description: >-
@@ -12755,9 +12967,7 @@ spec:
                             type: boolean
                         type: object
                       patches:
-                        description: >-
-                          Patches for generated objects. They are applied last, in this order. Not
-                          supported yet.
+                        description: Patches for generated objects. They are applied last, in this order.
                         items:
                           description: A patch for generated objects.
                           properties:
@@ -13085,7 +13295,7 @@ spec:
                       podTemplate:
                         description: |-
                           Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                          selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                          selector, security context, pull secrets, sidecars.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -13102,9 +13312,7 @@ spec:
                                 type: object
                             type: object
                           spec:
-                            description: |-
-                              A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                              appended.
+                            description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
@@ -13383,8 +13591,8 @@ spec:
                                 type: object
                               podTemplate:
                                 description: |-
-                                  Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                                  `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                                  Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                                  that of the control plane pods.
                                 properties:
                                   metadata:
                                     description: Labels and annotations of the pods.
@@ -13401,9 +13609,7 @@ spec:
                                         type: object
                                     type: object
                                   spec:
-                                    description: |-
-                                      A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                                      appended.
+                                    description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                                     type: object
                                     x-kubernetes-preserve-unknown-fields: true
                                 type: object
@@ -13781,8 +13987,8 @@ spec:
                             type: object
                           podTemplate:
                             description: |-
-                              Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                              `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                              Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                              that of the control plane pods.
                             properties:
                               metadata:
                                 description: Labels and annotations of the pods.
@@ -13799,9 +14005,7 @@ spec:
                                     type: object
                                 type: object
                               spec:
-                                description: |-
-                                  A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                                  appended.
+                                description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                             type: object
@@ -13867,9 +14071,9 @@ spec:
                           is determined from the Service.
                         type: string
                       gateway:
-                        description: >-
-                          Access to the API through TLSRoutes of the Gateway API. Cannot be combined with
-                          `ingress`. Not supported yet.
+                        description: |-
+                          Access to the API through TLSRoutes of the Gateway API. Cannot be combined with `ingress`. Needs k0s v1.34.1
+                          or newer.
                         properties:
                           annotations:
                             additionalProperties:
@@ -13926,6 +14130,70 @@ spec:
                             maximum: 65535.0
                             minimum: 1.0
                             type: integer
+                          proxy:
+                            description: The proxy on worker nodes through which pods reach the API.
+                            properties:
+                              image:
+                                description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
+                                type: string
+                              resources:
+                                description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
+                                properties:
+                                  claims:
+                                    items:
+                                      description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                                      properties:
+                                        name:
+                                          type: string
+                                        request:
+                                          type: string
+                                      required:
+                                      - name
+                                      type: object
+                                    type: array
+                                    x-kubernetes-list-map-keys:
+                                    - name
+                                    x-kubernetes-list-type: map
+                                  limits:
+                                    additionalProperties:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      pattern: >-
+                                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                      x-kubernetes-int-or-string: true
+                                    type: object
+                                  requests:
+                                    additionalProperties:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      pattern: >-
+                                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                      x-kubernetes-int-or-string: true
+                                    type: object
+                                type: object
+                              tolerations:
+                                description: "Its tolerations. Default: every taint."
+                                items:
+                                  description: >-
+                                    The pod this Toleration is attached to tolerates any taint that matches the
+                                    triple <key,value,effect> using the matching operator <operator>.
+                                  properties:
+                                    effect:
+                                      type: string
+                                    key:
+                                      type: string
+                                    operator:
+                                      type: string
+                                    tolerationSeconds:
+                                      format: int64
+                                      type: integer
+                                    value:
+                                      type: string
+                                  type: object
+                                type: array
+                            type: object
                         required:
                         - parentRefs
                         - apiHost
@@ -13942,8 +14210,8 @@ spec:
                         type: string
                       ingress:
                         description: |-
-                          Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
-                          yet.
+                          Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Needs k0s
+                          v1.34.1 or newer.
                         properties:
                           annotations:
                             additionalProperties:
@@ -13975,10 +14243,10 @@ spec:
                             description: The proxy on worker nodes through which pods reach the API.
                             properties:
                               image:
-                                description: Its image. Default `haproxy:2.8`.
+                                description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
                                 type: string
                               resources:
-                                description: Its resources.
+                                description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
                                 properties:
                                   claims:
                                     items:
@@ -15940,9 +16208,7 @@ spec:
                             type: boolean
                         type: object
                       patches:
-                        description: >-
-                          Patches for generated objects. They are applied last, in this order. Not
-                          supported yet.
+                        description: Patches for generated objects. They are applied last, in this order.
                         items:
                           description: A patch for generated objects.
                           properties:
@@ -16207,7 +16473,7 @@ spec:
                       podTemplate:
                         description: |-
                           Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                          selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                          selector, security context, pull secrets, sidecars.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -16224,9 +16490,7 @@ spec:
                                 type: object
                             type: object
                           spec:
-                            description: |-
-                              A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                              appended.
+                            description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
@@ -16657,9 +16921,9 @@ spec:
                   is determined from the Service.
                 type: string
               gateway:
-                description: >-
-                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with
-                  `ingress`. Not supported yet.
+                description: |-
+                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with `ingress`. Needs k0s v1.34.1
+                  or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -16716,6 +16980,86 @@ spec:
                     maximum: 65535.0
                     minimum: 1.0
                     type: integer
+                  proxy:
+                    description: The proxy on worker nodes through which pods reach the API.
+                    properties:
+                      image:
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
+                        type: string
+                      resources:
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
+                        properties:
+                          claims:
+                            description: >-
+                              Claims lists the names of resources, defined in spec.resourceClaims, that are
+                              used by this container.
+                            items:
+                              description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                              properties:
+                                name:
+                                  description: >-
+                                    Name must match the name of one entry in pod.spec.resourceClaims of the Pod
+                                    where this field is used.
+                                  type: string
+                                request:
+                                  description: Request is the name chosen for a request in the referenced claim.
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
+                          limits:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            description: Limits describes the maximum amount of compute resources allowed.
+                            type: object
+                          requests:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            description: Requests describes the minimum amount of compute resources required.
+                            type: object
+                        type: object
+                      tolerations:
+                        description: "Its tolerations. Default: every taint."
+                        items:
+                          description: >-
+                            The pod this Toleration is attached to tolerates any taint that matches the
+                            triple <key,value,effect> using the matching operator <operator>.
+                          properties:
+                            effect:
+                              description: Effect indicates the taint effect to match.
+                              type: string
+                            key:
+                              description: Key is the taint key that the toleration applies to.
+                              type: string
+                            operator:
+                              description: Operator represents a key's relationship to the value.
+                              type: string
+                            tolerationSeconds:
+                              description: >-
+                                TolerationSeconds represents the period of time the toleration (which must be
+                                of effect NoExecute, otherwise this field is ignored) tolerates the taint.
+                              format: int64
+                              type: integer
+                            value:
+                              description: Value is the taint value the toleration matches to.
+                              type: string
+                          type: object
+                        type: array
+                    type: object
                 required:
                 - parentRefs
                 - apiHost
@@ -16732,8 +17076,8 @@ spec:
                 type: string
               ingress:
                 description: |-
-                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
-                  yet.
+                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Needs k0s
+                  v1.34.1 or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -16765,10 +17109,10 @@ spec:
                     description: The proxy on worker nodes through which pods reach the API.
                     properties:
                       image:
-                        description: Its image. Default `haproxy:2.8`.
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
                         type: string
                       resources:
-                        description: Its resources.
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
                         properties:
                           claims:
                             description: >-
@@ -19392,9 +19736,7 @@ spec:
                     type: boolean
                 type: object
               patches:
-                description: >-
-                  Patches for generated objects. They are applied last, in this order. Not
-                  supported yet.
+                description: Patches for generated objects. They are applied last, in this order.
                 items:
                   description: A patch for generated objects.
                   properties:
@@ -19722,7 +20064,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                  selector, security context, pull secrets, sidecars.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -19739,9 +20081,7 @@ spec:
                         type: object
                     type: object
                   spec:
-                    description: |-
-                      A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                      appended.
+                    description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
@@ -20021,8 +20361,8 @@ spec:
                         type: object
                       podTemplate:
                         description: |-
-                          Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                          `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                          Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                          that of the control plane pods.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -20039,9 +20379,7 @@ spec:
                                 type: object
                             type: object
                           spec:
-                            description: |-
-                              A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                              appended.
+                            description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
@@ -20455,6 +20793,29 @@ spec:
                 description: Number of control plane pods.
                 format: int32
                 type: integer
+              routing:
+                description: The routes of `ingress` or `gateway`.
+                properties:
+                  checked:
+                    description: >-
+                      A digest of the settings with which the manager has last tried a TLS handshake
+                      through the routes.
+                    type: string
+                  formerUnusedSince:
+                    description: >-
+                      Since when no pod has needed the routes or host names that the spec no longer
+                      has. They are removed ten minutes later.
+                    format: date-time
+                    type: string
+                  hostNames:
+                    description: The host names that belong to this cluster. No other cluster can have them.
+                    items:
+                      type: string
+                    type: array
+                  verified:
+                    description: Whether that handshake has reached this cluster.
+                    type: boolean
+                type: object
               selector:
                 description: Label selector of the control plane pods, as a string.
                 type: string
@@ -20645,8 +21006,8 @@ spec:
                     type: object
                   podTemplate:
                     description: |-
-                      Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                      `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                      Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                      that of the control plane pods.
                     properties:
                       metadata:
                         description: Labels and annotations of the pods.
@@ -20663,9 +21024,7 @@ spec:
                             type: object
                         type: object
                       spec:
-                        description: |-
-                          A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                          appended.
+                        description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                     type: object
@@ -20731,9 +21090,9 @@ spec:
                   is determined from the Service.
                 type: string
               gateway:
-                description: >-
-                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with
-                  `ingress`. Not supported yet.
+                description: |-
+                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with `ingress`. Needs k0s v1.34.1
+                  or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -20790,6 +21149,70 @@ spec:
                     maximum: 65535.0
                     minimum: 1.0
                     type: integer
+                  proxy:
+                    description: The proxy on worker nodes through which pods reach the API.
+                    properties:
+                      image:
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
+                        type: string
+                      resources:
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
+                        properties:
+                          claims:
+                            items:
+                              description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                              properties:
+                                name:
+                                  type: string
+                                request:
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
+                          limits:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                          requests:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                        type: object
+                      tolerations:
+                        description: "Its tolerations. Default: every taint."
+                        items:
+                          description: >-
+                            The pod this Toleration is attached to tolerates any taint that matches the
+                            triple <key,value,effect> using the matching operator <operator>.
+                          properties:
+                            effect:
+                              type: string
+                            key:
+                              type: string
+                            operator:
+                              type: string
+                            tolerationSeconds:
+                              format: int64
+                              type: integer
+                            value:
+                              type: string
+                          type: object
+                        type: array
+                    type: object
                 required:
                 - parentRefs
                 - apiHost
@@ -20806,8 +21229,8 @@ spec:
                 type: string
               ingress:
                 description: |-
-                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
-                  yet.
+                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Needs k0s
+                  v1.34.1 or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -20839,10 +21262,10 @@ spec:
                     description: The proxy on worker nodes through which pods reach the API.
                     properties:
                       image:
-                        description: Its image. Default `haproxy:2.8`.
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
                         type: string
                       resources:
-                        description: Its resources.
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
                         properties:
                           claims:
                             items:
@@ -22804,9 +23227,7 @@ spec:
                     type: boolean
                 type: object
               patches:
-                description: >-
-                  Patches for generated objects. They are applied last, in this order. Not
-                  supported yet.
+                description: Patches for generated objects. They are applied last, in this order.
                 items:
                   description: A patch for generated objects.
                   properties:
@@ -23071,7 +23492,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                  selector, security context, pull secrets, sidecars.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -23088,9 +23509,7 @@ spec:
                         type: object
                     type: object
                   spec:
-                    description: |-
-                      A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                      appended.
+                    description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
@@ -23579,6 +23998,29 @@ spec:
                 description: Number of control plane pods.
                 format: int32
                 type: integer
+              routing:
+                description: The routes of `ingress` or `gateway`.
+                properties:
+                  checked:
+                    description: >-
+                      A digest of the settings with which the manager has last tried a TLS handshake
+                      through the routes.
+                    type: string
+                  formerUnusedSince:
+                    description: >-
+                      Since when no pod has needed the routes or host names that the spec no longer
+                      has. They are removed ten minutes later.
+                    format: date-time
+                    type: string
+                  hostNames:
+                    description: The host names that belong to this cluster. No other cluster can have them.
+                    items:
+                      type: string
+                    type: array
+                  verified:
+                    description: Whether that handshake has reached this cluster.
+                    type: boolean
+                type: object
               selector:
                 description: Label selector of the control plane pods, as a string.
                 type: string
@@ -24133,6 +24575,28 @@ rules:
   - apps
   resources:
   - statefulsets
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+  - delete
+- apiGroups:
+  - networking.k8s.io
+  resources:
+  - ingresses
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+  - delete
+- apiGroups:
+  - gateway.networking.k8s.io
+  resources:
+  - tlsroutes
   verbs:
   - get
   - list

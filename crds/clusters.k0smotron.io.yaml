@@ -2921,9 +2921,7 @@ spec:
                     type: boolean
                 type: object
               patches:
-                description: >-
-                  Patches for generated objects. They are applied last, in this order. Not
-                  supported yet.
+                description: Patches for generated objects. They are applied last, in this order.
                 items:
                   description: A patch for generated objects.
                   properties:
@@ -3251,7 +3249,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                  selector, security context, pull secrets, sidecars.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -3268,9 +3266,7 @@ spec:
                         type: object
                     type: object
                   spec:
-                    description: |-
-                      A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                      appended.
+                    description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
@@ -3550,8 +3546,8 @@ spec:
                         type: object
                       podTemplate:
                         description: |-
-                          Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                          `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                          Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                          that of the control plane pods.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -3568,9 +3564,7 @@ spec:
                                 type: object
                             type: object
                           spec:
-                            description: |-
-                              A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                              appended.
+                            description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
@@ -4197,8 +4191,8 @@ spec:
                     type: object
                   podTemplate:
                     description: |-
-                      Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                      `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                      Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                      that of the control plane pods.
                     properties:
                       metadata:
                         description: Labels and annotations of the pods.
@@ -4215,9 +4209,7 @@ spec:
                             type: object
                         type: object
                       spec:
-                        description: |-
-                          A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                          appended.
+                        description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                     type: object
@@ -6420,9 +6412,7 @@ spec:
                     type: boolean
                 type: object
               patches:
-                description: >-
-                  Patches for generated objects. They are applied last, in this order. Not
-                  supported yet.
+                description: Patches for generated objects. They are applied last, in this order.
                 items:
                   description: A patch for generated objects.
                   properties:
@@ -6687,7 +6677,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                  selector, security context, pull secrets, sidecars.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -6704,9 +6694,7 @@ spec:
                         type: object
                     type: object
                   spec:
-                    description: |-
-                      A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                      appended.
+                    description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 type: object

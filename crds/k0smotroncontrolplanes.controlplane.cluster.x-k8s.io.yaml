@@ -2930,9 +2930,7 @@ spec:
                     type: boolean
                 type: object
               patches:
-                description: >-
-                  Patches for generated objects. They are applied last, in this order. Not
-                  supported yet.
+                description: Patches for generated objects. They are applied last, in this order.
                 items:
                   description: A patch for generated objects.
                   properties:
@@ -3260,7 +3258,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                  selector, security context, pull secrets, sidecars.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -3277,9 +3275,7 @@ spec:
                         type: object
                     type: object
                   spec:
-                    description: |-
-                      A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                      appended.
+                    description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
@@ -3559,8 +3555,8 @@ spec:
                         type: object
                       podTemplate:
                         description: |-
-                          Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                          `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                          Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                          that of the control plane pods.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -3577,9 +3573,7 @@ spec:
                                 type: object
                             type: object
                           spec:
-                            description: |-
-                              A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                              appended.
+                            description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
@@ -4095,8 +4089,8 @@ spec:
                     type: object
                   podTemplate:
                     description: |-
-                      Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                      `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                      Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                      that of the control plane pods.
                     properties:
                       metadata:
                         description: Labels and annotations of the pods.
@@ -4113,9 +4107,7 @@ spec:
                             type: object
                         type: object
                       spec:
-                        description: |-
-                          A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                          appended.
+                        description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                     type: object
@@ -6318,9 +6310,7 @@ spec:
                     type: boolean
                 type: object
               patches:
-                description: >-
-                  Patches for generated objects. They are applied last, in this order. Not
-                  supported yet.
+                description: Patches for generated objects. They are applied last, in this order.
                 items:
                   description: A patch for generated objects.
                   properties:
@@ -6585,7 +6575,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                  selector, security context, pull secrets, sidecars.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -6602,9 +6592,7 @@ spec:
                         type: object
                     type: object
                   spec:
-                    description: |-
-                      A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                      appended.
+                    description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 type: object

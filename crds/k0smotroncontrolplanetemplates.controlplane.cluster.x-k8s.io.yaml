@@ -2935,9 +2935,7 @@ spec:
                             type: boolean
                         type: object
                       patches:
-                        description: >-
-                          Patches for generated objects. They are applied last, in this order. Not
-                          supported yet.
+                        description: Patches for generated objects. They are applied last, in this order.
                         items:
                           description: A patch for generated objects.
                           properties:
@@ -3265,7 +3263,7 @@ spec:
                       podTemplate:
                         description: |-
                           Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                          selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                          selector, security context, pull secrets, sidecars.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -3282,9 +3280,7 @@ spec:
                                 type: object
                             type: object
                           spec:
-                            description: |-
-                              A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                              appended.
+                            description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
@@ -3563,8 +3559,8 @@ spec:
                                 type: object
                               podTemplate:
                                 description: |-
-                                  Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                                  `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                                  Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                                  that of the control plane pods.
                                 properties:
                                   metadata:
                                     description: Labels and annotations of the pods.
@@ -3581,9 +3577,7 @@ spec:
                                         type: object
                                     type: object
                                   spec:
-                                    description: |-
-                                      A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                                      appended.
+                                    description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                                     type: object
                                     x-kubernetes-preserve-unknown-fields: true
                                 type: object
@@ -3961,8 +3955,8 @@ spec:
                             type: object
                           podTemplate:
                             description: |-
-                              Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                              `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                              Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                              that of the control plane pods.
                             properties:
                               metadata:
                                 description: Labels and annotations of the pods.
@@ -3979,9 +3973,7 @@ spec:
                                     type: object
                                 type: object
                               spec:
-                                description: |-
-                                  A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                                  appended.
+                                description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                             type: object
@@ -6184,9 +6176,7 @@ spec:
                             type: boolean
                         type: object
                       patches:
-                        description: >-
-                          Patches for generated objects. They are applied last, in this order. Not
-                          supported yet.
+                        description: Patches for generated objects. They are applied last, in this order.
                         items:
                           description: A patch for generated objects.
                           properties:
@@ -6451,7 +6441,7 @@ spec:
                       podTemplate:
                         description: |-
                           Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                          selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                          selector, security context, pull secrets, sidecars.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -6468,9 +6458,7 @@ spec:
                                 type: object
                             type: object
                           spec:
-                            description: |-
-                              A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                              appended.
+                            description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                         type: object

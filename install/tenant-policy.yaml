@@ -74,3 +74,41 @@ spec:
   matchResources:
     namespaceSelector:
       matchLabels: {k0smotron.io/tenant: "true"}
+---
+# A cluster holds its host names even without routes, so they are also checked where they are asked for.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: k0smotron-tenant-host-names
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+      - {apiGroups: [k0smotron.io], apiVersions: [v1beta2], resources: [clusters], operations: [CREATE, UPDATE]}
+  variables:
+    - name: hosts
+      expression: >-
+        [?object.?spec.?ingress.?apiHost, ?object.?spec.?ingress.?konnectivityHost,
+        ?object.?spec.?gateway.?apiHost, ?object.?spec.?gateway.?konnectivityHost]
+    - name: held
+      expression: "oldObject == null ? [] : oldObject.?status.?routing.?hostNames.orValue([])"
+    - name: suffix
+      expression: namespaceObject.metadata.?annotations[?'k0smotron.io/host-suffix'].orValue('')
+  validations:
+    - messageExpression: >-
+        variables.suffix == '' ? 'this namespace has no annotation k0smotron.io/host-suffix, so it may not have host names'
+        : 'host names in this namespace must end in ' + variables.suffix
+      expression: >-
+        (oldObject != null && oldObject.?spec == object.?spec) ||
+        variables.hosts.all(host, host in variables.held || (variables.suffix != '' && host.endsWith(variables.suffix)))
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: k0smotron-tenant-host-names
+spec:
+  policyName: k0smotron-tenant-host-names
+  validationActions: [Deny]
+  matchResources:
+    namespaceSelector:
+      matchLabels: {k0smotron.io/tenant: "true"}

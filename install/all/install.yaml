@@ -5294,9 +5294,9 @@ spec:
                   is determined from the Service.
                 type: string
               gateway:
-                description: >-
-                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with
-                  `ingress`. Not supported yet.
+                description: |-
+                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with `ingress`. Needs k0s v1.34.1
+                  or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -5353,6 +5353,86 @@ spec:
                     maximum: 65535.0
                     minimum: 1.0
                     type: integer
+                  proxy:
+                    description: The proxy on worker nodes through which pods reach the API.
+                    properties:
+                      image:
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
+                        type: string
+                      resources:
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
+                        properties:
+                          claims:
+                            description: >-
+                              Claims lists the names of resources, defined in spec.resourceClaims, that are
+                              used by this container.
+                            items:
+                              description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                              properties:
+                                name:
+                                  description: >-
+                                    Name must match the name of one entry in pod.spec.resourceClaims of the Pod
+                                    where this field is used.
+                                  type: string
+                                request:
+                                  description: Request is the name chosen for a request in the referenced claim.
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
+                          limits:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            description: Limits describes the maximum amount of compute resources allowed.
+                            type: object
+                          requests:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            description: Requests describes the minimum amount of compute resources required.
+                            type: object
+                        type: object
+                      tolerations:
+                        description: "Its tolerations. Default: every taint."
+                        items:
+                          description: >-
+                            The pod this Toleration is attached to tolerates any taint that matches the
+                            triple <key,value,effect> using the matching operator <operator>.
+                          properties:
+                            effect:
+                              description: Effect indicates the taint effect to match.
+                              type: string
+                            key:
+                              description: Key is the taint key that the toleration applies to.
+                              type: string
+                            operator:
+                              description: Operator represents a key's relationship to the value.
+                              type: string
+                            tolerationSeconds:
+                              description: >-
+                                TolerationSeconds represents the period of time the toleration (which must be
+                                of effect NoExecute, otherwise this field is ignored) tolerates the taint.
+                              format: int64
+                              type: integer
+                            value:
+                              description: Value is the taint value the toleration matches to.
+                              type: string
+                          type: object
+                        type: array
+                    type: object
                 required:
                 - parentRefs
                 - apiHost
@@ -5369,8 +5449,8 @@ spec:
                 type: string
               ingress:
                 description: |-
-                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
-                  yet.
+                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Needs k0s
+                  v1.34.1 or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -5402,10 +5482,10 @@ spec:
                     description: The proxy on worker nodes through which pods reach the API.
                     properties:
                       image:
-                        description: Its image. Default `haproxy:2.8`.
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
                         type: string
                       resources:
-                        description: Its resources.
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
                         properties:
                           claims:
                             description: >-
@@ -8029,9 +8109,7 @@ spec:
                     type: boolean
                 type: object
               patches:
-                description: >-
-                  Patches for generated objects. They are applied last, in this order. Not
-                  supported yet.
+                description: Patches for generated objects. They are applied last, in this order.
                 items:
                   description: A patch for generated objects.
                   properties:
@@ -8359,7 +8437,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                  selector, security context, pull secrets, sidecars.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -8376,9 +8454,7 @@ spec:
                         type: object
                     type: object
                   spec:
-                    description: |-
-                      A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                      appended.
+                    description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
@@ -8658,8 +8734,8 @@ spec:
                         type: object
                       podTemplate:
                         description: |-
-                          Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                          `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                          Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                          that of the control plane pods.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -8676,9 +8752,7 @@ spec:
                                 type: object
                             type: object
                           spec:
-                            description: |-
-                              A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                              appended.
+                            description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
@@ -9194,8 +9268,8 @@ spec:
                     type: object
                   podTemplate:
                     description: |-
-                      Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                      `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                      Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                      that of the control plane pods.
                     properties:
                       metadata:
                         description: Labels and annotations of the pods.
@@ -9212,9 +9286,7 @@ spec:
                             type: object
                         type: object
                       spec:
-                        description: |-
-                          A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                          appended.
+                        description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                     type: object
@@ -9280,9 +9352,9 @@ spec:
                   is determined from the Service.
                 type: string
               gateway:
-                description: >-
-                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with
-                  `ingress`. Not supported yet.
+                description: |-
+                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with `ingress`. Needs k0s v1.34.1
+                  or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -9339,6 +9411,70 @@ spec:
                     maximum: 65535.0
                     minimum: 1.0
                     type: integer
+                  proxy:
+                    description: The proxy on worker nodes through which pods reach the API.
+                    properties:
+                      image:
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
+                        type: string
+                      resources:
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
+                        properties:
+                          claims:
+                            items:
+                              description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                              properties:
+                                name:
+                                  type: string
+                                request:
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
+                          limits:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                          requests:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                        type: object
+                      tolerations:
+                        description: "Its tolerations. Default: every taint."
+                        items:
+                          description: >-
+                            The pod this Toleration is attached to tolerates any taint that matches the
+                            triple <key,value,effect> using the matching operator <operator>.
+                          properties:
+                            effect:
+                              type: string
+                            key:
+                              type: string
+                            operator:
+                              type: string
+                            tolerationSeconds:
+                              format: int64
+                              type: integer
+                            value:
+                              type: string
+                          type: object
+                        type: array
+                    type: object
                 required:
                 - parentRefs
                 - apiHost
@@ -9355,8 +9491,8 @@ spec:
                 type: string
               ingress:
                 description: |-
-                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
-                  yet.
+                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Needs k0s
+                  v1.34.1 or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -9388,10 +9524,10 @@ spec:
                     description: The proxy on worker nodes through which pods reach the API.
                     properties:
                       image:
-                        description: Its image. Default `haproxy:2.8`.
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
                         type: string
                       resources:
-                        description: Its resources.
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
                         properties:
                           claims:
                             items:
@@ -11353,9 +11489,7 @@ spec:
                     type: boolean
                 type: object
               patches:
-                description: >-
-                  Patches for generated objects. They are applied last, in this order. Not
-                  supported yet.
+                description: Patches for generated objects. They are applied last, in this order.
                 items:
                   description: A patch for generated objects.
                   properties:
@@ -11620,7 +11754,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                  selector, security context, pull secrets, sidecars.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -11637,9 +11771,7 @@ spec:
                         type: object
                     type: object
                   spec:
-                    description: |-
-                      A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                      appended.
+                    description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
@@ -12226,9 +12358,9 @@ spec:
                           is determined from the Service.
                         type: string
                       gateway:
-                        description: >-
-                          Access to the API through TLSRoutes of the Gateway API. Cannot be combined with
-                          `ingress`. Not supported yet.
+                        description: |-
+                          Access to the API through TLSRoutes of the Gateway API. Cannot be combined with `ingress`. Needs k0s v1.34.1
+                          or newer.
                         properties:
                           annotations:
                             additionalProperties:
@@ -12285,6 +12417,86 @@ spec:
                             maximum: 65535.0
                             minimum: 1.0
                             type: integer
+                          proxy:
+                            description: The proxy on worker nodes through which pods reach the API.
+                            properties:
+                              image:
+                                description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
+                                type: string
+                              resources:
+                                description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
+                                properties:
+                                  claims:
+                                    description: >-
+                                      Claims lists the names of resources, defined in spec.resourceClaims, that are
+                                      used by this container.
+                                    items:
+                                      description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                                      properties:
+                                        name:
+                                          description: >-
+                                            Name must match the name of one entry in pod.spec.resourceClaims of the Pod
+                                            where this field is used.
+                                          type: string
+                                        request:
+                                          description: Request is the name chosen for a request in the referenced claim.
+                                          type: string
+                                      required:
+                                      - name
+                                      type: object
+                                    type: array
+                                    x-kubernetes-list-map-keys:
+                                    - name
+                                    x-kubernetes-list-type: map
+                                  limits:
+                                    additionalProperties:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      pattern: >-
+                                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                      x-kubernetes-int-or-string: true
+                                    description: Limits describes the maximum amount of compute resources allowed.
+                                    type: object
+                                  requests:
+                                    additionalProperties:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      pattern: >-
+                                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                      x-kubernetes-int-or-string: true
+                                    description: Requests describes the minimum amount of compute resources required.
+                                    type: object
+                                type: object
+                              tolerations:
+                                description: "Its tolerations. Default: every taint."
+                                items:
+                                  description: >-
+                                    The pod this Toleration is attached to tolerates any taint that matches the
+                                    triple <key,value,effect> using the matching operator <operator>.
+                                  properties:
+                                    effect:
+                                      description: Effect indicates the taint effect to match.
+                                      type: string
+                                    key:
+                                      description: Key is the taint key that the toleration applies to.
+                                      type: string
+                                    operator:
+                                      description: Operator represents a key's relationship to the value.
+                                      type: string
+                                    tolerationSeconds:
+                                      description: >-
+                                        TolerationSeconds represents the period of time the toleration (which must be
+                                        of effect NoExecute, otherwise this field is ignored) tolerates the taint.
+                                      format: int64
+                                      type: integer
+                                    value:
+                                      description: Value is the taint value the toleration matches to.
+                                      type: string
+                                  type: object
+                                type: array
+                            type: object
                         required:
                         - parentRefs
                         - apiHost
@@ -12301,8 +12513,8 @@ spec:
                         type: string
                       ingress:
                         description: |-
-                          Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
-                          yet.
+                          Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Needs k0s
+                          v1.34.1 or newer.
                         properties:
                           annotations:
                             additionalProperties:
@@ -12334,10 +12546,10 @@ spec:
                             description: The proxy on worker nodes through which pods reach the API.
                             properties:
                               image:
-                                description: Its image. Default `haproxy:2.8`.
+                                description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
                                 type: string
                               resources:
-                                description: Its resources.
+                                description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
                                 properties:
                                   claims:
                                     description: >-
@@ -14961,9 +15173,7 @@ spec:
                             type: boolean
                         type: object
                       patches:
-                        description: >-
-                          Patches for generated objects. They are applied last, in this order. Not
-                          supported yet.
+                        description: Patches for generated objects. They are applied last, in this order.
                         items:
                           description: A patch for generated objects.
                           properties:
@@ -15291,7 +15501,7 @@ spec:
                       podTemplate:
                         description: |-
                           Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                          selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                          selector, security context, pull secrets, sidecars.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -15308,9 +15518,7 @@ spec:
                                 type: object
                             type: object
                           spec:
-                            description: |-
-                              A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                              appended.
+                            description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
@@ -15589,8 +15797,8 @@ spec:
                                 type: object
                               podTemplate:
                                 description: |-
-                                  Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                                  `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                                  Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                                  that of the control plane pods.
                                 properties:
                                   metadata:
                                     description: Labels and annotations of the pods.
@@ -15607,9 +15815,7 @@ spec:
                                         type: object
                                     type: object
                                   spec:
-                                    description: |-
-                                      A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                                      appended.
+                                    description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                                     type: object
                                     x-kubernetes-preserve-unknown-fields: true
                                 type: object
@@ -15987,8 +16193,8 @@ spec:
                             type: object
                           podTemplate:
                             description: |-
-                              Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                              `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                              Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                              that of the control plane pods.
                             properties:
                               metadata:
                                 description: Labels and annotations of the pods.
@@ -16005,9 +16211,7 @@ spec:
                                     type: object
                                 type: object
                               spec:
-                                description: |-
-                                  A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                                  appended.
+                                description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                                 type: object
                                 x-kubernetes-preserve-unknown-fields: true
                             type: object
@@ -16073,9 +16277,9 @@ spec:
                           is determined from the Service.
                         type: string
                       gateway:
-                        description: >-
-                          Access to the API through TLSRoutes of the Gateway API. Cannot be combined with
-                          `ingress`. Not supported yet.
+                        description: |-
+                          Access to the API through TLSRoutes of the Gateway API. Cannot be combined with `ingress`. Needs k0s v1.34.1
+                          or newer.
                         properties:
                           annotations:
                             additionalProperties:
@@ -16132,6 +16336,70 @@ spec:
                             maximum: 65535.0
                             minimum: 1.0
                             type: integer
+                          proxy:
+                            description: The proxy on worker nodes through which pods reach the API.
+                            properties:
+                              image:
+                                description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
+                                type: string
+                              resources:
+                                description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
+                                properties:
+                                  claims:
+                                    items:
+                                      description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                                      properties:
+                                        name:
+                                          type: string
+                                        request:
+                                          type: string
+                                      required:
+                                      - name
+                                      type: object
+                                    type: array
+                                    x-kubernetes-list-map-keys:
+                                    - name
+                                    x-kubernetes-list-type: map
+                                  limits:
+                                    additionalProperties:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      pattern: >-
+                                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                      x-kubernetes-int-or-string: true
+                                    type: object
+                                  requests:
+                                    additionalProperties:
+                                      anyOf:
+                                      - type: integer
+                                      - type: string
+                                      pattern: >-
+                                        ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                      x-kubernetes-int-or-string: true
+                                    type: object
+                                type: object
+                              tolerations:
+                                description: "Its tolerations. Default: every taint."
+                                items:
+                                  description: >-
+                                    The pod this Toleration is attached to tolerates any taint that matches the
+                                    triple <key,value,effect> using the matching operator <operator>.
+                                  properties:
+                                    effect:
+                                      type: string
+                                    key:
+                                      type: string
+                                    operator:
+                                      type: string
+                                    tolerationSeconds:
+                                      format: int64
+                                      type: integer
+                                    value:
+                                      type: string
+                                  type: object
+                                type: array
+                            type: object
                         required:
                         - parentRefs
                         - apiHost
@@ -16148,8 +16416,8 @@ spec:
                         type: string
                       ingress:
                         description: |-
-                          Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
-                          yet.
+                          Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Needs k0s
+                          v1.34.1 or newer.
                         properties:
                           annotations:
                             additionalProperties:
@@ -16181,10 +16449,10 @@ spec:
                             description: The proxy on worker nodes through which pods reach the API.
                             properties:
                               image:
-                                description: Its image. Default `haproxy:2.8`.
+                                description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
                                 type: string
                               resources:
-                                description: Its resources.
+                                description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
                                 properties:
                                   claims:
                                     items:
@@ -18146,9 +18414,7 @@ spec:
                             type: boolean
                         type: object
                       patches:
-                        description: >-
-                          Patches for generated objects. They are applied last, in this order. Not
-                          supported yet.
+                        description: Patches for generated objects. They are applied last, in this order.
                         items:
                           description: A patch for generated objects.
                           properties:
@@ -18413,7 +18679,7 @@ spec:
                       podTemplate:
                         description: |-
                           Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                          selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                          selector, security context, pull secrets, sidecars.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -18430,9 +18696,7 @@ spec:
                                 type: object
                             type: object
                           spec:
-                            description: |-
-                              A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                              appended.
+                            description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
@@ -40401,9 +40665,9 @@ spec:
                   is determined from the Service.
                 type: string
               gateway:
-                description: >-
-                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with
-                  `ingress`. Not supported yet.
+                description: |-
+                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with `ingress`. Needs k0s v1.34.1
+                  or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -40460,6 +40724,86 @@ spec:
                     maximum: 65535.0
                     minimum: 1.0
                     type: integer
+                  proxy:
+                    description: The proxy on worker nodes through which pods reach the API.
+                    properties:
+                      image:
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
+                        type: string
+                      resources:
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
+                        properties:
+                          claims:
+                            description: >-
+                              Claims lists the names of resources, defined in spec.resourceClaims, that are
+                              used by this container.
+                            items:
+                              description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                              properties:
+                                name:
+                                  description: >-
+                                    Name must match the name of one entry in pod.spec.resourceClaims of the Pod
+                                    where this field is used.
+                                  type: string
+                                request:
+                                  description: Request is the name chosen for a request in the referenced claim.
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
+                          limits:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            description: Limits describes the maximum amount of compute resources allowed.
+                            type: object
+                          requests:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            description: Requests describes the minimum amount of compute resources required.
+                            type: object
+                        type: object
+                      tolerations:
+                        description: "Its tolerations. Default: every taint."
+                        items:
+                          description: >-
+                            The pod this Toleration is attached to tolerates any taint that matches the
+                            triple <key,value,effect> using the matching operator <operator>.
+                          properties:
+                            effect:
+                              description: Effect indicates the taint effect to match.
+                              type: string
+                            key:
+                              description: Key is the taint key that the toleration applies to.
+                              type: string
+                            operator:
+                              description: Operator represents a key's relationship to the value.
+                              type: string
+                            tolerationSeconds:
+                              description: >-
+                                TolerationSeconds represents the period of time the toleration (which must be
+                                of effect NoExecute, otherwise this field is ignored) tolerates the taint.
+                              format: int64
+                              type: integer
+                            value:
+                              description: Value is the taint value the toleration matches to.
+                              type: string
+                          type: object
+                        type: array
+                    type: object
                 required:
                 - parentRefs
                 - apiHost
@@ -40476,8 +40820,8 @@ spec:
                 type: string
               ingress:
                 description: |-
-                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
-                  yet.
+                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Needs k0s
+                  v1.34.1 or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -40509,10 +40853,10 @@ spec:
                     description: The proxy on worker nodes through which pods reach the API.
                     properties:
                       image:
-                        description: Its image. Default `haproxy:2.8`.
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
                         type: string
                       resources:
-                        description: Its resources.
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
                         properties:
                           claims:
                             description: >-
@@ -43136,9 +43480,7 @@ spec:
                     type: boolean
                 type: object
               patches:
-                description: >-
-                  Patches for generated objects. They are applied last, in this order. Not
-                  supported yet.
+                description: Patches for generated objects. They are applied last, in this order.
                 items:
                   description: A patch for generated objects.
                   properties:
@@ -43466,7 +43808,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                  selector, security context, pull secrets, sidecars.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -43483,9 +43825,7 @@ spec:
                         type: object
                     type: object
                   spec:
-                    description: |-
-                      A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                      appended.
+                    description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
@@ -43765,8 +44105,8 @@ spec:
                         type: object
                       podTemplate:
                         description: |-
-                          Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                          `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                          Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                          that of the control plane pods.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -43783,9 +44123,7 @@ spec:
                                 type: object
                             type: object
                           spec:
-                            description: |-
-                              A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                              appended.
+                            description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
@@ -44199,6 +44537,29 @@ spec:
                 description: Number of control plane pods.
                 format: int32
                 type: integer
+              routing:
+                description: The routes of `ingress` or `gateway`.
+                properties:
+                  checked:
+                    description: >-
+                      A digest of the settings with which the manager has last tried a TLS handshake
+                      through the routes.
+                    type: string
+                  formerUnusedSince:
+                    description: >-
+                      Since when no pod has needed the routes or host names that the spec no longer
+                      has. They are removed ten minutes later.
+                    format: date-time
+                    type: string
+                  hostNames:
+                    description: The host names that belong to this cluster. No other cluster can have them.
+                    items:
+                      type: string
+                    type: array
+                  verified:
+                    description: Whether that handshake has reached this cluster.
+                    type: boolean
+                type: object
               selector:
                 description: Label selector of the control plane pods, as a string.
                 type: string
@@ -44389,8 +44750,8 @@ spec:
                     type: object
                   podTemplate:
                     description: |-
-                      Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                      `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                      Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                      that of the control plane pods.
                     properties:
                       metadata:
                         description: Labels and annotations of the pods.
@@ -44407,9 +44768,7 @@ spec:
                             type: object
                         type: object
                       spec:
-                        description: |-
-                          A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                          appended.
+                        description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                     type: object
@@ -44475,9 +44834,9 @@ spec:
                   is determined from the Service.
                 type: string
               gateway:
-                description: >-
-                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with
-                  `ingress`. Not supported yet.
+                description: |-
+                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with `ingress`. Needs k0s v1.34.1
+                  or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -44534,6 +44893,70 @@ spec:
                     maximum: 65535.0
                     minimum: 1.0
                     type: integer
+                  proxy:
+                    description: The proxy on worker nodes through which pods reach the API.
+                    properties:
+                      image:
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
+                        type: string
+                      resources:
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
+                        properties:
+                          claims:
+                            items:
+                              description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                              properties:
+                                name:
+                                  type: string
+                                request:
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
+                          limits:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                          requests:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                        type: object
+                      tolerations:
+                        description: "Its tolerations. Default: every taint."
+                        items:
+                          description: >-
+                            The pod this Toleration is attached to tolerates any taint that matches the
+                            triple <key,value,effect> using the matching operator <operator>.
+                          properties:
+                            effect:
+                              type: string
+                            key:
+                              type: string
+                            operator:
+                              type: string
+                            tolerationSeconds:
+                              format: int64
+                              type: integer
+                            value:
+                              type: string
+                          type: object
+                        type: array
+                    type: object
                 required:
                 - parentRefs
                 - apiHost
@@ -44550,8 +44973,8 @@ spec:
                 type: string
               ingress:
                 description: |-
-                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
-                  yet.
+                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Needs k0s
+                  v1.34.1 or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -44583,10 +45006,10 @@ spec:
                     description: The proxy on worker nodes through which pods reach the API.
                     properties:
                       image:
-                        description: Its image. Default `haproxy:2.8`.
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
                         type: string
                       resources:
-                        description: Its resources.
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
                         properties:
                           claims:
                             items:
@@ -46548,9 +46971,7 @@ spec:
                     type: boolean
                 type: object
               patches:
-                description: >-
-                  Patches for generated objects. They are applied last, in this order. Not
-                  supported yet.
+                description: Patches for generated objects. They are applied last, in this order.
                 items:
                   description: A patch for generated objects.
                   properties:
@@ -46815,7 +47236,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                  selector, security context, pull secrets, sidecars.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -46832,9 +47253,7 @@ spec:
                         type: object
                     type: object
                   spec:
-                    description: |-
-                      A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                      appended.
+                    description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
@@ -47323,6 +47742,29 @@ spec:
                 description: Number of control plane pods.
                 format: int32
                 type: integer
+              routing:
+                description: The routes of `ingress` or `gateway`.
+                properties:
+                  checked:
+                    description: >-
+                      A digest of the settings with which the manager has last tried a TLS handshake
+                      through the routes.
+                    type: string
+                  formerUnusedSince:
+                    description: >-
+                      Since when no pod has needed the routes or host names that the spec no longer
+                      has. They are removed ten minutes later.
+                    format: date-time
+                    type: string
+                  hostNames:
+                    description: The host names that belong to this cluster. No other cluster can have them.
+                    items:
+                      type: string
+                    type: array
+                  verified:
+                    description: Whether that handshake has reached this cluster.
+                    type: boolean
+                type: object
               selector:
                 description: Label selector of the control plane pods, as a string.
                 type: string
@@ -47946,6 +48388,28 @@ rules:
   - apps
   resources:
   - statefulsets
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+  - delete
+- apiGroups:
+  - networking.k8s.io
+  resources:
+  - ingresses
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+  - delete
+- apiGroups:
+  - gateway.networking.k8s.io
+  resources:
+  - tlsroutes
   verbs:
   - get
   - list

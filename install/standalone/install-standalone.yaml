@@ -130,9 +130,9 @@ spec:
                   is determined from the Service.
                 type: string
               gateway:
-                description: >-
-                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with
-                  `ingress`. Not supported yet.
+                description: |-
+                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with `ingress`. Needs k0s v1.34.1
+                  or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -189,6 +189,86 @@ spec:
                     maximum: 65535.0
                     minimum: 1.0
                     type: integer
+                  proxy:
+                    description: The proxy on worker nodes through which pods reach the API.
+                    properties:
+                      image:
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
+                        type: string
+                      resources:
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
+                        properties:
+                          claims:
+                            description: >-
+                              Claims lists the names of resources, defined in spec.resourceClaims, that are
+                              used by this container.
+                            items:
+                              description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                              properties:
+                                name:
+                                  description: >-
+                                    Name must match the name of one entry in pod.spec.resourceClaims of the Pod
+                                    where this field is used.
+                                  type: string
+                                request:
+                                  description: Request is the name chosen for a request in the referenced claim.
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
+                          limits:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            description: Limits describes the maximum amount of compute resources allowed.
+                            type: object
+                          requests:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            description: Requests describes the minimum amount of compute resources required.
+                            type: object
+                        type: object
+                      tolerations:
+                        description: "Its tolerations. Default: every taint."
+                        items:
+                          description: >-
+                            The pod this Toleration is attached to tolerates any taint that matches the
+                            triple <key,value,effect> using the matching operator <operator>.
+                          properties:
+                            effect:
+                              description: Effect indicates the taint effect to match.
+                              type: string
+                            key:
+                              description: Key is the taint key that the toleration applies to.
+                              type: string
+                            operator:
+                              description: Operator represents a key's relationship to the value.
+                              type: string
+                            tolerationSeconds:
+                              description: >-
+                                TolerationSeconds represents the period of time the toleration (which must be
+                                of effect NoExecute, otherwise this field is ignored) tolerates the taint.
+                              format: int64
+                              type: integer
+                            value:
+                              description: Value is the taint value the toleration matches to.
+                              type: string
+                          type: object
+                        type: array
+                    type: object
                 required:
                 - parentRefs
                 - apiHost
@@ -205,8 +285,8 @@ spec:
                 type: string
               ingress:
                 description: |-
-                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
-                  yet.
+                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Needs k0s
+                  v1.34.1 or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -238,10 +318,10 @@ spec:
                     description: The proxy on worker nodes through which pods reach the API.
                     properties:
                       image:
-                        description: Its image. Default `haproxy:2.8`.
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
                         type: string
                       resources:
-                        description: Its resources.
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
                         properties:
                           claims:
                             description: >-
@@ -2865,9 +2945,7 @@ spec:
                     type: boolean
                 type: object
               patches:
-                description: >-
-                  Patches for generated objects. They are applied last, in this order. Not
-                  supported yet.
+                description: Patches for generated objects. They are applied last, in this order.
                 items:
                   description: A patch for generated objects.
                   properties:
@@ -3195,7 +3273,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                  selector, security context, pull secrets, sidecars.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -3212,9 +3290,7 @@ spec:
                         type: object
                     type: object
                   spec:
-                    description: |-
-                      A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                      appended.
+                    description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
@@ -3494,8 +3570,8 @@ spec:
                         type: object
                       podTemplate:
                         description: |-
-                          Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                          `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                          Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                          that of the control plane pods.
                         properties:
                           metadata:
                             description: Labels and annotations of the pods.
@@ -3512,9 +3588,7 @@ spec:
                                 type: object
                             type: object
                           spec:
-                            description: |-
-                              A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                              appended.
+                            description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                             type: object
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
@@ -3928,6 +4002,29 @@ spec:
                 description: Number of control plane pods.
                 format: int32
                 type: integer
+              routing:
+                description: The routes of `ingress` or `gateway`.
+                properties:
+                  checked:
+                    description: >-
+                      A digest of the settings with which the manager has last tried a TLS handshake
+                      through the routes.
+                    type: string
+                  formerUnusedSince:
+                    description: >-
+                      Since when no pod has needed the routes or host names that the spec no longer
+                      has. They are removed ten minutes later.
+                    format: date-time
+                    type: string
+                  hostNames:
+                    description: The host names that belong to this cluster. No other cluster can have them.
+                    items:
+                      type: string
+                    type: array
+                  verified:
+                    description: Whether that handshake has reached this cluster.
+                    type: boolean
+                type: object
               selector:
                 description: Label selector of the control plane pods, as a string.
                 type: string
@@ -4118,8 +4215,8 @@ spec:
                     type: object
                   podTemplate:
                     description: |-
-                      Part of a pod template that is merged into the etcd pods. Not supported yet, except for
-                      `spec.imagePullSecrets`, whose default is that of the control plane pods.
+                      Part of a pod template that is merged into the etcd pods. The default of its `spec.imagePullSecrets` is
+                      that of the control plane pods.
                     properties:
                       metadata:
                         description: Labels and annotations of the pods.
@@ -4136,9 +4233,7 @@ spec:
                             type: object
                         type: object
                       spec:
-                        description: |-
-                          A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                          appended.
+                        description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                         type: object
                         x-kubernetes-preserve-unknown-fields: true
                     type: object
@@ -4204,9 +4299,9 @@ spec:
                   is determined from the Service.
                 type: string
               gateway:
-                description: >-
-                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with
-                  `ingress`. Not supported yet.
+                description: |-
+                  Access to the API through TLSRoutes of the Gateway API. Cannot be combined with `ingress`. Needs k0s v1.34.1
+                  or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -4263,6 +4358,70 @@ spec:
                     maximum: 65535.0
                     minimum: 1.0
                     type: integer
+                  proxy:
+                    description: The proxy on worker nodes through which pods reach the API.
+                    properties:
+                      image:
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
+                        type: string
+                      resources:
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
+                        properties:
+                          claims:
+                            items:
+                              description: ResourceClaim references one entry in PodSpec.ResourceClaims.
+                              properties:
+                                name:
+                                  type: string
+                                request:
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            type: array
+                            x-kubernetes-list-map-keys:
+                            - name
+                            x-kubernetes-list-type: map
+                          limits:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                          requests:
+                            additionalProperties:
+                              anyOf:
+                              - type: integer
+                              - type: string
+                              pattern: >-
+                                ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                              x-kubernetes-int-or-string: true
+                            type: object
+                        type: object
+                      tolerations:
+                        description: "Its tolerations. Default: every taint."
+                        items:
+                          description: >-
+                            The pod this Toleration is attached to tolerates any taint that matches the
+                            triple <key,value,effect> using the matching operator <operator>.
+                          properties:
+                            effect:
+                              type: string
+                            key:
+                              type: string
+                            operator:
+                              type: string
+                            tolerationSeconds:
+                              format: int64
+                              type: integer
+                            value:
+                              type: string
+                          type: object
+                        type: array
+                    type: object
                 required:
                 - parentRefs
                 - apiHost
@@ -4279,8 +4438,8 @@ spec:
                 type: string
               ingress:
                 description: |-
-                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Not supported
-                  yet.
+                  Access to the API through an Ingress that passes TLS through. Cannot be combined with `gateway`. Needs k0s
+                  v1.34.1 or newer.
                 properties:
                   annotations:
                     additionalProperties:
@@ -4312,10 +4471,10 @@ spec:
                     description: The proxy on worker nodes through which pods reach the API.
                     properties:
                       image:
-                        description: Its image. Default `haproxy:2.8`.
+                        description: Its image, with HAProxy 2.6 or newer. Default `docker.io/library/haproxy:2.8`.
                         type: string
                       resources:
-                        description: Its resources.
+                        description: "Its resources. Default: requests of 10m CPU and 32Mi memory."
                         properties:
                           claims:
                             items:
@@ -6277,9 +6436,7 @@ spec:
                     type: boolean
                 type: object
               patches:
-                description: >-
-                  Patches for generated objects. They are applied last, in this order. Not
-                  supported yet.
+                description: Patches for generated objects. They are applied last, in this order.
                 items:
                   description: A patch for generated objects.
                   properties:
@@ -6544,7 +6701,7 @@ spec:
               podTemplate:
                 description: |-
                   Part of a pod template that is merged into the control plane pods: priority class, affinity, tolerations, node
-                  selector, security context, pull secrets, sidecars. Not supported yet, except for `spec.imagePullSecrets`.
+                  selector, security context, pull secrets, sidecars.
                 properties:
                   metadata:
                     description: Labels and annotations of the pods.
@@ -6561,9 +6718,7 @@ spec:
                         type: object
                     type: object
                   spec:
-                    description: |-
-                      A partial PodSpec. It is merged as a strategic merge patch: containers are matched by name, tolerations are
-                      appended.
+                    description: "A partial PodSpec. It is merged as a strategic merge patch: containers and volumes are matched by name."
                     type: object
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
@@ -7052,6 +7207,29 @@ spec:
                 description: Number of control plane pods.
                 format: int32
                 type: integer
+              routing:
+                description: The routes of `ingress` or `gateway`.
+                properties:
+                  checked:
+                    description: >-
+                      A digest of the settings with which the manager has last tried a TLS handshake
+                      through the routes.
+                    type: string
+                  formerUnusedSince:
+                    description: >-
+                      Since when no pod has needed the routes or host names that the spec no longer
+                      has. They are removed ten minutes later.
+                    format: date-time
+                    type: string
+                  hostNames:
+                    description: The host names that belong to this cluster. No other cluster can have them.
+                    items:
+                      type: string
+                    type: array
+                  verified:
+                    description: Whether that handshake has reached this cluster.
+                    type: boolean
+                type: object
               selector:
                 description: Label selector of the control plane pods, as a string.
                 type: string
@@ -7604,6 +7782,28 @@ rules:
   - apps
   resources:
   - statefulsets
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+  - delete
+- apiGroups:
+  - networking.k8s.io
+  resources:
+  - ingresses
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - patch
+  - delete
+- apiGroups:
+  - gateway.networking.k8s.io
+  resources:
+  - tlsroutes
   verbs:
   - get
   - list

@@ -49,6 +49,7 @@ pub use pooled_remote_machine::{PooledRemoteMachine, PooledRemoteMachineSpec, Po
 pub use remote_cluster::{RemoteCluster, RemoteClusterSpec, RemoteClusterStatus, RemoteClusterTemplate};
 pub use remote_machine::{RemoteMachine, RemoteMachineSpec, RemoteMachineStatus, RemoteMachineTemplate};
 pub use sensitive::Sensitive;
+pub use validation::patches::read_yaml;
 pub use validation::routing::is_host_name;
 pub use worker_config::{ConfigStatus, K0sWorkerConfig, K0sWorkerConfigSpec, K0sWorkerConfigTemplate};
 

@@ -181,10 +181,14 @@ fn a_patch_must_be_readable() {
         json!({"patches": [{"target": target, "patch": {"type": type_, "content": content}}]})
     };
     for (spec, expected) in [
-        (with("merge", "a: [b"), "spec.patches[0].patch.content: is neither YAML nor JSON"),
+        (with("merge", "a: [b"), "spec.patches[0].patch.content: is neither JSON nor YAML"),
+        (
+            with("merge", "{a: &x b, c: *x}"),
+            "spec.patches[0].patch.content: is neither JSON nor YAML without aliases",
+        ),
         (with("json", "a: b"), "spec.patches[0].patch.content: must be a list of operations"),
         (with("strategic", "[]"), "spec.patches[0].patch.content: must be a part of the object"),
-        (with("merge", &"a".repeat(200_000)), "spec.patches: have 200000 bytes"),
+        (with("merge", &"a".repeat(200_000)), "spec.patches: at most 50 are possible"),
     ] {
         let message = message::<HostedControlPlaneSpec>(&spec);
         assert!(message.starts_with(expected), "{message}");

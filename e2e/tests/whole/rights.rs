@@ -33,6 +33,12 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
     ("control-plane", "patch", "networking.k8s.io/ingresses", ROUTES),
     ("control-plane", "delete", "networking.k8s.io/ingresses", ROUTES),
     ("control-plane", "*", "gateway.networking.k8s.io/tlsroutes", ROUTES),
+    (
+        "control-plane",
+        "create",
+        "/pods",
+        "the dry run for a changed pod template; tested in crates/k0smotron-control-plane",
+    ),
     ("*", "patch", "events.k8s.io/events", "an event that is repeated within minutes"),
     (
         "*",

@@ -49,12 +49,24 @@ fn samples(run: &TestRun) -> Result<Vec<Sample>> {
         "service": {"type": "NodePort", "apiPort": 30020, "konnectivityPort": 30021},
         "persistence": {"type": "pvc", "autoDeletePVCs": true, "persistentVolumeClaim": pvc}});
     e2e::demo::for_workers(&mut on_a_pvc, &run.bed.k0s)?;
+    // The API server stores these in another form. The cluster must be as quiet as the others (H-41).
+    let first = json!({"name": "first", "image": testbed::image::BUSYBOX, "command": ["true"], "resources": {"requests": {"cpu": 0.01}}});
+    let script = "data: {k0smotron-entrypoint.sh: 'mkdir -p /var/lib/k0s/pki; cp /run/k0smotron/pki/* /var/lib/k0s/pki; exec k0s \"$@\"'}";
+    let patches = [
+        ("Service", "control-plane", "json", "[{op: add, path: /spec/ports/-, value: {name: web, port: 80}}]"),
+        ("StatefulSet", "control-plane", "strategic", "spec: {template: {spec: {hostNetwork: false}}}"),
+        ("ConfigMap", "entrypoint", "merge", script),
+    ]
+    .map(|(kind, component, type_, content)| {
+        json!({"target": {"kind": kind, "component": component}, "patch": {"type": type_, "content": content}})
+    });
     Ok(vec![
         sample(
             "empty",
             false,
             0,
-            json!({"version": version, "storage": {"type": "kine"}, "mounts": [{"path": "/etc/k0s", "emptyDir": {}}]}),
+            json!({"version": version, "storage": {"type": "kine"}, "mounts": [{"path": "/etc/k0s", "emptyDir": {}}],
+                "podTemplate": {"spec": {"initContainers": [first]}}, "patches": patches}),
         ),
         sample(ON_A_PVC, true, 0, on_a_pvc),
         sample(

@@ -61,7 +61,7 @@ impl Validate for HostedControlPlaneSpec {
         volumes(self, &mut errors);
         flags(self, &mut errors);
         config(self, &mut errors);
-        errors.extend(patches::errors(&self.patches));
+        errors.extend(patches::errors(self));
         errors.extend(not_yet::hosted(self));
         errors
     }

@@ -8,7 +8,7 @@ mod host;
 mod hosted;
 mod ignition;
 mod not_yet;
-mod patches;
+pub(crate) mod patches;
 mod pooled_remote_machine;
 mod remote_machine;
 pub(crate) mod routing;

@@ -14,6 +14,7 @@ use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
 use super::labels::{COMPONENT, Component};
+use super::objects::control_plane::FORMER_SERVICE_ACCOUNT;
 use super::preview;
 use super::wanted::Wanted;
 
@@ -92,6 +93,11 @@ pub fn apply(wanted: &Wanted<'_>, generated: DynamicObject) -> Result<Customised
             format!("cannot be applied to {} {}: {why}", target.0, generated.name_any()),
         )
     };
+    // The spec may not have passed validation.
+    if let Some(error) = wanted.spec.too_customised() {
+        return Err(error);
+    }
+    let mut operations_left = json_patch::MOST_OPERATIONS;
     let original = json!(generated);
     let mut changed = original.clone();
     if let Some((path, template)) = pod_template(wanted, target) {
@@ -101,7 +107,7 @@ pub fn apply(wanted: &Wanted<'_>, generated: DynamicObject) -> Result<Customised
     }
     for (path, Patch { patch, .. }) in patches(wanted, target) {
         let applied = patch.parsed().and_then(|content| match patch.type_ {
-            PatchType::Json => json_patch::apply(&mut changed, content),
+            PatchType::Json => json_patch::apply(&mut changed, content, &mut operations_left),
             PatchType::Strategic => strategic::merge(&mut changed, &content),
             PatchType::Merge => {
                 ::json_patch::merge(&mut changed, &content);
@@ -114,6 +120,11 @@ pub fn apply(wanted: &Wanted<'_>, generated: DynamicObject) -> Result<Customised
     }
     let restored =
         guard::restore(&mut changed, &original, &wanted.data_name).map_err(|why| error(&sources, why))?;
+    if let Some(pod) = changed.pointer_mut("/spec/template/spec").and_then(Value::as_object_mut)
+        && let Some(account) = pod.get("serviceAccountName").cloned()
+    {
+        pod.insert(FORMER_SERVICE_ACCOUNT.to_owned(), account);
+    }
     let mut object = serde_json::from_value(changed).map_err(|why| error(&sources, why.to_string()))?;
     reconcile::stored_differently(&mut object);
     Ok(Customised { object, restored })

@@ -99,10 +99,16 @@ pub fn exposure(
 
 /// The addresses besides the endpoint at which the Service answers from outside: all those of its load balancer, or that of
 /// the chosen node in the other IP family.
-pub fn other_addresses(service: &ServiceFact, nodes: &[Seen<NodeFact>], endpoint: &Endpoint) -> Vec<String> {
+pub fn other_addresses(
+    type_: ServiceType,
+    service: &ServiceFact,
+    nodes: &[Seen<NodeFact>],
+    endpoint: &Endpoint,
+) -> Vec<String> {
     let node = nodes.iter().find(|node| Some(&node.name) == endpoint.node.as_ref());
     let of_node = service.cluster_ips.iter().filter_map(|ip| node?.fact.address(std::slice::from_ref(ip)));
-    let all = service.balancers.iter().map(String::as_str).chain(of_node);
+    let balancers = service.balancers.iter().filter(|_| type_ == ServiceType::LoadBalancer);
+    let all = balancers.map(String::as_str).chain(of_node);
     all.filter(|address| *address != endpoint.host).map(str::to_owned).collect()
 }
 

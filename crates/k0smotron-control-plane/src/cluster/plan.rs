@@ -82,15 +82,21 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
         }
         Step::Settled => declare(&mut plan, situation, None),
     }
-    for effect in plan.effects.iter_mut().chain(&mut plan.independent) {
-        let Effect::Apply(object) = effect else { continue };
-        if let Err(error) = customise::declared(&situation.wanted, object) {
-            return reject(seen, &[error]);
-        }
-        if seen.lacks(object) {
-            // Somebody else may have an object of this name that the caches lack (H-7).
-            reconcile::if_absent(object);
-        }
+    let mut unfit = None;
+    for effects in [&mut plan.effects, &mut plan.independent] {
+        effects.retain_mut(|effect| {
+            let Effect::Apply(object) = effect else { return true };
+            let customised = customise::declared(&situation.wanted, object);
+            if seen.lacks(object) {
+                // Somebody else may have an object of this name that the caches lack (H-7).
+                reconcile::if_absent(object);
+            }
+            customised.map_err(|error| unfit = Some(error)).is_ok()
+        });
+    }
+    // An object that a patch of the last valid spec no longer fits stays as it is, and the rest is maintained.
+    if let Some(error) = unfit.filter(|_| seen.refused.is_empty()) {
+        return reject(seen, &[error]);
     }
     // A record is deleted only if live reads confirm that its StatefulSet exists.
     plan.disruptive |= replacement::records(seen)

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use cluster_api::ValidationError;
 use kube::api::DynamicObject;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::customise::{self, Customised, Target};
 use super::exposure::Endpoint;
@@ -76,6 +76,21 @@ pub fn objects(seen: &Observed, wanted: &Wanted<'_>) -> Result<Vec<Customised>, 
     })?;
     all.extend(constant.into_iter().filter(|object| customise::sources(wanted, object).is_some()));
     all.into_iter().map(|object| customise::apply(wanted, object)).collect()
+}
+
+/// A pod of a StatefulSet. Much is checked only when one is created, such as its priority class and Pod Security.
+pub fn pod_of(set: &DynamicObject) -> Option<DynamicObject> {
+    let mut pod = set.data.pointer("/spec/template")?.clone();
+    let claims = set.data["spec"]["volumeClaimTemplates"].as_array().into_iter().flatten();
+    let volume = |name: &Value| json!({"name": name, "persistentVolumeClaim": {"claimName": name}});
+    pod.pointer_mut("/spec/volumes")?
+        .as_array_mut()?
+        .extend(claims.map(|claim| volume(&claim["metadata"]["name"])));
+    let metadata = pod.get_mut("metadata")?.as_object_mut()?;
+    metadata.insert("name".to_owned(), json!(format!("{}-0", set.metadata.name.as_ref()?)));
+    metadata.insert("namespace".to_owned(), json!(set.metadata.namespace));
+    (pod["apiVersion"], pod["kind"]) = (json!("v1"), json!("Pod"));
+    serde_json::from_value(pod).ok()
 }
 
 /// What users should know about changes that are applied without an error: that they have no effect.

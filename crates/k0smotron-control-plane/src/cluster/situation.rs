@@ -102,7 +102,12 @@ impl<'a> Situation<'a> {
         // Without a Ready pod no handshake is tried.
         let attempt = seen.routes.attempt.as_ref().filter(|_| seen.ready() > 0);
         situation.sooner(attempt.and_then(|attempt| attempt.again).filter(|again| *again > seen.now));
-        situation.choose_templates().map_err(|error| vec![error])?;
+        if let Err(error) = situation.choose_templates() {
+            if seen.refused.is_empty() {
+                return Err(vec![error]);
+            }
+            situation.keep_templates();
+        }
         situation.check_kubeconfig();
         situation.derive_membership();
         Ok(situation)
@@ -127,7 +132,7 @@ impl<'a> Situation<'a> {
             (spec.api_port(), spec.konnectivity_port())
         };
         let former_addresses = &self.former_addresses;
-        let other_addresses = other_addresses(&service.fact, &self.seen.nodes, endpoint);
+        let other_addresses = other_addresses(spec.service_type(), &service.fact, &self.seen.nodes, endpoint);
         let cluster_ips = &service.fact.cluster_ips;
         Some(Discovered { endpoint, cluster_ips, ports, former_addresses, other_addresses })
     }
@@ -194,6 +199,16 @@ impl<'a> Situation<'a> {
             self.etcd_template = template::choose(self.seen.etcd.as_ref(), candidate);
         }
         Ok(())
+    }
+
+    /// For a patch in the last valid spec that has stopped fitting, for example with a new release. Certificates and the
+    /// members of etcd are maintained all the same.
+    fn keep_templates(&mut self) {
+        self.templates_held_back = true;
+        self.template = self.seen.control_plane.as_ref().map(Template::of);
+        self.etcd_template = self.seen.etcd.as_ref().map(Template::of);
+        self.config_secret =
+            self.template.as_ref().and_then(|template| config_secret(&template.body["spec"]));
     }
 
     fn check_kubeconfig(&mut self) {

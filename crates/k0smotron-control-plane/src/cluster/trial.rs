@@ -55,8 +55,16 @@ impl Hosted {
         }
         let Ok(wanted) = wanted(seen) else { return Ok(None) };
         for Customised { object, .. } in preview::objects(seen, &wanted).unwrap_or_default() {
-            if let Some(status) = reconcile.refusal(&object).await? {
-                let sources = customise::sources(&wanted, &object);
+            let sources = customise::sources(&wanted, &object);
+            let mut refusal = reconcile.refusal(&object).await?;
+            if let Some(pod) = preview::pod_of(&object).filter(|_| sources.is_some() && refusal.is_none()) {
+                // A quota still counts the pod that this one would replace.
+                refusal = reconcile
+                    .refusal_of_creation(&pod)
+                    .await?
+                    .filter(|it| !it.message.contains("exceeded quota"));
+            }
+            if let Some(status) = refusal {
                 return Ok(Some(self.remember_refusal(seen, &status, sources).await));
             }
         }

@@ -50,8 +50,7 @@ async fn h41_a_customised_cluster_is_at_rest_and_what_is_removed_leaves_nothing_
         "name": "sidecar", "image": "s", "ports": [{"containerPort": 80}], "resources": {"limits": {"cpu": 0.5}},
         "env": [{"name": "POD", "valueFrom": {"fieldRef": {"fieldPath": "metadata.name"}}}], "stdin": false,
     });
-    let template =
-        json!({"metadata": {"labels": {"team": "a"}}, "spec": {"containers": [sidecar], "tolerations": []}});
+    let template = json!({"metadata": {"labels": {"team": "a"}}, "spec": {"containers": [sidecar], "tolerations": [], "serviceAccountName": "default"}});
     let volume = "spec: {template: {spec: {volumes: [{name: cache, emptyDir: {sizeLimit: 1024Mi}}]}}}";
     let config = "data: {K0SMOTRON_K0S_YAML: 'spec: {api: {sans: [patched]}, storage: {type: etcd}}'}";
     let patches = [
@@ -89,7 +88,17 @@ async fn h41_a_customised_cluster_is_at_rest_and_what_is_removed_leaves_nothing_
         assert!(has("Reconciled", "InvalidPatch", "spec.patches[4]")(&refused) && available(&refused));
         assert_eq!(shape(&world).await?, customised);
     }
-    follows(&world, json!({"patches": patches})).await?;
+    world
+        .patch(
+            "one",
+            json!({"spec": {"patches": patches, "podTemplate": {"spec": {"priorityClassName": "none"}}}}),
+        )
+        .await?;
+    world
+        .until("one", "refused", has("Reconciled", "InvalidPatch", "no PriorityClass with name none"))
+        .await?;
+    assert_eq!(shape(&world).await?, customised);
+    follows(&world, json!({"podTemplate": {"spec": {"priorityClassName": null}}})).await?;
     world.quiet(&faults, Duration::from_secs(2)).await?;
     drop(manager);
     a_restarted_manager_writes_nothing(&world).await?;
@@ -177,6 +186,9 @@ async fn h60_the_policy_for_tenants_refuses_what_reaches_beyond_their_namespace(
     world.until("one", "available", available).await?;
     let before = shape(&world).await?;
 
+    let foreign = world.patch("one", json!({"spec": {"ingress": ingress(".other.invalid")}})).await;
+    assert!(format!("{foreign:?}").contains("must end in .shop.invalid"), "{foreign:?}");
+
     let pod = |spec: Value| json!({"podTemplate": {"spec": spec}});
     let privileged =
         json!({"initContainers": [{"name": "a", "image": "a", "securityContext": {"privileged": true}}]});
@@ -187,7 +199,6 @@ async fn h60_the_policy_for_tenants_refuses_what_reaches_beyond_their_namespace(
         (json!({"serviceAccount": "admin"}), "a service account"),
         (pod(privileged), "may not be privileged"),
         (json!({"patches": [external]}), "externalIPs"),
-        (json!({"ingress": ingress(".other.invalid")}), "must end in .shop.invalid"),
         (
             json!({"ingress": {"annotations": {"nginx.ingress.kubernetes.io/server-alias": "a"}}}),
             "no annotations but",

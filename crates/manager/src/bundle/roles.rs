@@ -51,7 +51,8 @@ const STANDALONE: &[Rule] = &[
     ("", &["secrets", "configmaps", "services"], OWN),
     ("", &["persistentvolumeclaims"], &["list", "watch", "patch", "delete"]),
     ("", &["nodes"], WATCH),
-    ("", &["pods"], &["list", "watch", "delete"]),
+    // Pods are created only as a dry run, before a changed pod template restarts one.
+    ("", &["pods"], &["list", "watch", "create", "delete"]),
     ("apps", &["statefulsets"], OWN),
     ("networking.k8s.io", &["ingresses"], OWN),
     ("gateway.networking.k8s.io", &["tlsroutes"], OWN),

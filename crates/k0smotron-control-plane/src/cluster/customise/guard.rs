@@ -1,6 +1,8 @@
 //! What no change by a user may touch (H-41): what identifies an object, what the controller reads back, and what has
 //! rules of its own, such as the number of etcd's members and the version of k0s.
 
+use std::path::Path;
+
 use serde_json::{Map, Value, json};
 
 use crate::cluster::labels::{COMPONENT, OURS};
@@ -30,7 +32,7 @@ const OF_SETS: [&str; 8] = [
 /// plane pods. It is an error if pods would lose their data or their configuration.
 pub(super) fn restore(changed: &mut Value, original: &Value, data: &str) -> Result<Vec<String>, String> {
     let mut guard = Guard { changed, original, restored: Vec::new() };
-    guard.members("", |name| ["apiVersion", "kind", "status"].contains(&name))?;
+    guard.members("", |name| ["apiVersion", "kind", "status", "immutable"].contains(&name))?;
     guard.members("/metadata", |name| !["labels", "annotations"].contains(&name))?;
     guard.labels_and_annotations("/metadata")?;
     match original["kind"].as_str().unwrap_or_default() {
@@ -39,21 +41,25 @@ pub(super) fn restore(changed: &mut Value, original: &Value, data: &str) -> Resu
             guard.labels_and_annotations("/spec/template/metadata")?;
             guard.members("/spec/template/spec/containers/0", |name| name == "image")?;
             guard.volumes(&[data, "etcd-data", "k0s-config", "members"])?;
+            guard.nothing_hides_the_data()?;
         }
-        // The members of etcd find each other by the headless Service.
-        "Service" if original["spec"]["clusterIP"] == "None" => {
-            guard.members("/spec", |name| {
-                ["selector", "type", "clusterIP", "publishNotReadyAddresses"].contains(&name)
-            })?;
+        "Service" => {
+            // The members of etcd find each other by the headless one.
+            let is_headless = original["spec"]["clusterIP"] == "None";
+            let of_headless = |name: &str| ["type", "clusterIP", "publishNotReadyAddresses"].contains(&name);
+            guard.members("/spec", |name| name == "selector" || (is_headless && of_headless(name)))?;
+            guard.ports()?;
         }
-        "Service" => guard.members("/spec", |name| name == "selector")?,
         // Other host names would get around the check that each belongs to one cluster (H-40).
         "Ingress" => {
-            let hosts = |ingress: &Value| {
-                list(&ingress["spec"]["rules"]).map(|rule| rule["host"].clone()).collect::<Value>()
+            let routes = |ingress: &Value| -> Value {
+                let route = |rule: &Value| json!([rule["host"], rule["http"]["paths"][0]["backend"]]);
+                list(&ingress["spec"]["rules"]).map(route).collect()
             };
-            let other_hosts = hosts(guard.changed) != hosts(original);
-            guard.members("/spec", |name| name == "defaultBackend" || (name == "rules" && other_hosts))?;
+            let differ = routes(guard.changed) != routes(original);
+            guard.members("/spec", |name| {
+                ["defaultBackend", "tls"].contains(&name) || (name == "rules" && differ)
+            })?;
         }
         "TLSRoute" => guard.members("/spec", |name| ["hostnames", "parentRefs"].contains(&name))?,
         _ => {}
@@ -112,6 +118,30 @@ impl Guard<'_> {
     fn labels_and_annotations(&mut self, metadata: &str) -> Result<(), String> {
         self.members(&format!("{metadata}/labels"), |name| name.starts_with(OURS) || LABELS.contains(&name))?;
         self.members(&format!("{metadata}/annotations"), |name| name.starts_with(OURS))
+    }
+
+    /// A merge patch that is meant to add a port replaces all of them.
+    fn ports(&self) -> Result<(), String> {
+        let stays = |port: &Value| {
+            let same = |other: &Value| {
+                ["name", "port", "targetPort"].iter().all(|field| other[field] == port[field])
+            };
+            list(&self.changed["spec"]["ports"]).any(same)
+        };
+        let lost = list(&self.original["spec"]["ports"]).find(|port| !stays(port));
+        lost.map_or(Ok(()), |port| Err(format!("the port {} must stay as it is", port["name"])))
+    }
+
+    /// What is written to another volume would not be where the controller expects it, and keeps it.
+    fn nothing_hides_the_data(&self) -> Result<(), String> {
+        let [changed, original] = [&*self.changed, self.original]
+            .map(|set| &set["spec"]["template"]["spec"]["containers"][0]["volumeMounts"]);
+        let mut added = list(changed).filter(|mount| !list(original).any(|known| known == *mount));
+        let hides = |path: &&str| {
+            ["/var/lib/k0s/etcd", "/var/lib/k0s/db"].iter().any(|data| Path::new(path).starts_with(data))
+        };
+        let hidden = added.find_map(|mount| mount["mountPath"].as_str().filter(hides));
+        hidden.map_or(Ok(()), |path| Err(format!("a mount at {path} would hide the data of the cluster")))
     }
 
     /// These volumes, and their mounts in the main container, must be as they were.

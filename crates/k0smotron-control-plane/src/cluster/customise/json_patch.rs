@@ -3,17 +3,18 @@
 use json_patch::{Patch, PatchOperation};
 use serde_json::Value;
 
-const MOST_OPERATIONS: usize = 500;
-/// The API server stores no larger object.
-const MOST_BYTES: usize = 1024 * 1024;
+/// In all patches for one object.
+pub(super) const MOST_OPERATIONS: usize = 200;
+/// Twice as much as patches can add without copies.
+const MOST_BYTES: usize = 256 * 1024;
 /// Twice as many as a StatefulSet has.
 const MOST_LEVELS: usize = 32;
 
-pub(super) fn apply(object: &mut Value, content: Value) -> Result<(), String> {
+pub(super) fn apply(object: &mut Value, content: Value, left: &mut usize) -> Result<(), String> {
     let Patch(operations) = serde_json::from_value(content).map_err(|error| error.to_string())?;
-    if operations.len() > MOST_OPERATIONS {
-        return Err(format!("it has more than {MOST_OPERATIONS} operations"));
-    }
+    *left = left
+        .checked_sub(operations.len())
+        .ok_or_else(|| format!("the patches for one object may have {MOST_OPERATIONS} operations at most"))?;
     for (index, operation) in operations.iter().enumerate() {
         json_patch::patch(object, std::slice::from_ref(operation))
             .map_err(|error| format!("operation {index} at {}: {}", error.path, error.kind))?;

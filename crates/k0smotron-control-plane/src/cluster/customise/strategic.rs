@@ -1,6 +1,8 @@
 //! Strategic merge patches, for the kinds that the controller generates. The API server would apply one only to an object
 //! that it stores, and there is no library for it. An integration test compares the results with the API server's.
 
+use std::collections::BTreeSet;
+
 use serde_json::{Map, Value};
 
 /// The lists whose items are merged, and the fields that can identify an item. Other lists are replaced.
@@ -20,6 +22,9 @@ const MERGED: [(&str, &[&str]); 14] = [
     ("topologySpreadConstraints", &["topologyKey"]),
     ("ports", &["containerPort", "port"]),
 ];
+
+/// The time for merging a list grows with the square of its length.
+const MOST_ITEMS: usize = 300;
 
 const DIRECTIVE: &str = "$patch";
 const RETAIN: &str = "$retainKeys";
@@ -43,7 +48,8 @@ pub fn merge(target: &mut Value, patch: &Value) -> Result<(), String> {
         _ => Map::new(),
     };
     if let Some(retained) = patch.get(RETAIN).and_then(Value::as_array) {
-        members.retain(|name, _| retained.iter().any(|one| one == name));
+        let retained: BTreeSet<_> = retained.iter().filter_map(Value::as_str).collect();
+        members.retain(|name, _| retained.contains(name.as_str()));
     }
     for (name, value) in patch {
         match (value, keys_of(name)) {
@@ -52,7 +58,7 @@ pub fn merge(target: &mut Value, patch: &Value) -> Result<(), String> {
             (Value::Null, _) => drop(members.shift_remove(name)),
             (Value::Array(items), Some(keys)) => {
                 let list = members.entry(name).or_insert(Value::Null);
-                *list = merge_list(name, keys, list.as_array().cloned().unwrap_or_default(), items)?.into();
+                *list = merge_list(name, keys, list.as_array().map_or(&[], Vec::as_slice), items)?.into();
             }
             _ => merge(members.entry(name).or_insert(Value::Null), value)?,
         }
@@ -61,6 +67,9 @@ pub fn merge(target: &mut Value, patch: &Value) -> Result<(), String> {
         patch.iter().filter_map(|(name, order)| Some((name.strip_prefix(ORDER)?, order.as_array()?)))
     {
         if let (Some(Value::Array(list)), Some(keys)) = (members.get_mut(name), keys_of(name)) {
+            if list.len().max(order.len()) > MOST_ITEMS {
+                return Err(format!("{name} has more than {MOST_ITEMS} items"));
+            }
             *list = ordered(keys, &list.clone(), order, std::mem::take(list));
         }
     }
@@ -80,17 +89,15 @@ fn position(keys: &[&str], list: &[Value], item: &Value) -> Option<usize> {
     list.iter().position(|other| key(keys, other) == key(keys, item))
 }
 
-fn merge_list(
-    name: &str,
-    keys: &[&str],
-    original: Vec<Value>,
-    patch: &[Value],
-) -> Result<Vec<Value>, String> {
+fn merge_list(name: &str, keys: &[&str], original: &[Value], patch: &[Value]) -> Result<Vec<Value>, String> {
+    if original.len() + patch.len() > MOST_ITEMS {
+        return Err(format!("{name} would have more than {MOST_ITEMS} items"));
+    }
     let replaces = |item: &Value| item[DIRECTIVE] == "replace";
     if patch.iter().any(replaces) {
         return Ok(patch.iter().filter(|item| item.get(DIRECTIVE).is_none()).cloned().collect());
     }
-    let mut merged = original.clone();
+    let mut merged = original.to_vec();
     for item in patch {
         if key(keys, item).is_none() {
             return Err(format!("an item of {name} has no {}", keys.join(" or ")));
@@ -106,7 +113,7 @@ fn merge_list(
             }
         }
     }
-    Ok(ordered(keys, &original, patch, merged))
+    Ok(ordered(keys, original, patch, merged))
 }
 
 /// The order of the API server. Items that the patch names come in its order. One of the others stays before such an item

@@ -52,13 +52,23 @@ pub fn config(
     let Some((path, _)) = customise::patches(wanted, customise::CONFIG).last() else {
         return Ok(generated(wanted, discovered, source));
     };
-    let invalid =
-        |why: String| ValidationError::new(&path, "", format!("{KEY} is no k0s configuration: {why}"));
+    let invalid = |why: String| {
+        ValidationError::new(&path, "", format!("leaves no valid k0s configuration in {KEY}: {why}"))
+    };
     let text = customise::text(wanted, config_map(wanted, discovered), KEY)?;
-    let patched: Value = serde_saphyr::from_str(&text)
-        .map_err(|error| invalid(error.to_string().lines().next().unwrap_or_default().to_owned()))?;
-    let patched =
+    let patched = api::read_yaml(&text).map_err(|why| invalid(format!("it {why}")))?;
+    let mut patched =
         k0s::ClusterConfig::from_user(Some(&patched)).map_err(|error| invalid(error.to_string()))?;
+    // k0s takes the rest from the workload cluster, where it follows `k0sConfig`.
+    let (own, theirs) = (wanted.config.cut(&k0s::STATIC).rest, patched.cut(&k0s::STATIC).rest);
+    if let Some((field, _)) = theirs.iter().find(|(field, value)| own.get(*field) != Some(value)) {
+        return Err(ValidationError::new(
+            path,
+            "",
+            format!("cannot change spec.{field} of k0s; use spec.k0sConfig"),
+        ));
+    }
+    patched.merge_spec(Value::Object(own));
     let unknown = k0s::unknown_fields(&patched.spec(), &wanted.version);
     if let Some(error) = unknown.into_iter().chain(k0s::changes_refused(&wanted.config, &patched)).next() {
         return Err(invalid(error.to_string()));

@@ -26,6 +26,10 @@ const RUN_FOR_305_DAYS: &str = "exec timeout 26352000 k0s \"$@\"\n";
 /// other users (DAC_OVERRIDE), and starts and stops components as their own users (SETGID, SETUID, KILL).
 const CAPABILITIES: [&str; 6] = ["CHOWN", "DAC_OVERRIDE", "FOWNER", "KILL", "SETGID", "SETUID"];
 
+/// The deprecated name of the field `serviceAccountName`. The API server fills in each from the other, so an account can be
+/// removed again only if both were applied.
+pub const FORMER_SERVICE_ACCOUNT: &str = "serviceAccount";
+
 /// Readable by the unprivileged components of k0s.
 const MODE_PUBLIC: u32 = 0o444;
 /// The mode that k0s itself gives to certificates.
@@ -150,6 +154,7 @@ pub fn template(wanted: &Wanted<'_>, discovered: &Discovered<'_>, config_secret:
             "automountServiceAccountToken": false,
             "enableServiceLinks": false,
             "serviceAccountName": wanted.spec.wanted_service_account(),
+            FORMER_SERVICE_ACCOUNT: wanted.spec.wanted_service_account(),
             "imagePullSecrets": wanted.spec.pull_secrets().filter(|secrets| **secrets != json!([])),
             "terminationGracePeriodSeconds": 60,
             "securityContext": pod_security,

@@ -5,7 +5,7 @@ use api::hosted::CertificateType;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
-use super::control_plane::{affinity, claim_template, is_not_empty, spread};
+use super::control_plane::{FORMER_SERVICE_ACCOUNT, affinity, claim_template, is_not_empty, spread};
 use crate::cluster::labels::{Component, clean};
 use crate::cluster::record::Record;
 use crate::cluster::template::Template;
@@ -141,6 +141,7 @@ pub fn template(wanted: &Wanted<'_>) -> Value {
             "automountServiceAccountToken": false,
             "enableServiceLinks": false,
             "serviceAccountName": wanted.spec.wanted_service_account(),
+            FORMER_SERVICE_ACCOUNT: wanted.spec.wanted_service_account(),
             "imagePullSecrets": wanted.spec.etcd_pull_secrets().filter(|secrets| **secrets != json!([])),
             "securityContext": {"fsGroup": GROUP, "seccompProfile": {"type": "RuntimeDefault"}},
             "affinity": affinity(&json!(wanted.origin.etcd_selector())),

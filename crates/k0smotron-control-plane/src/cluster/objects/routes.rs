@@ -43,7 +43,11 @@ pub fn wanted_routes<'a>(wanted: &Wanted<'a>, seen: &'a Routes, with_former: boo
             route.add(&live.fact.hosts);
         }
         route.hosts.retain(|host| !seen.forbidden.contains(&host.name));
-        route.hosts.sort();
+        // JSON patches find those in use by their index.
+        let in_use = |host: &Host| {
+            wanted.spec.routing().is_some_and(|it| [it.api_host, it.konnectivity_host].contains(&&*host.name))
+        };
+        route.hosts.sort_by_cached_key(|host| (!in_use(host), host.clone()));
     }
     // Without a host name it would get all traffic of the Gateway.
     all.retain(|route| !route.hosts.is_empty());

@@ -5,6 +5,7 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use reconcile::{ObjectId, Reconcile, part_of};
 
 use super::{Observed, RefusedExpansion};
+use crate::cluster::customise;
 use crate::cluster::growth::{self, Growth, Stage};
 use crate::cluster::objects::{control_plane, etcd};
 use crate::cluster::template::Template;
@@ -79,11 +80,14 @@ async fn refused_successor(
 ) -> anyhow::Result<Option<String>> {
     let (set, claims) = (growth.set(), growth.size.claim_templates());
     let template = Template::of(set);
-    let successor = if set.name == wanted.names.etcd() {
+    let mut successor = if set.name == wanted.names.etcd() {
         etcd::stateful_set(wanted, set.fact.replicas, &claims, &template)
     } else {
         control_plane::stateful_set(wanted, &claims, &template)
     };
+    if let Err(error) = customise::declared(wanted, &mut successor) {
+        return Ok(Some(format!("new PVCs keep the former size, because {error}")));
+    }
     let refusal = reconcile.refusal_of_creation(&successor).await?;
     Ok(refusal.filter(|status| !is_one_too_many(&status.message)).map(|status| {
         let name = &set.name;

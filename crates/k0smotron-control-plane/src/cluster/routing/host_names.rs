@@ -1,9 +1,11 @@
 //! Which cluster has a host name. With two routes for one name, a gateway would send the clients of one cluster to the
 //! other.
 //!
-//! A name belongs to the cluster that has it in its status or in a route, so that an older cluster cannot take it by an
-//! edit, and nobody can while the cluster is being restored. If that does not decide, as for clusters that are created at
-//! the same time, it belongs to the older one.
+//! A name belongs to the cluster that has it in its status, so that an older cluster cannot take it by an edit. Otherwise it
+//! belongs to the one that has a route with it, as while a cluster is being restored. If neither decides, as for clusters that
+//! are created at the same time, it belongs to the older one.
+
+use std::cmp::Ordering;
 
 use api::HostedCluster;
 use kube::ResourceExt as _;
@@ -18,17 +20,17 @@ pub fn other_owner(
     routed: &[Key],
 ) -> Option<Key> {
     let key = |cluster: &HostedCluster| Key::new(cluster.namespace().unwrap_or_default(), cluster.name_any());
-    let holds = |cluster: &HostedCluster| {
-        held(cluster).any(|one| one == host) || routed.iter().any(|routed| is(cluster, routed))
+    let claim = |cluster: &HostedCluster| {
+        let in_status = held(cluster).any(|one| one == host);
+        (in_status, in_status || routed.iter().any(|routed| is(cluster, routed)))
     };
-    let is_ours = holds(cluster);
+    let (ours, none) = (claim(cluster), (false, false));
     let mut others = all.iter().filter(|other| other.metadata.uid != cluster.metadata.uid);
-    let owner = others.find(|other| match (holds(other), is_ours) {
-        (true, false) => true,
-        (false, true) => false,
-        (held, _) => (held || wants_any(other, &[host])) && rank(other) < rank(cluster),
+    let owner = others.find(|other| match claim(other).cmp(&ours) {
+        Ordering::Equal => (ours != none || wants_any(other, &[host])) && rank(other) < rank(cluster),
+        order => order.is_gt(),
     });
-    owner.map(|owner| key(owner)).or_else(|| routed.first().filter(|_| !is_ours).cloned())
+    owner.map(|owner| key(owner)).or_else(|| routed.first().filter(|_| ours == none).cloned())
 }
 
 /// The host names for which [`other_owner`] may have another result after this change of a cluster.

@@ -92,6 +92,7 @@ fn h40_a_patch_gives_a_route_no_other_host_name() {
 #[test]
 fn a_patch_that_cannot_be_applied_is_named_and_nothing_is_written() {
     let doubles = vec![json!({"op": "copy", "from": "/spec", "path": "/spec/a"}); 100];
+    let hiding = json!({"name": "other", "mountPath": "/var/lib/k0s/db/"});
     let pod = |spec: Value| json!({"spec": {"template": {"spec": spec}}});
     for (type_, content, text) in [
         ("json", json!([{"op": "remove", "path": "/spec/nothing"}]), "operation 0 at /spec/nothing"),
@@ -105,6 +106,12 @@ fn a_patch_that_cannot_be_applied_is_named_and_nothing_is_written() {
             "the container \"controller\" must stay",
         ),
         ("merge", pod(json!({"volumes": []})), "the volume \"kmc-one\" and its mount must stay"),
+        ("strategic", pod(json!({"volumes": vec![json!({"name": "a"}); 1000]})), "more than 300 items"),
+        (
+            "strategic",
+            pod(json!({"containers": [{"name": "controller", "volumeMounts": [hiding]}]})),
+            "would hide the data",
+        ),
         ("strategic", pod(json!({"containers": [{"image": "i"}]})), "an item of containers has no name"),
     ] {
         let seen = patched(new(""), ("StatefulSet", "control-plane"), type_, &content);
@@ -115,6 +122,40 @@ fn a_patch_that_cannot_be_applied_is_named_and_nothing_is_written() {
         );
         assert!(effects(&plan(&seen)).is_empty());
     }
+}
+
+#[test]
+fn a_patch_may_neither_remove_a_port_nor_change_what_k0s_reads_from_the_workload_cluster() {
+    let ports = json!({"spec": {"ports": [{"name": "metrics", "port": 2381}]}});
+    let config = json!({"data": {"K0SMOTRON_K0S_YAML": "spec: {workerProfiles: []}"}});
+    for (target, content, text) in [
+        (("Service", "etcd"), ports, "the port \"client\" must stay"),
+        (
+            ("ConfigMap", "cluster-config"),
+            config,
+            "cannot change spec.workerProfiles of k0s; use spec.k0sConfig",
+        ),
+    ] {
+        let (_, message) = reconciled(&patched(new(""), target, "merge", &content));
+        assert!(message.contains(text), "{message}");
+    }
+    let seen = patched(new(""), ("ConfigMap", "telemetry"), "merge", &json!({"immutable": true}));
+    assert!(applied(&seen, ("ConfigMap", "kmc-one-telemetry-config"))["immutable"].is_null());
+}
+
+#[test]
+fn a_cluster_is_maintained_although_a_patch_of_its_last_valid_spec_has_stopped_fitting() {
+    let unfit = json!([{"op": "remove", "path": "/spec/template/spec/former"}]);
+    let mut seen = patched(serving("version: v1.36.3"), ("StatefulSet", "control-plane"), "json", &unfit);
+    seen.refused = crate::cluster::validation::errors(&seen);
+    seen.secrets.retain(|secret| secret.name != "one-kubeconfig");
+    let effects = effects(&plan(&seen));
+    let has = |effect: &str| effects.iter().any(|one| one == effect);
+    assert!(
+        has("WriteKubeconfig") && has("apply StatefulSet kmc-one-etcd") && !has("apply StatefulSet kmc-one"),
+        "{effects:?}"
+    );
+    assert_eq!(reconciled(&seen).0, "InvalidPatch");
 }
 
 #[test]

@@ -104,6 +104,13 @@ fn a_route_keeps_its_host_name_for_a_cluster_that_is_restored() {
     assert_eq!(routing::other_owner(&waiting, "h", &[&waiting], &routed).as_ref(), routed.first());
     assert_eq!(routing::other_owner(&waiting, "h", &[&waiting, &restored], &routed).as_ref(), routed.first());
     assert_eq!(routing::other_owner(&restored, "h", &[&waiting, &restored], &routed), None);
+
+    let (owner, forged) = (cluster("owner", 2, "h", &["h"]), [Key::new("ns", "waiting")]);
+    assert_eq!(
+        routing::other_owner(&owner, "h", &[&waiting, &owner], &forged),
+        None,
+        "the status counts more"
+    );
 }
 
 /// The observation has the Ingress that its plan applies.
@@ -130,7 +137,7 @@ fn h38_a_former_host_name_is_served_until_ten_minutes_after_the_pods_have_moved(
     });
     seen.spec.ingress.as_mut().unwrap().api_host = "new.example.com".into();
     let writes_proxy = |seen: &Observed| effects(&plan(seen)).contains(&"WriteWorkerProxy".to_owned());
-    assert_eq!(routed_hosts(&seen), ["api.example.com", "new.example.com", "agents.example.com"]);
+    assert_eq!(routed_hosts(&seen), ["new.example.com", "agents.example.com", "api.example.com"]);
     assert!(!writes_proxy(&seen), "the pod has no certificate for the new name");
 
     let next = plan(&seen);

@@ -27,7 +27,7 @@ fn for_webhooks() -> Vec<(&'static str, Value)> {
         json!({"mounts": [mount("/data"), mount("/data/")]}),
         json!({"manifests": [volume("a-b")], "mounts": [mount("/a/b")]}),
         json!({"k0sConfig": {"spec": "none"}}),
-        json!({"mounts": [mount("/etc/k0s")]}),
+        json!({"mounts": [mount("/var/lib/k0s")]}),
         json!({"controlPlaneFlags": ["--debug; id"]}),
         json!({"service": {"loadBalancerClass": "a"}}),
         json!({"version": "v1.34.1"}),
