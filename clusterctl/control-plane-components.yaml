@@ -24570,6 +24570,7 @@ rules:
   verbs:
   - list
   - watch
+  - create
   - delete
 - apiGroups:
   - apps

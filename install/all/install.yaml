@@ -48383,6 +48383,7 @@ rules:
   verbs:
   - list
   - watch
+  - create
   - delete
 - apiGroups:
   - apps

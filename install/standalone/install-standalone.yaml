@@ -7777,6 +7777,7 @@ rules:
   verbs:
   - list
   - watch
+  - create
   - delete
 - apiGroups:
   - apps
