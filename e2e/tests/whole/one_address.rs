@@ -206,7 +206,7 @@ async fn workers_get_their_configuration_although_there_is_none(run: &TestRun) -
         .await?;
     run.start_deletion(POD, "kmc-bare-0").await?;
     hosted_ready(run, BARE, 1, 1).await?;
-    let profiles = json!([{"name": "later", "values": {"maxPods": 50}}]);
+    let profiles = json!([{"name": "later", "values": {"failCgroupV1": false}}]);
     run.patch(CLUSTER, BARE, json!({"spec": {"k0sConfig": {"spec": {"workerProfiles": profiles}}}})).await?;
     has_profile("later").await?;
     run.log("a restarted cluster without workers publishes their configuration");
