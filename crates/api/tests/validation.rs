@@ -197,6 +197,51 @@ fn a_patch_must_be_readable() {
 }
 
 #[test]
+fn h_3_errors_of_storage_and_schedules_name_their_field() {
+    let external = |external: Value| json!({"storage": {"etcd": {"external": external}}});
+    let job = |job: Value| json!({"storage": {"etcd": {"defragJob": job}}});
+    for (spec, expected) in [
+        (
+            external(json!({"endpoints": ["https://e:2379"]})),
+            "endpoints[0]: \"https://e:2379\": without secretName",
+        ),
+        (
+            external(json!({"endpoints": ["http://e"], "secretName": "s"})),
+            "endpoints[0]: \"http://e\": with secretName",
+        ),
+        (external(json!({"endpoints": ["http://e"], "prefix": "a/../b"})), "external.prefix"),
+        (
+            job(json!({"enabled": true, "schedule": "noon"})),
+            "defragJob.schedule: \"noon\": must be minute, hour",
+        ),
+        (
+            job(json!({"enabled": true, "rule": "size > 1"})),
+            "defragJob.rule: \"size > 1\": needs a number, dbSize",
+        ),
+        (
+            json!({"rollout": {"window": {"schedule": "0 0 31 2 *", "durationMinutes": 1}}}),
+            "a day that does not exist",
+        ),
+        (
+            json!({"storage": {"type": "kine"}, "hibernate": true}),
+            "spec.hibernate: \"true\": would delete the data",
+        ),
+        (json!({"storage": {"type": "nats"}, "rollout": {"surge": true}}), "spec.rollout.surge"),
+    ] {
+        let message = message::<HostedControlPlaneSpec>(&spec);
+        assert!(message.contains(expected), "{message}");
+    }
+    let at = |endpoints: &[&str]| -> HostedControlPlaneSpec {
+        serde_json::from_value(external(json!({"endpoints": endpoints}))).unwrap()
+    };
+    assert!(at(&["http://a", "http://b"]).errors_of_change(&at(&["http://a"])).is_empty());
+    assert_eq!(
+        at(&["http://b"]).errors_of_change(&at(&["http://a"]))[0].path,
+        "spec.storage.etcd.external.endpoints"
+    );
+}
+
+#[test]
 fn a_field_without_effect_is_refused_unless_it_asks_for_what_happens_anyway() {
     each::<HostedControlPlaneSpec>(&[
         (
@@ -206,34 +251,13 @@ fn a_field_without_effect_is_refused_unless_it_asks_for_what_happens_anyway() {
         ),
         (json!({"remoteHostCluster": {}}), ""),
         (
-            json!({"storage": {"type": "nats"}}),
-            "spec.storage.type: has no effect in this release yet; use etcd or kine instead of nats",
-        ),
-        (
-            json!({"storage": {"etcd": {"defragJob": {"enabled": true}}}}),
-            "spec.storage.etcd.defragJob.enabled: has no effect in this release yet; set it to false",
-        ),
-        (
             json!({"networkPolicy": {"enabled": true}}),
             "spec.networkPolicy.enabled: has no effect in this release yet; set it to false",
-        ),
-        (
-            json!({"podDisruptionBudget": {"enabled": true}}),
-            "spec.podDisruptionBudget.enabled: has no effect in this release yet; remove it",
         ),
         (
             json!({"monitoring": {"enabled": true}}),
             "spec.monitoring.enabled: has no effect in this release yet; set it to false",
         ),
-        (
-            json!({"rollout": {"surge": true}}),
-            "spec.rollout.surge: has no effect in this release yet; set it to false",
-        ),
-        (
-            json!({"rollout": {"window": {"schedule": "0 3 * * *", "durationMinutes": 60}}}),
-            "spec.rollout.window: has no effect in this release yet; remove it",
-        ),
-        (json!({"hibernate": true}), "spec.hibernate: has no effect in this release yet; set it to false"),
         (
             json!({"hibernate": false, "monitoring": {"enabled": false}, "rollout": {"surge": false},
                 "networkPolicy": {"enabled": false}, "podDisruptionBudget": {"enabled": false},

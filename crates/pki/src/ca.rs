@@ -11,7 +11,7 @@ use crate::{KeyKind, PemPair, PkiError, certificate, key, pem_blocks};
 pub(crate) const CA_DAYS: u32 = 3650;
 const CA_LIFETIME: SignedDuration = SignedDuration::from_hours(CA_DAYS as i64 * 24);
 
-/// The three CAs of a cluster.
+/// The CAs of a cluster.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum CaKind {
     /// Signs the certificates of the API server, of its clients and of kubelets. Secret `<name>-ca`.
@@ -20,6 +20,8 @@ pub enum CaKind {
     FrontProxy,
     /// Signs the certificates of the members and clients of etcd. Secret `<name>-etcd`.
     Etcd,
+    /// Signs the one certificate with which the replicas of NATS know each other, and is not kept.
+    Nats,
 }
 
 impl CaKind {
@@ -29,6 +31,7 @@ impl CaKind {
             Self::Cluster => "kubernetes-ca",
             Self::FrontProxy => "kubernetes-front-proxy-ca",
             Self::Etcd => "etcd-ca",
+            Self::Nats => "nats-ca",
         }
     }
 
@@ -38,6 +41,7 @@ impl CaKind {
             Self::Cluster => "ca",
             Self::FrontProxy => "proxy",
             Self::Etcd => "etcd",
+            Self::Nats => "nats",
         }
     }
 }

@@ -50,6 +50,18 @@ pub fn operator_etcd_client() -> CertificateTemplate {
     client("k0smotron-operator", &[])
 }
 
+/// The certificate that the replicas of NATS show to each other. They have names below `domain`. It is valid for as long
+/// as its CA, because NATS would have to restart for another one.
+pub fn nats_peer(domain: &str) -> CertificateTemplate {
+    let sans = vec![San::Dns(format!("*.{domain}"))];
+    CertificateTemplate {
+        sans,
+        usage: Usage::ClientAndServer,
+        days: crate::ca::CA_DAYS,
+        ..client("nats", &[])
+    }
+}
+
 /// The client certificate with which Prometheus reads metrics.
 pub fn metrics_client() -> CertificateTemplate {
     client("k0smotron-metrics", &["system:monitoring"])

@@ -26,7 +26,8 @@ mod service_account;
 pub use ca::{Ca, CaKind, generate_ca};
 pub use certificate::{CertificateTemplate, San, Usage};
 pub use certificates::{
-    EtcdNames, cluster_admin, etcd_certificate, ingress_haproxy, metrics_client, operator_etcd_client,
+    EtcdNames, cluster_admin, etcd_certificate, ingress_haproxy, metrics_client, nats_peer,
+    operator_etcd_client,
 };
 pub use digest::{ca_digest, certificates_digest};
 pub use error::PkiError;

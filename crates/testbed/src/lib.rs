@@ -14,6 +14,8 @@
 //! * [`machine`]: hosts with systemd in network namespaces, reached over SSH; needs root.
 //! * [`dev_provider`]: an infrastructure provider that creates such hosts for Machines.
 //! * [`postgres`]: a PostgreSQL server for a test; needs root.
+//! * [`databases`]: MariaDB, NATS and an etcd with TLS.
+//! * [`metrics_server`]: for autoscalers.
 //! * [`registry`]: a registry for images.
 //! * [`traefik`]: an ingress controller and Gateway.
 //! * [`manual`]: the pages of the manual, for tests that run or check what they say.
@@ -25,6 +27,7 @@ pub mod certificates;
 pub mod cluster;
 pub mod cluster_api;
 pub mod control_plane;
+pub mod databases;
 pub mod debian;
 pub mod dev_provider;
 pub mod dice;
@@ -32,6 +35,7 @@ pub mod faults;
 pub mod image;
 pub mod machine;
 pub mod manual;
+pub mod metrics_server;
 pub mod postgres;
 pub mod process;
 pub mod registry;

@@ -148,6 +148,16 @@ impl Identity {
     }
 }
 
+/// A program that is stopped when this value is dropped.
+#[derive(Debug)]
+pub struct Guard(pub Process);
+
+impl Drop for Guard {
+    fn drop(&mut self) {
+        self.0.stop(Duration::from_secs(5));
+    }
+}
+
 /// A started program.
 #[derive(Debug)]
 pub struct Process {

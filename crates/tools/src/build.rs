@@ -27,8 +27,9 @@ pub const FLAGS: [&str; 9] = [
     TAGS,
 ];
 
-/// With these build tags, packages are the same in programs with and without C, so both can share them.
-pub const TAGS: &str = "providerless,osusergo,netgo,sqlite_omit_load_extension";
+/// With these build tags, packages are the same in programs with and without C, so both can share them. `nats` gives
+/// kine the embedded server that it has in k0s.
+pub const TAGS: &str = "providerless,osusergo,netgo,sqlite_omit_load_extension,nats";
 
 /// Lets the compiler and linker of Go collect garbage less often. That saves a sixth of the time, and costs half a
 /// gigabyte of memory for each process.

@@ -17,6 +17,8 @@ pub enum Group {
     Ignition,
     Kwok,
     Traefik,
+    MetricsServer,
+    KubeRouter,
     Release,
     CertManager,
     GatewayApi,
@@ -30,13 +32,15 @@ pub fn folder() -> PathBuf {
 }
 
 impl Group {
-    pub const ALL: [Self; 10] = [
+    pub const ALL: [Self; 12] = [
         Self::Programs,
         Self::Etcdctl,
         Self::Frp,
         Self::Ignition,
         Self::Kwok,
         Self::Traefik,
+        Self::MetricsServer,
+        Self::KubeRouter,
         Self::Release,
         Self::CertManager,
         Self::GatewayApi,
@@ -50,6 +54,8 @@ impl Group {
             Tool::IgnitionCompare | Tool::Ignition => Self::Ignition,
             Tool::Kwok => Self::Kwok,
             Tool::Traefik => Self::Traefik,
+            Tool::MetricsServer => Self::MetricsServer,
+            Tool::KubeRouter => Self::KubeRouter,
             Tool::Helm | Tool::Actionlint => Self::Release,
             _ => Self::Programs,
         }
@@ -63,6 +69,8 @@ impl Group {
             Self::Ignition => "ignition",
             Self::Kwok => "kwok",
             Self::Traefik => "traefik",
+            Self::MetricsServer => "metrics-server",
+            Self::KubeRouter => "kube-router",
             Self::GatewayApi => "gateway-api",
             Self::Release => "release",
             Self::CertManager => "cert-manager",
@@ -134,6 +142,8 @@ const FRP: &str = "github.com/fatedier/frp";
 const IGNITION: &str = "github.com/coreos/ignition/v2";
 const GATEWAY_API: &str = "sigs.k8s.io/gateway-api";
 const KWOK: &str = "sigs.k8s.io/kwok";
+const NATS: &str = "github.com/nats-io/nats-server/v2";
+const KUBE_ROUTER: &str = "github.com/cloudnativelabs/kube-router/v2";
 
 /// The module that determines the version of a program, and the package of the program; `None` if it is not written
 /// in Go.
@@ -164,6 +174,11 @@ pub fn source(tool: Tool) -> (&'static str, Option<&'static str>) {
             ("github.com/rhysd/actionlint", Some("github.com/rhysd/actionlint/cmd/actionlint"))
         }
         Tool::Traefik => ("github.com/traefik/traefik/v3", Some("github.com/traefik/traefik/v3/cmd/traefik")),
+        Tool::NatsServer => (NATS, Some(NATS)),
+        Tool::MetricsServer => {
+            ("sigs.k8s.io/metrics-server", Some("sigs.k8s.io/metrics-server/cmd/metrics-server"))
+        }
+        Tool::KubeRouter => (KUBE_ROUTER, Some("github.com/cloudnativelabs/kube-router/v2/cmd/kube-router")),
         Tool::Kwok => (KWOK, Some("sigs.k8s.io/kwok/cmd/kwok")),
     }
 }

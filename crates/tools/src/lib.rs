@@ -61,6 +61,12 @@ pub enum Tool {
     Kwok,
     /// An ingress controller and Gateway. Only the long run uses it, because it takes minutes to build.
     Traefik,
+    /// A NATS server outside of pods. Only the long run uses it.
+    NatsServer,
+    /// Tells autoscalers what pods use. Only the long run uses it.
+    MetricsServer,
+    /// Enforces NetworkPolicies. Only the long run uses it.
+    KubeRouter,
     /// The program in the pause image; it is static.
     Pause,
 }
@@ -127,6 +133,9 @@ impl Tool {
             Self::Actionlint => "actionlint",
             Self::Kwok => "kwok",
             Self::Traefik => "traefik",
+            Self::NatsServer => "nats-server",
+            Self::MetricsServer => "metrics-server",
+            Self::KubeRouter => "kube-router",
             Self::Pause => "pause",
         }
     }

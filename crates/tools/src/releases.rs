@@ -66,6 +66,9 @@ pub fn release(tool: Tool, version: &str) -> Option<Release> {
         | Tool::Ignition
         | Tool::Kwok
         | Tool::Traefik
+        | Tool::NatsServer
+        | Tool::MetricsServer
+        | Tool::KubeRouter
         | Tool::Helm
         | Tool::Actionlint
         | Tool::Pause => None,

@@ -5,6 +5,8 @@
 //! minute. Scenarios that do not disturb each other run at the same time.
 #![allow(clippy::unwrap_used, clippy::print_stderr, reason = "a test")]
 
+mod availability;
+mod databases;
 mod dual_stack;
 mod etcd;
 mod hosts;
@@ -128,6 +130,8 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
             plug_in::INTERRUPTED,
             private_images::NAME,
             one_address::NAME,
+            databases::NAME,
+            availability::NAME,
         ];
         for name in machines::LONG.into_iter().chain(sites::LONG).chain(others) {
             long_scenarios(run, &[name]).await?;
@@ -195,6 +199,10 @@ async fn long_scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
             Box::pin(private_images::run_with_a_pull_secret(run)).await
         } else if *name == one_address::NAME {
             Box::pin(one_address::is_shared_by_clusters(run)).await
+        } else if *name == databases::NAME {
+            Box::pin(databases::keep_the_data_of_their_clusters(run)).await
+        } else if *name == availability::NAME {
+            Box::pin(availability::clusters_hibernate_surge_and_scale(run)).await
         } else if *name == dual_stack::NAME {
             Box::pin(dual_stack::a_service_is_reached_by_both_families(run)).await
         } else if *name == workers_in_pods::NAME {

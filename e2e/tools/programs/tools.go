@@ -5,6 +5,7 @@ package tools
 
 import (
 	_ "github.com/k3s-io/kine"
+	_ "github.com/nats-io/nats-server/v2"
 	_ "go.etcd.io/etcd/server/v3"
 	_ "k8s.io/kubernetes/cmd/kube-apiserver"
 	_ "k8s.io/kubernetes/cmd/kube-controller-manager"

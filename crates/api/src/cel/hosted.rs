@@ -14,6 +14,11 @@ const SOURCE: &str = "(has(S.storage) && has(S.storage.kine) && \
      (has(S.storage.kine.dataSourceURL) && S.storage.kine.dataSourceURL != '' && \
       S.storage.kine.dataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')))";
 
+/// The prefix in an external etcd of a spec called `S`, as a list that is empty if it has no external etcd.
+const EXTERNAL: &str = "(has(S.storage) && has(S.storage.etcd) && has(S.storage.etcd.external) ? \
+     [S.storage.etcd.external.?prefix.orValue('')] : [])";
+const EXTERNAL_IN_V1BETA1: &str =
+    "(has(S.etcd) && has(S.etcd.external) ? [S.etcd.external.?prefix.orValue('')] : [])";
 const TYPE_IN_V1BETA1: &str = "(has(S.storage) && has(S.storage.type) ? S.storage.type : \
     (has(S.kineDataSourceSecretName) && S.kineDataSourceSecretName != '') || \
     (has(S.kineDataSourceURL) && S.kineDataSourceURL != '') ? 'kine' : 'etcd')";
@@ -33,7 +38,9 @@ fn of(expression: &str, spec: &str) -> String {
 pub(crate) fn hosted_rule_in_v1beta1(rule: &str) -> String {
     let mut rule = rule.to_owned();
     for spec in ["self", "oldSelf", "oldSelf.value()"] {
-        for (new, old) in [(TYPE, TYPE_IN_V1BETA1), (SOURCE, SOURCE_IN_V1BETA1)] {
+        for (new, old) in
+            [(TYPE, TYPE_IN_V1BETA1), (SOURCE, SOURCE_IN_V1BETA1), (EXTERNAL, EXTERNAL_IN_V1BETA1)]
+        {
             rule = rule.replace(&of(new, spec), &of(old, spec));
         }
     }
@@ -57,6 +64,12 @@ pub(crate) fn hosted_spec(schema: &mut Schema) {
         schema,
         &format!("{} != 'nats' || {} == {}", of(TYPE, "self"), of(REPLICAS, "self"), of(REPLICAS, "oldSelf")),
         "replicas cannot be changed with storage nats; create a new cluster",
+    );
+    rule(
+        schema,
+        &format!("{} == {}", of(EXTERNAL, "self"), of(EXTERNAL, "oldSelf")),
+        "an external etcd cannot be added or removed, and its prefix cannot be changed, because the data is not \
+         migrated; create a new cluster",
     );
     rule_unless(
         schema,

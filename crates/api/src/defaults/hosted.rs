@@ -5,7 +5,8 @@ use serde_json::Value;
 
 use super::non_empty;
 use crate::hosted::{
-    EtcdStorage, HostedControlPlaneSpec, PortAllocation, ServiceType, Storage, StorageType, VolumeRequest,
+    EtcdStorage, ExternalEtcd, HostedControlPlaneSpec, PortAllocation, ServiceType, StorageType,
+    VolumeRequest,
 };
 
 /// Default image of k0s.
@@ -20,6 +21,10 @@ pub const API_PORT: u16 = 30443;
 pub const KONNECTIVITY_PORT: u16 = 30132;
 /// Default size of a volume.
 pub const VOLUME_SIZE: &str = "1Gi";
+/// Default schedule of the defragmentation of etcd.
+pub const DEFRAG_SCHEDULE: &str = "0 12 * * *";
+/// Default rule for it.
+pub const DEFRAG_RULE: &str = "dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024";
 /// The value that older releases stored as data source of kine when there was none.
 pub const KINE_PLACEHOLDER: &str = "__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__";
 /// Seconds for which `storage.etcd.replicas` must have been smaller before a member is removed, so that an autoscaler
@@ -55,6 +60,33 @@ pub enum KineSource<'a> {
     Inline(&'a crate::Sensitive),
     /// SQLite on the data volume.
     Sqlite,
+}
+
+/// What stores the state of a cluster.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Backend<'a> {
+    /// etcd in pods that the manager runs.
+    Members,
+    /// An etcd of somebody else.
+    ExternalEtcd(&'a ExternalEtcd),
+    /// kine with a data source.
+    DataSource,
+    /// kine with sqlite on the data volume.
+    Sqlite,
+    /// kine with NATS in the control plane pods.
+    Nats,
+}
+
+impl ExternalEtcd {
+    /// The Secret with the client certificate.
+    pub fn secret(&self) -> Option<&str> {
+        non_empty(self.secret_name.as_ref())
+    }
+
+    /// The prefix of the keys of this cluster. The default has the namespace, because teams choose the same names.
+    pub fn prefix_of(&self, namespace: &str, name: &str) -> String {
+        non_empty(self.prefix.as_ref()).map_or_else(|| format!("{namespace}/{name}"), str::to_owned)
+    }
 }
 
 impl HostedControlPlaneSpec {
@@ -106,6 +138,61 @@ impl HostedControlPlaneSpec {
     /// Type of storage.
     pub fn storage_type(&self) -> StorageType {
         self.storage.as_ref().and_then(|storage| storage.type_).unwrap_or_default()
+    }
+
+    /// What stores the state of the cluster.
+    pub fn backend(&self) -> Backend<'_> {
+        match self.storage_type() {
+            StorageType::Etcd => self
+                .etcd()
+                .and_then(|etcd| etcd.external.as_ref())
+                .map_or(Backend::Members, Backend::ExternalEtcd),
+            StorageType::Kine if self.kine_source() == KineSource::Sqlite => Backend::Sqlite,
+            StorageType::Kine => Backend::DataSource,
+            StorageType::Nats => Backend::Nats,
+        }
+    }
+
+    /// Whether deleting the pod deletes the data.
+    pub fn loses_data_with_its_pod(&self) -> bool {
+        self.backend() == Backend::Sqlite && self.persistence_type() == PersistenceType::EmptyDir
+    }
+
+    /// Whether the cluster should have no pods.
+    pub fn hibernates(&self) -> bool {
+        self.hibernate == Some(true)
+    }
+
+    /// Whether a single replica gets a second one while it restarts.
+    pub fn surges(&self) -> bool {
+        self.effective_replicas() == 1
+            && self.rollout.as_ref().and_then(|rollout| rollout.surge) == Some(true)
+    }
+
+    /// Whether PodDisruptionBudgets are created where they help.
+    pub fn has_budgets(&self) -> bool {
+        self.pod_disruption_budget.as_ref().and_then(|budget| budget.enabled) != Some(false)
+    }
+
+    /// Schedule and rule of the defragmentation, if it is enabled.
+    pub fn defragmentation(&self) -> Option<(&str, &str)> {
+        let job = self.etcd()?.defrag_job.as_ref().filter(|job| job.enabled == Some(true))?;
+        let schedule = non_empty(job.schedule.as_ref()).unwrap_or(DEFRAG_SCHEDULE);
+        Some((schedule, non_empty(job.rule.as_ref()).unwrap_or(DEFRAG_RULE)))
+    }
+
+    /// Size and storage class of each NATS volume.
+    pub fn nats_volume(&self) -> (Quantity, Option<&str>) {
+        volume(self.nats_persistence())
+    }
+
+    /// The size of each NATS volume, if the spec has one.
+    pub fn own_nats_volume_size(&self) -> Option<&str> {
+        size(self.nats_persistence())
+    }
+
+    fn nats_persistence(&self) -> Option<&VolumeRequest> {
+        self.storage.as_ref()?.nats.as_ref()?.persistence.as_ref()
     }
 
     /// Settings of etcd, if any are written.
@@ -250,11 +337,4 @@ fn size(request: Option<&VolumeRequest>) -> Option<&str> {
 fn volume(request: Option<&VolumeRequest>) -> (Quantity, Option<&str>) {
     let class = request.and_then(|request| non_empty(request.storage_class.as_ref()));
     (Quantity(size(request).unwrap_or(VOLUME_SIZE).to_owned()), class)
-}
-
-impl Storage {
-    /// Size and storage class of each NATS volume.
-    pub fn nats_volume(&self) -> (Quantity, Option<&str>) {
-        volume(self.nats.as_ref().and_then(|nats| nats.persistence.as_ref()))
-    }
 }

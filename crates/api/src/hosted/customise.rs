@@ -110,14 +110,15 @@ pub struct Rollout {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<Time>,
     /// Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-    /// Not supported yet.
+    /// Not possible with sqlite, NATS in the pods or a hostPath.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub surge: Option<bool>,
     /// Seconds that a pod of a new revision has to become Ready. After that the rollout stops. Default 600.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
     pub progress_deadline_seconds: Option<i32>,
-    /// When pods may be restarted for other reasons than repair. Default: always. Not supported yet.
+    /// When pods may be restarted for other reasons than a repair, a new address, or certificates that expire within
+    /// 15 days. Default: always.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub window: Option<RolloutWindow>,
 }

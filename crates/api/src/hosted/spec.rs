@@ -79,7 +79,7 @@ pub struct HostedControlPlaneSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub monitoring: Option<Monitoring>,
     /// Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
-    /// if possible.
+    /// if possible. One without a `labelSelector` counts the pods of the same StatefulSet.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub topology_spread_constraints: Vec<TopologySpreadConstraint>,
     /// Resources of the container `controller`.
@@ -95,7 +95,7 @@ pub struct HostedControlPlaneSpec {
     /// selector, security context, pull secrets, sidecars.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod_template: Option<PodTemplate>,
-    /// PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+    /// PodDisruptionBudgets for control plane and etcd pods.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod_disruption_budget: Option<PodDisruptionBudget>,
     /// NetworkPolicies for control plane and etcd pods. Not supported yet.
@@ -104,7 +104,7 @@ pub struct HostedControlPlaneSpec {
     /// How changes reach the pods.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rollout: Option<Rollout>,
-    /// Scales all pods to zero and keeps the data. Default false. Not supported yet.
+    /// Scales all pods to zero. Data, address and CAs stay. Not possible with sqlite on an emptyDir. Default false.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hibernate: Option<bool>,
     /// Which JoinTokenRequests of other namespaces get a token for this cluster. Default: none.

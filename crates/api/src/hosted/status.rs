@@ -28,6 +28,9 @@ pub struct HostedClusterStatus {
     /// Version of k0s that runs. During an upgrade, the lowest one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
+    /// A higher version that has served during an upgrade which has not ended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub highest_version: Option<String>,
     /// Address at which workers and users reach the API.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub external_address: Option<String>,
@@ -126,6 +129,9 @@ pub struct EtcdStatus {
     /// Since when fewer members than these are wanted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shrinking_since: Option<Time>,
+    /// When the members were last checked by the rule of `defragJob`, and defragmented if necessary.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_defragmentation: Option<Time>,
 }
 
 /// A member of the etcd cluster.

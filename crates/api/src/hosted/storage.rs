@@ -10,8 +10,8 @@ use crate::{Sensitive, cel, decode};
 /// Where the state of the cluster is stored.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 pub struct Storage {
-    /// `etcd` (default): etcd in separate pods. `kine`: an SQL database, or sqlite on the data volume. `nats`: NATS
-    /// in the control plane pods, not supported yet. Cannot be changed later.
+    /// `etcd` (default): etcd in separate pods, or one that exists. `kine`: an SQL database, a NATS server, or sqlite on
+    /// the data volume. `nats`: NATS in the control plane pods, whose number is then fixed. Cannot be changed later.
     #[serde(rename = "type", default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = "etcd"))]
     pub type_: Option<StorageType>,
@@ -61,7 +61,7 @@ pub struct EtcdStorage {
     #[serde(rename = "autoDeletePVCs", default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = false))]
     pub auto_delete_pvcs: Option<bool>,
-    /// Defragments the members regularly. Not supported yet.
+    /// Defragments the members regularly. The manager does that itself, one member at a time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub defrag_job: Option<DefragJob>,
     /// Resources of the container `etcd`.
@@ -80,6 +80,28 @@ pub struct EtcdStorage {
     /// that of the control plane pods.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod_template: Option<PodTemplate>,
+    /// An etcd that exists, instead of one in pods. The other settings of etcd have no effect then. Cannot be added or
+    /// removed later.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub external: Option<ExternalEtcd>,
+}
+
+/// An etcd that somebody else runs. The data stays there when this object is deleted.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ExternalEtcd {
+    /// URLs of its members, such as `https://etcd.example.com:2379`. When they change, at least one must stay.
+    #[schemars(length(min = 1, max = 16))]
+    pub endpoints: Vec<String>,
+    /// Secret in the same namespace with the keys `ca.crt`, `tls.crt` and `tls.key`. Required with `https`. When it
+    /// changes, the pods restart one at a time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub secret_name: Option<String>,
+    /// Prefix of all keys of this cluster, which no other cluster may use. Default `<namespace>/<name>`. Cannot be
+    /// changed later.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(max = 256))]
+    pub prefix: Option<String>,
 }
 
 /// Size and storage class of a volume.
@@ -102,15 +124,16 @@ pub struct DefragJob {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = false))]
     pub enabled: Option<bool>,
-    /// When it runs, in cron notation. Default `0 12 * * *`.
+    /// When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less than an hour. Default `0 12 * * *`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = "0 12 * * *"))]
     pub schedule: Option<String>,
-    /// A member is defragmented if this expression is true for it.
+    /// A member is defragmented if this expression is true for it. It may use `dbSize`, `dbSizeInUse`, `dbSizeFree`,
+    /// `dbQuota` and `dbQuotaUsage`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = "dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024"))]
     pub rule: Option<String>,
-    /// Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+    /// Has no effect, because no Job runs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = "ghcr.io/ahrtr/etcd-defrag:v0.16.0"))]
     pub image: Option<String>,

@@ -27,6 +27,11 @@ reasons! {
             next: "There is nothing to do.",
             remedy: "",
         }
+        HIBERNATED "Hibernated" {
+            meaning: "The cluster has no pods, as spec.hibernate asks for.",
+            next: "The controller starts the pods when spec.hibernate is false again.",
+            remedy: "",
+        }
         NOT_FOUND "NotFound" {
             meaning: "The StatefulSet of the control plane does not exist yet.",
             next: "The controller creates it when the CAs exist and the address of the API is known.",
@@ -219,6 +224,16 @@ reasons! {
                    the next.",
             remedy: "",
         }
+        HIBERNATED "Hibernated" {
+            meaning: "The cluster is hibernated, so changes of the spec reach no pod yet.",
+            next: "The controller starts the pods when spec.hibernate is false again.",
+            remedy: "",
+        }
+        OUTSIDE_WINDOW "OutsideWindow" {
+            meaning: "Pods are due for a restart, but spec.rollout.window is closed.",
+            next: "The controller restarts them at the time in the message.",
+            remedy: "To restart them now, remove the window.",
+        }
         ROLLOUT_STALLED "RolloutStalled" {
             meaning: "A restarted pod does not become Ready in time, or its image cannot be pulled.",
             next: "The other pods go on running and are not restarted, and nothing is rolled back.",
@@ -251,6 +266,11 @@ reasons! {
             meaning: "The first members are starting, or their number is changing.",
             next: "The controller adds or removes one member at a time, and only while enough others are \
                    Ready.",
+            remedy: "",
+        }
+        HIBERNATED "Hibernated" {
+            meaning: "The cluster is hibernated, so no member runs.",
+            next: "The controller starts the pods when spec.hibernate is false again.",
             remedy: "",
         }
         MEMBER_NOT_READY "MemberNotReady" {
@@ -321,7 +341,8 @@ reasons! {
             remedy: "If that takes long, correct what the message names.",
         }
         DATA_SOURCE_MISSING "DataSourceMissing" {
-            meaning: "The Secret with the address of the SQL database is missing or incomplete.",
+            meaning: "The Secret with the address of the database, or with the certificates for an external etcd, is \
+                      missing or incomplete.",
             next: "The controller creates and changes no pods until it exists.",
             remedy: "Create the Secret that the message names.",
         }
@@ -414,6 +435,33 @@ reasons! {
             meaning: "A member of etcd has lost its data.",
             next: "The controller removes it from etcd, and it joins again with an empty volume.",
             remedy: "",
+        }
+        DEFRAGMENTED "Defragmented" {
+            meaning: "The controller has defragmented a member of etcd.",
+            next: "It goes on with the next member, and ends with the leader.",
+            remedy: "",
+        }
+        DEFRAGMENTATION_SKIPPED "DefragmentationSkipped" {
+            meaning: "A member of etcd is not defragmented, because the copy of its database may not fit \
+                      on its volume.",
+            next: "The controller looks again at the next scheduled time.",
+            remedy: "Increase spec.storage.etcd.persistence.size.",
+        }
+        ALARM_DISARMED "AlarmDisarmed" {
+            meaning: "etcd had exceeded its quota, and is below it after a defragmentation.",
+            next: "It accepts writes again.",
+            remedy: "",
+        }
+        SURGING "Surging" {
+            meaning: "The only replica is due for a restart, and a second one starts first.",
+            next: "The controller restarts the first pod when the second is Ready, and then removes the \
+                   second.",
+            remedy: "",
+        }
+        DATA_KEPT "DataKept" {
+            meaning: "The cluster is deleted, but its data stays in the external etcd.",
+            next: "Another cluster with the same prefix would find that data.",
+            remedy: "Delete the keys with the prefix in the message when nobody needs them.",
         }
         PRUNED "Pruned" {
             meaning: "The controller has deleted objects that are not needed any more.",

@@ -151,6 +151,12 @@ reasons! {
             next: "It removes its finalizer when that Cluster is gone.",
             remedy: "",
         }
+        REPLICAS_RESTORED "ReplicasRestored" {
+            meaning: "Somebody has scaled the `k0smotron.io` Cluster, but the K0smotronControlPlane owns \
+                      that number.",
+            next: "The controller sets it back.",
+            remedy: "Make the K0smotronControlPlane the target of the autoscaler.",
+        }
         ENDPOINT_CHANGED "EndpointChanged" {
             meaning: "The API has a new address.",
             next: "The controller writes it to the Cluster and to its infrastructure object.",

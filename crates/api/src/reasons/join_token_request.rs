@@ -50,6 +50,11 @@ reasons! {
             remedy: "If that takes long, look for the cause in the condition ControlPlaneExposed of the \
                      Cluster.",
         }
+        HIBERNATED "Hibernated" {
+            meaning: "The control plane of the Cluster is hibernated.",
+            next: "The controller issues the token when it is awake.",
+            remedy: "Set spec.hibernate of the control plane to false.",
+        }
         WAITING_FOR_CA "WaitingForCA" {
             meaning: "The CA of the Cluster does not exist yet.",
             next: "The controller issues the token when the CA exists.",

@@ -47,6 +47,11 @@ reasons! {
             next: "The controller waits until it does.",
             remedy: "If that takes long, look for the cause in the conditions of the control plane.",
         }
+        HIBERNATED "Hibernated" {
+            meaning: "The control plane of the Cluster is hibernated.",
+            next: "The controller makes the data when it is awake.",
+            remedy: "Set spec.hibernate of the control plane to false.",
+        }
         WAITING_FOR_CA "WaitingForCA" {
             meaning: "The Secret with the CA of the Cluster does not exist, or has no certificate.",
             next: "The controller looks again every 15 seconds.",

@@ -8,24 +8,22 @@ use serde_json::Value;
 
 use crate::{
     Image,
-    defaults::{KineSource, PersistenceType},
-    hosted::{
-        HostedControlPlaneSpec, PortAllocation, ServiceSpec, ServiceType, StorageType,
-        former_service_annotations,
-    },
+    defaults::{Backend, PersistenceType},
+    hosted::{HostedControlPlaneSpec, PortAllocation, ServiceSpec, ServiceType, former_service_annotations},
 };
 
-use super::{not_yet, patches, routing, text};
+use super::{not_yet, patches, routing, storage, text};
 
 /// Where the control plane pod mounts its own volumes. The API server would reject a pod that has a second volume at
 /// the same path.
-const OWN_MOUNTS: [&str; 3] = ["/var/lib/k0s", "/run/k0smotron/pki", "/run/k0smotron/etcd"];
+const OWN_MOUNTS: [&str; 5] =
+    ["/var/lib/k0s", "/run/k0smotron/pki", "/run/k0smotron/etcd", "/run/k0smotron/nats", "/nats-data"];
 
 /// The directory in which the pod mounts single files. Their mount points cannot be created in a read-only volume.
 const CONFIG_DIRECTORY: &str = "/etc/k0s";
 
 /// Names of volumes that the control plane pod has itself. Its other volumes have names that begin with `kmc-`.
-const OWN_VOLUMES: [&str; 3] = ["certs", "etcd-client", "k0s-config"];
+const OWN_VOLUMES: [&str; 4] = ["certs", "etcd-client", "k0s-config", "nats-data"];
 
 fn is_own_volume(name: &str) -> bool {
     OWN_VOLUMES.contains(&name) || name.starts_with("kmc-")
@@ -62,31 +60,13 @@ impl Validate for HostedControlPlaneSpec {
         flags(self, &mut errors);
         config(self, &mut errors);
         errors.extend(patches::errors(self));
+        errors.extend(storage::errors(self));
         errors.extend(not_yet::hosted(self));
         errors
     }
 
     fn errors_of_change(&self, former: &Self) -> Vec<ValidationError> {
-        let mut errors = Vec::new();
-        if self.storage_type() != former.storage_type() {
-            errors.push(ValidationError::new(
-                "spec.storage.type",
-                "",
-                "cannot be changed, because the data is not migrated; create a new cluster",
-            ));
-        }
-        let sqlite = |spec: &Self| spec.kine_source() == KineSource::Sqlite;
-        if self.storage_type() == StorageType::Kine
-            && former.storage_type() == StorageType::Kine
-            && sqlite(self) != sqlite(former)
-        {
-            errors.push(ValidationError::new(
-                "spec.storage.kine",
-                "",
-                "cannot switch between sqlite and a data source, because the data is not migrated; create a new \
-                 cluster",
-            ));
-        }
+        let mut errors = storage::errors_of_change(self, former);
         for part in ["podCIDR", "serviceCIDR", "provider"] {
             if network(self, part) != network(former, part) {
                 errors.push(ValidationError::new(
@@ -124,7 +104,7 @@ fn network<'a>(spec: &'a HostedControlPlaneSpec, part: &str) -> Option<&'a Value
 
 fn size(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {
     let replicas = spec.effective_replicas();
-    if spec.storage_type() == StorageType::Kine && spec.kine_source() == KineSource::Sqlite && replicas > 1 {
+    if spec.backend() == Backend::Sqlite && replicas > 1 {
         errors.push(ValidationError::new(
             "spec.replicas",
             replicas,

@@ -12,6 +12,7 @@ pub(crate) mod patches;
 mod pooled_remote_machine;
 mod remote_machine;
 pub(crate) mod routing;
+mod storage;
 mod text;
 mod token;
 mod tunnel;

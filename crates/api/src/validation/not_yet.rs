@@ -2,14 +2,14 @@
 //! only warns, because one refused object would stop the sync of a whole repository. When a field gets its effect, its line
 //! here goes, and so does "Not supported yet" in its doc comment.
 //!
-//! A value that asks for what happens anyway (`hibernate: false`, `monitoring.enabled: false`) is accepted.
+//! A value that asks for what happens anyway (`includeReferencedContent: false`) is accepted.
 
 use cluster_api::ValidationError;
 
 use crate::{
     control_plane::K0sControlPlaneSpec,
     defaults::HostSpec,
-    hosted::{HostedControlPlaneSpec, StorageType},
+    hosted::HostedControlPlaneSpec,
     join_token_request::{JoinRole, JoinTokenRequestSpec},
     remote_machine::RemoteMachineSpec,
     worker_config::{Platform, ProvisionerType},
@@ -26,27 +26,12 @@ fn refuse<const N: usize>(fields: [(bool, &str, &str); N]) -> Vec<ValidationErro
 
 /// Fields of a hosted control plane.
 pub(super) fn hosted(spec: &HostedControlPlaneSpec) -> Vec<ValidationError> {
-    let HostedControlPlaneSpec {
-        remote_host_cluster,
-        network_policy,
-        pod_disruption_budget,
-        monitoring,
-        rollout,
-        hibernate,
-        ..
-    } = spec;
-    let etcd = spec.etcd();
+    let HostedControlPlaneSpec { remote_host_cluster, network_policy, monitoring, .. } = spec;
     refuse([
         (
             remote_host_cluster.as_ref().is_some_and(|remote| remote.kubeconfig_ref.is_some()),
             "spec.remoteHostCluster.kubeconfigRef",
             "remove it: the pods run in this cluster",
-        ),
-        (spec.storage_type() == StorageType::Nats, "spec.storage.type", "use etcd or kine instead of nats"),
-        (
-            etcd.and_then(|etcd| etcd.defrag_job.as_ref()).and_then(|job| job.enabled) == Some(true),
-            "spec.storage.etcd.defragJob.enabled",
-            "set it to false",
         ),
         (
             network_policy.as_ref().and_then(|policy| policy.enabled) == Some(true),
@@ -54,26 +39,10 @@ pub(super) fn hosted(spec: &HostedControlPlaneSpec) -> Vec<ValidationError> {
             "set it to false",
         ),
         (
-            pod_disruption_budget.as_ref().and_then(|budget| budget.enabled) == Some(true),
-            "spec.podDisruptionBudget.enabled",
-            "remove it",
-        ),
-        (
             monitoring.as_ref().is_some_and(|monitoring| monitoring.enabled),
             "spec.monitoring.enabled",
             "set it to false",
         ),
-        (
-            rollout.as_ref().and_then(|rollout| rollout.surge) == Some(true),
-            "spec.rollout.surge",
-            "set it to false",
-        ),
-        (
-            rollout.as_ref().is_some_and(|rollout| rollout.window.is_some()),
-            "spec.rollout.window",
-            "remove it",
-        ),
-        (*hibernate == Some(true), "spec.hibernate", "set it to false"),
     ])
 }
 

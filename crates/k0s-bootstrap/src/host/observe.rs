@@ -1,6 +1,7 @@
 //! What the decisions about workers and controllers both look at, and the reads that find it out.
 
 use api::ConfigStatus;
+use api::reasons::cluster::control_plane_functional::HIBERNATED;
 use cluster_api::names::{
     ANNOTATION_CONTROL_PLANE_HOOK, SECRET_KEY_CERTIFICATE, SECRET_KEY_VALUE, ca_secret,
 };
@@ -111,6 +112,9 @@ pub struct ClusterFacts {
     pub control_plane_initialized: bool,
     /// Its control plane runs in pods of this management cluster.
     pub hosted: bool,
+    /// That control plane is hibernated.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub hibernated: bool,
 }
 
 /// What matters of the Secret with the data.
@@ -154,6 +158,10 @@ impl From<&Cluster> for ClusterFacts {
             endpoint: cluster.endpoint().map(ToString::to_string),
             control_plane_initialized: cluster.control_plane_initialized(),
             hosted: crate::is_hosted(cluster),
+            // Cluster API copies the reason from the condition `Available` of the control plane.
+            hibernated: cluster.status.iter().flat_map(|status| &status.conditions).any(|condition| {
+                condition.type_ == "ControlPlaneAvailable" && condition.reason == HIBERNATED
+            }),
         }
     }
 }

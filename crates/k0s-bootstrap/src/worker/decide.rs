@@ -20,6 +20,8 @@ pub enum Step {
 pub enum Wait {
     /// The control plane of the Cluster.
     ControlPlane,
+    /// The control plane is hibernated.
+    Hibernated,
     /// The Secret of this name with the CA of the Cluster.
     Ca(String),
     /// k0s has not written any worker configuration to the workload cluster yet.
@@ -40,7 +42,7 @@ pub enum Wait {
 /// 3. The data exists: it never changes (C-30). Only its token is extended, and removed in the end (C-34).
 /// 4. The data does not exist, but the Machine has a Node: it needs none.
 /// 5. The spec is invalid: report the errors.
-/// 6. Cluster, infrastructure, endpoint, control plane or CA are missing: wait.
+/// 6. Cluster, infrastructure, endpoint, control plane or CA are missing, or the control plane is hibernated: wait.
 /// 7. Content that the config refers to is missing: wait.
 /// 8. The workload cluster does not answer: wait.
 /// 9. The workload cluster does not serve the minor version or the profile of the worker: report what it serves
@@ -55,6 +57,7 @@ pub fn before_reads(observed: &Observed) -> Option<Step> {
     let host = &observed.host;
     match needs_data(host).and_then(|owner| ready_cluster(host, owner, Vec::new())) {
         Err(step) => Some(Step::Host(step)),
+        Ok(cluster) if cluster.hibernated => Some(Step::Wait(Wait::Hibernated)),
         Ok(cluster) if !cluster.control_plane_initialized => Some(Step::Wait(Wait::ControlPlane)),
         Ok(cluster) if !observed.has_ca => {
             Some(Step::Wait(Wait::Ca(cluster_api::names::ca_secret(&cluster.name, "ca"))))

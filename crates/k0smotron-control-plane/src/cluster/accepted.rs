@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use api::hosted::StorageType;
+use api::defaults::Backend;
 use api::{HostedCluster, HostedControlPlaneSpec};
 use cluster_api::{Validate as _, ValidationError};
 use k0s::sorted;
@@ -87,15 +87,16 @@ impl Hosted {
 pub fn follow(seen: &mut Observed, accepted: HostedControlPlaneSpec, errors: Vec<ValidationError>) {
     let live = |set: &Option<Seen<SetFact>>| set.as_ref().map_or(0, |set| set.fact.replicas);
     let (replicas, members) = (live(&seen.control_plane), live(&seen.etcd));
+    // An error in the spec neither wakes a cluster nor keeps it asleep.
+    let accepted = HostedControlPlaneSpec { hibernate: seen.spec.hibernate, ..accepted };
     (seen.spec, seen.refused) = (accepted, errors);
     // The record may be older than the last change of the size, and an error in the spec must not remove replicas.
     let recorded = seen.spec.clone();
     let wanted = recorded.etcd_replicas();
-    if replicas > recorded.effective_replicas() {
+    if replicas > recorded.effective_replicas() + i32::from(recorded.surges()) {
         seen.spec.replicas = Some(replicas);
     }
-    let uses_etcd = recorded.storage_type() == StorageType::Etcd;
-    if uses_etcd && (members > wanted || seen.spec.etcd_replicas() != wanted) {
+    if recorded.backend() == Backend::Members && (members > wanted || seen.spec.etcd_replicas() != wanted) {
         let etcd = seen.spec.storage.get_or_insert_default().etcd.get_or_insert_default();
         // While etcd grows, the number of its pods may be even, which a spec must not ask for.
         etcd.replicas = Some((members.max(wanted) | 1).min(7));
@@ -152,5 +153,5 @@ pub fn read(secret: &Secret) -> Option<HostedControlPlaneSpec> {
 }
 
 fn text(spec: &HostedControlPlaneSpec) -> String {
-    sorted(&json!(spec)).to_string()
+    sorted(&json!(HostedControlPlaneSpec { hibernate: None, ..spec.clone() })).to_string()
 }

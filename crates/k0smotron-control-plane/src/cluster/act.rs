@@ -3,10 +3,10 @@
 
 use anyhow::{Context as _, anyhow, bail};
 use api::HostedCluster;
-use api::defaults::KineSource;
-use api::hosted::{CertificateType, DynamicConfigStatus, StorageType};
+
+use api::hosted::{CertificateType, DynamicConfigStatus};
 use cluster_api::ValidationError;
-use k8s_openapi::api::core::v1::Secret;
+
 use kube::ResourceExt as _;
 use kube::api::DynamicObject;
 use pki::{Ca, KeyKind};
@@ -14,12 +14,12 @@ use reconcile::Reconcile;
 use workload::keys::{self, Purpose};
 
 use super::certificates::{EtcdCertificate, kubeconfig_issued_for};
-use super::etcd::Connection;
+use super::etcd::{Connection, Member};
 use super::exposure::kubeconfig_server;
 use super::objects::config::{config_secret, revision};
 use super::objects::etcd::{domain, peers};
-use super::objects::{secrets, worker_proxy};
-use super::observe::{Observed, SOURCE_KEY, targets};
+use super::objects::{nats, secrets, worker_proxy};
+use super::observe::{Observed, Source, targets};
 use super::situation::Situation;
 use super::wanted::Wanted;
 use super::{Hosted, accepted};
@@ -38,6 +38,8 @@ pub enum Action {
     WriteConfig(String),
     /// Issue the certificate of the proxy on workers, and write it with the manifest that contains it.
     WriteWorkerProxy,
+    /// Generate the certificate of the replicas of NATS into the Secret of this name.
+    WriteNatsCertificate(String),
     /// Record the spec as the last valid one.
     RecordSpec,
     /// Issue the kubeconfig.
@@ -52,6 +54,10 @@ pub enum Action {
     MoveLeader(String),
     /// Remove the member with this id from etcd.
     Remove(String),
+    /// Defragment the member in this pod.
+    Defragment(String),
+    /// End the alarm with which etcd refuses writes, through the member in this pod.
+    Disarm(String),
 }
 
 /// Does it; `true` if that changed something.
@@ -69,12 +75,25 @@ pub(super) async fn act(
         }
         Action::WriteConfig(name) => hosted.write_config(reconcile, &situation, name).await,
         Action::WriteWorkerProxy => hosted.write_worker_proxy(reconcile, &situation).await,
+        Action::WriteNatsCertificate(name) => {
+            reconcile.create_new(&nats::secret(&situation.wanted, name, reconcile.now)?).await.map(|()| true)
+        }
+        Action::Defragment(pod) => {
+            // One that fails is not tried again before the next scheduled time.
+            hosted.remember(&reconcile.key, |memory| memory.defragmented.1.push(pod.clone()));
+            hosted.connect(&situation, pod).await?.defragment().await.map(|()| true)
+        }
+        Action::Disarm(pod) => hosted.connect(&situation, pod).await?.disarm().await,
         Action::RecordSpec => reconcile.apply(&accepted::record(&situation.wanted)).await,
         Action::WriteKubeconfig => hosted.write_kubeconfig(reconcile, &situation).await,
         Action::PushConfig(config) => hosted.push_config(reconcile, &situation.wanted, config).await,
-        Action::AddLearner(_) | Action::Promote(_) | Action::MoveLeader(_) | Action::Remove(_) => {
-            hosted.change_members(&situation, action).await
+        Action::AddLearner(pod) => {
+            let url = format!("https://{pod}.{}:2380", peers(&situation.wanted));
+            hosted.leader(&situation).await?.add_learner(&url).await.map(|()| true)
         }
+        Action::Promote(id) => hosted.promote(&situation, id).await,
+        Action::MoveLeader(from) => hosted.move_leader(&situation, from).await.map(|()| true),
+        Action::Remove(id) => hosted.leader(&situation).await?.remove(id).await.map(|()| true),
     }
 }
 
@@ -150,31 +169,16 @@ impl Hosted {
                 "Secret {name} with the k0s configuration of the running pods is gone; set the annotation k0smotron.io/restart-at to restart them with a new one"
             );
         }
-        let source = self.read_source(wanted).await?;
-        if source.as_ref().map(|source| workload::digest(source.as_bytes())).as_deref() != situation.source()
-        {
-            bail!("the address of the database has changed meanwhile");
+        let credentials = self
+            .read_credentials(&wanted.origin.namespace, wanted.spec)
+            .await?
+            .map_err(|why| anyhow!(why))?;
+        if Source::of(credentials.as_ref()) != situation.seen.source {
+            bail!("the credentials for the database have changed meanwhile");
         }
-        reconcile.create(&config_secret(wanted, name, &discovered, source.as_deref()).map_err(invalid)?).await
-    }
-
-    /// The address of the SQL database.
-    async fn read_source(&self, wanted: &Wanted<'_>) -> anyhow::Result<Option<String>> {
-        match (wanted.spec.storage_type(), wanted.spec.kine_source()) {
-            (StorageType::Kine, KineSource::Inline(text)) => Ok(Some(text.0.clone())),
-            (StorageType::Kine, KineSource::Secret(name)) => {
-                let found = self
-                    .read_secret(&wanted.origin.namespace, name)
-                    .await?
-                    .with_context(|| format!("Secret {name} does not exist"))?;
-                let bytes = part(&found, SOURCE_KEY)
-                    .with_context(|| format!("Secret {name} has no key {SOURCE_KEY}"))?;
-                let text = String::from_utf8(bytes)
-                    .map_err(|_| anyhow!("the address in Secret {name} is not valid UTF-8"))?;
-                Ok(Some(text))
-            }
-            _ => Ok(None),
-        }
+        reconcile
+            .create(&config_secret(wanted, name, &discovered, credentials.as_ref()).map_err(invalid)?)
+            .await
     }
 
     /// Issues the kubeconfig with the CA of the cluster, so that nothing must be read from a pod.
@@ -207,53 +211,50 @@ impl Hosted {
         write_secret(reconcile, situation.seen, secret).await
     }
 
-    async fn change_members(&self, situation: &Situation<'_>, action: &Action) -> anyhow::Result<bool> {
-        let (seen, wanted) = (situation.seen, &situation.wanted);
+    /// A connection to the member of etcd in this pod.
+    async fn connect(&self, situation: &Situation<'_>, pod: &str) -> anyhow::Result<Connection> {
+        let wanted = &situation.wanted;
         let identity =
             self.etcd_identity(wanted).await?.context("the client certificate for etcd does not exist")?;
-        let live = seen.members.as_ref().and_then(|members| members.yes()).context("etcd was not asked")?;
-        let peers = peers(wanted);
-        let leader = live.members.iter().find(|member| member.leader).map(|leader| leader.name.as_str());
-        // Other members would only forward the request to the leader.
-        let mut targets = targets(seen);
-        targets.sort_by_key(|target| Some(target.pod.as_str()) != leader);
-        let target = targets.first().context("no pod of etcd has an address")?;
-        let connection = Connection::to(target, &domain(wanted), &identity).await?;
-        match action {
-            Action::AddLearner(pod) => {
-                connection.add_learner(&format!("https://{pod}.{peers}:2380")).await.map(|()| true)
-            }
-            Action::Promote(id) => {
-                // etcd only checks how much of the data the learner has. If the learner has just failed and got a vote,
-                // the quorum could be lost. So it is asked itself first.
-                let learner = live.members.iter().find(|member| member.id == *id);
-                let target = targets.iter().find(|target| learner.is_some_and(|one| one.name == target.pod));
-                let target = target.context("the pod of the learner has no address")?;
-                let works = Connection::to(target, &domain(wanted), &identity).await?.answers().await;
-                if works { connection.promote(id).await } else { Ok(false) }
-            }
-            Action::Remove(id) => connection.remove(id).await.map(|()| true),
-            Action::MoveLeader(from) => {
-                let ready = |name: &str| {
-                    seen.etcd_pods.iter().any(|pod| pod.name == name && pod.fact.ready_since.is_some())
-                };
-                let to = live
-                    .members
-                    .iter()
-                    .find(|member| !member.learner && member.name != *from && ready(&member.name));
-                connection
-                    .move_leader(&to.context("no other member of etcd is healthy enough to lead")?.id)
-                    .await
-                    .map(|()| true)
-            }
-            Action::MakeKeys { .. }
-            | Action::WriteConfig(_)
-            | Action::WriteWorkerProxy
-            | Action::RecordSpec
-            | Action::WriteKubeconfig
-            | Action::PushConfig(_) => Ok(false),
-        }
+        let target = targets(situation.seen).into_iter().find(|target| target.pod == pod);
+        Connection::to(
+            &target.with_context(|| format!("pod {pod} has no address"))?,
+            &domain(wanted),
+            &identity,
+        )
+        .await
     }
+
+    /// A connection to the leader if that has an address, because other members would only forward requests to it.
+    async fn leader(&self, situation: &Situation<'_>) -> anyhow::Result<Connection> {
+        let leader = members(situation.seen)?.iter().find(|member| member.leader).map(|leader| &leader.name);
+        let target = targets(situation.seen).into_iter().min_by_key(|target| Some(&target.pod) != leader);
+        self.connect(situation, &target.context("no pod of etcd has an address")?.pod).await
+    }
+
+    /// etcd only checks how much of the data the learner has. If the learner has just failed and got a vote, the quorum
+    /// could be lost. So it is asked itself first.
+    async fn promote(&self, situation: &Situation<'_>, id: &str) -> anyhow::Result<bool> {
+        let learner =
+            members(situation.seen)?.iter().find(|member| member.id == id).context("the learner is gone")?;
+        Ok(self.connect(situation, &learner.name).await?.answers().await
+            && self.leader(situation).await?.promote(id).await?)
+    }
+
+    async fn move_leader(&self, situation: &Situation<'_>, from: &str) -> anyhow::Result<()> {
+        let seen = situation.seen;
+        let ready =
+            |name: &str| seen.etcd_pods.iter().any(|pod| pod.name == name && pod.fact.ready_since.is_some());
+        let to = members(seen)?
+            .iter()
+            .find(|member| !member.learner && member.name != from && ready(&member.name));
+        let to = to.context("no other member of etcd is healthy enough to lead")?;
+        self.leader(situation).await?.move_leader(&to.id).await
+    }
+}
+
+fn members(seen: &Observed) -> anyhow::Result<&[Member]> {
+    Ok(&seen.members.as_ref().and_then(|members| members.yes()).context("etcd was not asked")?.members)
 }
 
 /// Applies a Secret. If none of this name was observed, one that exists all the same is not replaced (H-7).
@@ -275,8 +276,4 @@ fn purpose(ca: CertificateType) -> Purpose {
         CertificateType::Etcd => Purpose::Etcd,
         _ => Purpose::Ca,
     }
-}
-
-fn part(secret: &Secret, key: &str) -> Option<Vec<u8>> {
-    Some(secret.data.as_ref()?.get(key)?.0.clone())
 }

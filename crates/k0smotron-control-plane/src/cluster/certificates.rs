@@ -80,7 +80,7 @@ impl EtcdCertificate {
 /// The CAs of a cluster, and the key pair for service accounts.
 pub fn cas(wanted: &Wanted<'_>) -> Vec<CertificateType> {
     let mut all = vec![CertificateType::Ca, CertificateType::Proxy, CertificateType::Sa];
-    if wanted.uses_etcd() {
+    if wanted.runs_etcd() {
         all.push(CertificateType::Etcd);
     }
     all
@@ -182,7 +182,7 @@ pub fn check(
             "a CA is not the one that the running pods trust; restore the former one".to_owned(),
         );
     }
-    if wanted.uses_etcd() {
+    if wanted.runs_etcd() {
         let ca = etcd.as_ref().map(|(certificate, has_key)| (certificate.as_str(), *has_key));
         all.check_etcd_certificates(wanted, secret, ca, now);
     }

@@ -2,6 +2,7 @@
 
 use super::facts::{ClaimFact, Seen};
 use super::labels::CLUSTER_UID;
+use super::objects::nats;
 use super::observe::Observed;
 use super::wanted::Wanted;
 
@@ -10,7 +11,7 @@ pub fn claims_of<'a>(
     seen: &'a Observed,
     template: &str,
     set: &str,
-) -> impl Iterator<Item = &'a Seen<ClaimFact>> {
+) -> impl Iterator<Item = &'a Seen<ClaimFact>> + use<'a> {
     let prefix = format!("{template}-{set}-");
     seen.claims.iter().filter(move |claim| {
         claim
@@ -18,6 +19,15 @@ pub fn claims_of<'a>(
             .strip_prefix(&prefix)
             .is_some_and(|rest| !rest.is_empty() && rest.bytes().all(|b| b.is_ascii_digit()))
     })
+}
+
+fn of_control_plane<'a>(
+    seen: &'a Observed,
+    wanted: &Wanted<'_>,
+) -> impl Iterator<Item = &'a Seen<ClaimFact>> + use<'a> {
+    let set = wanted.names.control_plane();
+    let of_nats = wanted.runs_nats().then(|| claims_of(seen, nats::CLAIM, &set));
+    claims_of(seen, &wanted.data_name, &set).chain(of_nats.into_iter().flatten())
 }
 
 /// Whether pods of this cluster have used any PVC, so that it must have had its CAs. PVCs of a former cluster that the
@@ -43,11 +53,7 @@ pub fn former_claims<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a str
     };
     let mut names = Vec::new();
     if seen.control_plane.is_none() {
-        names.extend(
-            claims_of(seen, &wanted.data_name, &wanted.names.control_plane())
-                .filter(former)
-                .map(|claim| claim.name.as_str()),
-        );
+        names.extend(of_control_plane(seen, wanted).filter(former).map(|claim| claim.name.as_str()));
     }
     if seen.etcd.is_none() {
         names.extend(
@@ -65,7 +71,7 @@ pub fn former_claims<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a str
 pub fn unlabelled<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a Seen<ClaimFact>> {
     let mut claims: Vec<&Seen<ClaimFact>> = Vec::new();
     if seen.control_plane.is_some() {
-        claims.extend(claims_of(seen, &wanted.data_name, &wanted.names.control_plane()));
+        claims.extend(of_control_plane(seen, wanted));
     }
     if seen.etcd.is_some() {
         claims.extend(claims_of(seen, "etcd-data", &wanted.names.etcd()));

@@ -14,14 +14,17 @@
 //! 4. There are PVCs of a deleted cluster of this name: write nothing (H-36).
 //! 5. The Service has no address yet: write the finalizer, the Service and the CAs, because the rest needs the address.
 //!    A StatefulSet is being deleted or replaced: declare all objects, because nobody would create a pod again.
+//!    The cluster is hibernated, or waits for etcd to wake up: declare all objects, with no pods (H-69).
 //! 6. A pod does not work and runs an outdated revision: restart it at once, etcd first (H-24).
 //! 7. The members of etcd must change: take the next step (H-31).
 //! 8. Pods of etcd are due for a restart: restart one, the leader last (H-31).
-//! 9. Pods of the control plane are due for a restart: restart one, if etcd is healthy (H-12, H-23).
+//! 9. Pods of the control plane are due for a restart: restart one, if etcd is healthy (H-12, H-23). With
+//!    surge, the only one gets a second one first (H-26).
 //! 10. The dynamic configuration has changed: apply it in the workload cluster (H-16).
 //! 11. The volumes of a StatefulSet have grown, and nothing else changes in it: replace it (H-35).
-//! 12. Something is not ready yet: wait for it.
-//! 13. Otherwise there is nothing to do.
+//! 12. The defragmentation of etcd is due, and no member is changing: take its next step (H-68).
+//! 13. Something is not ready yet: wait for it.
+//! 14. Otherwise there is nothing to do.
 //!
 //! Rules 6, 8 and 9 wait while a CA or a certificate is missing or wrong, because a new pod could not start, or would
 //! start with a CA that nobody trusts (H-9).
@@ -38,6 +41,7 @@ use k0s::quorum;
 use workload::keys::KubeconfigState;
 
 use super::claims::former_claims;
+use super::defragment::{self, Defragment};
 use super::exposure::Exposure;
 use super::facts::{Seen, SetFact, pod_problem};
 use super::growth::{Growth, Stage};
@@ -47,8 +51,8 @@ use super::observe::{Observed, Source, count};
 use super::replacement::{self, Replace};
 use super::retention::{self, Keep};
 use super::rollout::{RESTART_AT_LATEST, Restart, Rollout};
-use super::routing;
 use super::situation::Situation;
+use super::{hibernation, routing, surge};
 
 /// The next step for a cluster that is not being deleted and has a valid spec.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -65,6 +69,10 @@ pub enum Step {
     MoveLeader(String),
     /// Restart a pod of the control plane.
     RestartControlPlane(PodRestart),
+    /// Add a second pod, so that the first one can restart.
+    Surge,
+    /// Take this step in the defragmentation of etcd.
+    Defragment(Defragment),
     /// Apply the dynamic configuration with this digest in the workload cluster.
     PushConfig(DynamicConfigStatus),
     /// Take this step in the replacement of the StatefulSet of this name.
@@ -121,7 +129,7 @@ pub fn deletion(seen: &Observed) -> Deletion {
     }
 }
 
-/// The next step: rules 3 to 13.
+/// The next step: rules 3 to 14.
 pub fn decide(situation: &Situation<'_>) -> Step {
     if let Some(step) = refuse(situation) {
         return step;
@@ -134,8 +142,23 @@ pub fn decide(situation: &Situation<'_>) -> Step {
         let message = format!("StatefulSet {} is created again as soon as it is gone", set.name);
         return Step::Wait("ReplacingStatefulSet", message, None);
     }
+    if hibernation::applies(seen) {
+        return Step::Wait(
+            control_plane_functional::HIBERNATED.name,
+            "the cluster is hibernated".to_owned(),
+            None,
+        );
+    }
+    // Their new sizes and templates come before any step that would judge the pods.
+    let etcd_is_stopped =
+        situation.membership.as_ref().is_some_and(|etcd| etcd.replicas == Some(0) && !etcd.claims.is_empty());
+    if etcd_is_stopped || (hibernation::is_stopped(seen) && situation.replicas > 0) {
+        return Step::Wait("Waking", "the cluster wakes up".to_owned(), None);
+    }
     let etcd_pods: Vec<_> = seen.etcd_pods.iter().collect();
-    let pods: Vec<_> = seen.pods.iter().collect();
+    // Pods that the StatefulSet is about to remove need no restart.
+    let pods: Vec<_> =
+        seen.pods.iter().filter(|pod| pod.deleting || pod.ordinal() < Some(situation.replicas)).collect();
     let may_restart = !situation.certificates.unusable;
     let etcd = situation.etcd_rollout(&etcd_pods).filter(|_| may_restart);
     let control_plane = situation.control_plane_rollout(&pods).filter(|_| may_restart);
@@ -165,6 +188,10 @@ pub fn decide(situation: &Situation<'_>) -> Step {
     }
     if let Some(step) = replace(situation, &members) {
         return step;
+    }
+    let etcd_restarts = !matches!(etcd_next, Restart::Nothing | Restart::OutsideWindow(_));
+    if let Some(step) = defragment::next(situation, &members).filter(|_| !etcd_restarts) {
+        return Step::Defragment(step);
     }
     wait(situation, &members, &[etcd_next, next])
 }
@@ -245,12 +272,13 @@ fn restart_control_plane(
         Some(membership) => {
             let size = membership.record.as_ref()?.members.len();
             let ready = membership.pods.iter().filter(|pod| pod.ready).count();
-            let all = *members == MemberStep::Nothing && *etcd_next == Restart::Nothing && ready >= size;
+            let restarts = !matches!(etcd_next, Restart::Nothing | Restart::OutsideWindow(_));
+            let all = *members == MemberStep::Nothing && !restarts && ready >= size;
             all || (urgent && ready >= quorum(size))
         }
     };
-    etcd_is_healthy
-        .then(|| Step::RestartControlPlane(PodRestart { name: name.clone(), uid: uid.clone(), why }))
+    let restart = Step::RestartControlPlane(PodRestart { name: name.clone(), uid: uid.clone(), why });
+    etcd_is_healthy.then(|| if surge::must_begin(situation) { Step::Surge } else { restart })
 }
 
 /// Rule 10: what must be applied, if the workload cluster answers and has another configuration.
@@ -298,7 +326,7 @@ fn replace(situation: &Situation<'_>, members: &MemberStep) -> Option<Step> {
     Some(Step::Replace(set.name.clone(), replacement::next(seen, set)))
 }
 
-/// Rules 12 and 13.
+/// Rules 13 and 14.
 fn wait(situation: &Situation<'_>, members: &MemberStep, restarts: &[Restart]) -> Step {
     let seen = situation.seen;
     let wait = |reason, message: &str| Step::Wait(reason, message.to_owned(), None);
@@ -331,6 +359,12 @@ fn wait(situation: &Situation<'_>, members: &MemberStep, restarts: &[Restart]) -
                 return wait(control_plane_up_to_date::ROLLOUT_STALLED.name, message);
             }
             Restart::Wait(message, until) => return Step::Wait("RollingOut", message.clone(), *until),
+            Restart::OutsideWindow(opening) => {
+                return wait(
+                    control_plane_up_to_date::OUTSIDE_WINDOW.name,
+                    &format!("the window opens at {opening}"),
+                );
+            }
             Restart::Nothing | Restart::Pod { .. } => {}
         }
     }

@@ -15,10 +15,13 @@ use serde_json::{Value, json};
 use super::exposure::host_and_port;
 use answers::{decimal_id, error_message};
 
-pub use answers::{Member, MemberList};
+pub use answers::{Database, Member, MemberList};
 
 /// The time limit of a request. A change of the members may have to wait for the election of a leader.
 const TIMEOUT: Duration = Duration::from_secs(5);
+/// The same for a defragmentation, which copies the whole database.
+const DEFRAGMENTATION: Duration = Duration::from_mins(5);
+
 /// The size limit of an answer, which usually has a few hundred bytes per member.
 const MAX_BYTES: usize = 256 * 1024;
 
@@ -97,7 +100,7 @@ impl Connection {
     fn with(mut config: kube::Config, fence: &Fence) -> anyhow::Result<Self> {
         config.proxy_url = None;
         config.connect_timeout = Some(TIMEOUT);
-        config.read_timeout = Some(TIMEOUT);
+        config.read_timeout = None;
         config.write_timeout = Some(TIMEOUT);
         let client =
             ClientBuilder::try_from(config).context("cannot use the certificates of the etcd client")?;
@@ -105,13 +108,17 @@ impl Connection {
     }
 
     async fn call(&self, path: &str, body: &Value) -> anyhow::Result<Value> {
+        self.call_within(TIMEOUT, path, body).await
+    }
+
+    async fn call_within(&self, limit: Duration, path: &str, body: &Value) -> anyhow::Result<Value> {
         let request = http::Request::post(path)
             .header("content-type", "application/json")
             .body(body.to_string().into_bytes())
             .context("cannot build a request to etcd")?;
-        let answer = tokio::time::timeout(TIMEOUT, self.0.request_text(request));
+        let answer = tokio::time::timeout(limit, self.0.request_text(request));
         match without_permit(answer).await {
-            Err(_) => bail!("etcd did not answer {path} within {} s", TIMEOUT.as_secs()),
+            Err(_) => bail!("etcd did not answer {path} within {} s", limit.as_secs()),
             Ok(Err(kube::Error::Api(status))) => {
                 bail!("etcd refused {path}: {}", error_message(&status.message))
             }
@@ -130,6 +137,33 @@ impl Connection {
         let list = self.call("/v3/cluster/member/list", &json!({"linearizable": true})).await?;
         let status = self.call("/v3/maintenance/status", &json!({})).await?;
         MemberList::read(list, &status)
+    }
+
+    /// The database of this member. The read before it succeeds only with a quorum, and not during a defragmentation.
+    pub async fn database(&self, pod: &str) -> anyhow::Result<Database> {
+        self.call("/v3/kv/range", &json!({"key": "AA==", "count_only": true})).await?;
+        Database::read(pod, &self.call("/v3/maintenance/status", &json!({})).await?)
+    }
+
+    /// Defragments this member, which serves no request meanwhile.
+    pub async fn defragment(&self) -> anyhow::Result<()> {
+        self.call_within(DEFRAGMENTATION, "/v3/maintenance/defragment", &json!({})).await.map(drop)
+    }
+
+    /// Ends the alarms about the quota, which etcd never does by itself; `false` if there are none.
+    pub async fn disarm(&self) -> anyhow::Result<bool> {
+        const ALARM: &str = "/v3/maintenance/alarm";
+        let all = self.call(ALARM, &json!({"action": "GET"})).await?;
+        let alarms: Vec<_> =
+            all["alarms"].as_array().into_iter().flatten().filter(|one| one["alarm"] == "NOSPACE").collect();
+        for alarm in &alarms {
+            self.call(
+                ALARM,
+                &json!({"action": "DEACTIVATE", "memberID": alarm["memberID"], "alarm": "NOSPACE"}),
+            )
+            .await?;
+        }
+        Ok(!alarms.is_empty())
     }
 
     /// Adds a learner.

@@ -1,8 +1,9 @@
 //! Events: one for each change, none while nothing changes (H-43).
 
 use api::reasons::cluster::{
-    available, certificates_available, config_applied, control_plane_exposed, control_plane_scaling,
-    control_plane_up_to_date, etcd_healthy, events as event, kubeconfig_secret_available, reconciled,
+    available, certificates_available, config_applied, control_plane_exposed, control_plane_functional,
+    control_plane_scaling, control_plane_up_to_date, etcd_healthy, events as event,
+    kubeconfig_secret_available, reconciled,
 };
 use cluster_api::Reason;
 use reconcile::{Condition, ConditionStatus, Effect, Event, PublishWhen};
@@ -45,7 +46,11 @@ pub fn of_conditions(conditions: &[Condition]) -> Vec<Event> {
     const SUMMARIES: [&str; 2] = [available::TYPE, control_plane_scaling::TYPE];
     let warns = |condition: &&Condition| WARNINGS.iter().any(|reason| condition.reason == *reason);
     let warnings = conditions.iter().filter(|condition| !SUMMARIES.contains(&condition.type_)).filter(warns);
-    let available = conditions.iter().filter(|condition| is_true(condition, available::TYPE));
+    let available =
+        conditions.iter().filter(|condition| condition.type_ == available::TYPE).filter(|condition| {
+            condition.status == ConditionStatus::True
+                || condition.reason == control_plane_functional::HIBERNATED
+        });
     warnings
         .map(|condition| Event::of(condition, true))
         .chain(available.map(|condition| Event::of(condition, false)))
@@ -108,7 +113,9 @@ pub fn of_changes(situation: &Situation<'_>, conditions: &[Condition]) -> Vec<Ev
     };
     events.extend(announcement(certificates_available::TYPE, true, event::CA_EXPIRING));
     events.extend(announcement(control_plane_up_to_date::TYPE, false, event::CERTIFICATE_RESTART_DUE));
-    let up_to_date = conditions.iter().any(|condition| is_true(condition, control_plane_up_to_date::TYPE));
+    let up_to_date = conditions
+        .iter()
+        .any(|condition| condition.reason == control_plane_up_to_date::ALL_REPLICAS_UP_TO_DATE);
     if up_to_date && seen.status.version.is_some() {
         let publish = PublishWhen::ConditionChanged(control_plane_up_to_date::TYPE);
         let finished = Event::normal(event::ROLLOUT_FINISHED, "all replicas are up to date");

@@ -14,10 +14,11 @@ use super::wanted::{DataVolume, Wanted, canonical};
 /// The version of this list of inputs. Another one would restart the pods of all clusters.
 const VERSION: &str = "v1";
 
-/// Digest of the inputs for control plane pods. `source` is the digest of the SQL database's address.
+/// Digest of the inputs for control plane pods. `source` is the digest of the credentials for a database of the user.
 pub fn control_plane(wanted: &Wanted<'_>, source: Option<&str>) -> String {
     let spec = wanted.spec;
     let user = wanted.config.cut(&k0s::STATIC).listed;
+    let etcd_endpoints = spec.etcd().and_then(|etcd| Some(&etcd.external.as_ref()?.endpoints));
     digest(json!({
         "image": spec.own_image(),
         "version": spec.wanted_version().map(k0s::image_tag),
@@ -39,6 +40,7 @@ pub fn control_plane(wanted: &Wanted<'_>, source: Option<&str>) -> String {
         "storage": {
             "type": unless_default(spec.storage_type(), StorageType::Etcd).map(|type_| json!(type_)),
             "source": source,
+            "endpoints": etcd_endpoints,
         },
         "k0sConfig": user,
         "certificates": certificates(wanted, &[CertificateType::Ca, CertificateType::Sa, CertificateType::Proxy,

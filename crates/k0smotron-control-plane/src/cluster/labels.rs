@@ -7,6 +7,8 @@ use cluster_api::names::LABEL_CLUSTER_NAME;
 use kube::api::DynamicObject;
 use serde_json::{Map, Value, json};
 
+use super::facts::Seen;
+
 /// The prefix of all labels and annotations of k0smotron.
 pub const OURS: &str = "k0smotron.io/";
 /// Label: what an object is for.
@@ -31,6 +33,8 @@ pub enum Component {
     Ingress,
     /// The kubeconfig.
     Kubeconfig,
+    /// Everything of NATS.
+    Nats,
     /// The telemetry manifest.
     Telemetry,
 }
@@ -46,6 +50,7 @@ impl Component {
             Self::Etcd => "etcd",
             Self::Ingress => "ingress",
             Self::Kubeconfig => "kubeconfig",
+            Self::Nats => "nats",
             Self::Telemetry => "telemetry",
         }
     }
@@ -130,6 +135,11 @@ impl Origin {
             .filter(|(key, _)| !NOT_COPIED.iter().any(|prefix| key.starts_with(prefix)))
             .map(|(key, value)| (key.clone(), value.clone()))
             .collect()
+    }
+
+    /// Whether the cluster is the controller of an object.
+    pub fn controls<F>(&self, object: &Seen<F>) -> bool {
+        object.controller.as_ref() == Some(&self.uid)
     }
 
     /// The owner reference that makes the cluster the controller of an object (H-7).

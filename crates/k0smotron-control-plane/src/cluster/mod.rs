@@ -6,10 +6,12 @@
 
 pub mod accepted;
 pub mod act;
+mod budgets;
 pub mod certificates;
 mod claims;
 pub mod customise;
 pub mod decide;
+pub mod defragment;
 mod dynamic_config;
 mod etcd;
 pub mod events;
@@ -17,6 +19,7 @@ mod expiry;
 pub mod exposure;
 pub mod facts;
 pub mod growth;
+mod hibernation;
 pub mod inputs;
 pub mod labels;
 pub mod membership;
@@ -33,6 +36,7 @@ pub mod rollout;
 pub mod routing;
 pub mod situation;
 pub mod status;
+mod surge;
 pub mod template;
 #[cfg(test)]
 mod tests;
@@ -41,6 +45,7 @@ mod upgrade;
 pub mod validation;
 pub mod volumes;
 pub mod wanted;
+mod window;
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -52,6 +57,7 @@ use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, Node, PersistentVolumeClaim, Pod, Service};
 use k8s_openapi::api::networking::v1::Ingress;
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use kube::api::ApiResource;
 use reconcile::{
     Cache, Change, Condition, Context, Controller, Effect, Entry, FieldManager, Key, OptionalKind, Plan,
@@ -60,6 +66,7 @@ use reconcile::{
 use workload::{PushFailure, References, WorkloadClusters};
 
 use act::Action;
+use budgets::BudgetFact;
 use facts::{ClaimFact, ConfigMapFact, NodeFact, PodFact, SecretFact, ServiceFact, SetFact};
 use labels::WATCHED;
 use observe::Observed;
@@ -98,6 +105,7 @@ pub struct Hosted {
     config_maps: Cache<ConfigMapFact>,
     secrets: Cache<SecretFact>,
     sets: Cache<SetFact>,
+    budgets: Cache<BudgetFact>,
     pods: Cache<PodFact>,
     claims: Cache<ClaimFact>,
     nodes: Cache<NodeFact>,
@@ -120,6 +128,8 @@ struct Memory {
     trial: Option<Trial>,
     /// The last handshake through the routes.
     attempt: Option<Attempt>,
+    /// When the current defragmentation was due, and the pods whose turn has come since.
+    defragmented: (Timestamp, Vec<String>),
     /// How often etcd has been asked without an answer since the last one.
     etcd_tries: u32,
     /// A number of Ready replicas, and how often the workload cluster has been asked without an answer since there were
@@ -146,6 +156,8 @@ impl Hosted {
             config_maps: context.cache(kind::<ConfigMap>(), WATCHED, facts::config_map),
             secrets: workload::secrets(context),
             sets: context.cache(kind::<StatefulSet>(), WATCHED, facts::set),
+            // Also those of users, because a pod with two budgets cannot be evicted.
+            budgets: context.cache(kind::<PodDisruptionBudget>(), "", budgets::fact),
             pods: context.cache(kind::<Pod>(), WATCHED, facts::pod),
             claims: context.cache(kind::<PersistentVolumeClaim>(), WATCHED, facts::claim),
             nodes: context.cluster_cache(kind::<Node>(), "", facts::node),
@@ -198,6 +210,7 @@ impl Hosted {
             .by(primary, rivals)
             .owned(&controller.config_maps)
             .owned(&controller.sets)
+            .by(&controller.budgets, budgets::concerned(primary.clone()))
             .by(&controller.secrets, |change| labelled(change, "cluster.x-k8s.io/cluster-name"))
             .by(&controller.pods, |change| labelled(change, "cluster"))
             .by(&controller.claims, |change| labelled(change, "cluster"))

@@ -73,6 +73,11 @@ impl Names {
         label(&format!("kmc-{}-etcd-members", self.cluster))
     }
 
+    /// The headless Service of NATS, for its replicas.
+    pub fn nats_peers(&self) -> String {
+        label(&format!("kmc-{}-nats", self.cluster))
+    }
+
     /// The ConfigMap in which users can read the k0s configuration.
     pub fn config(&self) -> String {
         label(&format!("kmc-{}-config", self.cluster))

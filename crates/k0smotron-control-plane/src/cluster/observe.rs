@@ -4,6 +4,8 @@
 //! something changes there, to etcd and to the workload cluster. The objects of a new cluster are not looked for: they
 //! are written so that they can only be created, and are read if that fails.
 
+mod database;
+mod defragmentation;
 mod expansion;
 mod foreign_objects;
 pub(super) mod former;
@@ -25,7 +27,8 @@ use reconcile::{Controller, Entry, Reconcile};
 use serde::{Deserialize, Serialize};
 use workload::{PushFailure, Reach};
 
-use super::etcd::MemberList;
+use super::budgets::{self, BudgetFact};
+use super::etcd::{Database, MemberList};
 use super::facts::{ClaimFact, ConfigMapFact, NodeFact, PodFact, SecretFact, Seen, ServiceFact, SetFact};
 use super::labels::{CLUSTER_UID, Origin};
 use super::names::Names;
@@ -34,7 +37,6 @@ use super::wanted::Operator;
 use super::{Hosted, claims, replacement};
 
 pub(super) use members::targets;
-pub(super) use secrets::SOURCE_KEY;
 
 /// Every fact of a reconcile.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -84,11 +86,13 @@ pub struct Observed {
     pub etcd_pods: Vec<Seen<PodFact>>,
     /// PVCs of both.
     pub claims: Vec<Seen<ClaimFact>>,
+    /// Its PodDisruptionBudgets, and those of users in its namespace.
+    pub budgets: Vec<Seen<BudgetFact>>,
     /// Nodes of the management cluster, if the Service has type NodePort.
     pub nodes: Vec<Seen<NodeFact>>,
     /// Join token requests for this cluster, if it is being deleted.
     pub requests: Vec<Request>,
-    /// The address of the SQL database.
+    /// The credentials for a database of the user.
     pub source: Source,
     /// Objects of a deleted cluster of this name that still exist.
     pub former: Vec<String>,
@@ -100,6 +104,10 @@ pub struct Observed {
     pub refused_expansions: Vec<RefusedExpansion>,
     /// The answer of etcd, if it was asked.
     pub members: Option<Reach<MemberList>>,
+    /// The databases of all members, if a defragmentation is due.
+    pub databases: Option<Reach<Vec<Database>>>,
+    /// The pods whose turn has come in that defragmentation.
+    pub defragmented: Vec<String>,
     /// How often etcd has been asked without an answer since the last one.
     pub etcd_tries: u32,
     /// The answer of the workload cluster, if it was asked.
@@ -114,15 +122,17 @@ pub struct Observed {
     pub push_failed: Option<PushFailure>,
 }
 
-/// The address of the SQL database, of which only a digest is kept.
+/// The credentials for a database of the user, of which only a digest is kept.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub enum Source {
     /// None is needed.
     #[default]
     None,
-    /// Its digest.
+    /// Their digest.
     Known(String),
+    /// The same for a data source that names no server, so that the data is somewhere in the pod.
+    InPod(String),
     /// Why it is not known.
     Missing(String),
 }
@@ -257,6 +267,8 @@ pub(super) async fn observe(
     hosted.read_foreign_objects(reconcile, &mut seen, &names).await?;
     hosted.try_growths(&mut seen, reconcile).await?;
     hosted.read_members(&mut seen, &reconcile.key).await?;
+    hosted.read_databases(&mut seen, &reconcile.key).await?;
+    seen.budgets = budgets::read(&hosted.budgets, &seen);
     hosted.read_workload_cluster(&mut seen, &reconcile.key).await?;
     hosted.keep_address_of_held_back_pods(&mut seen, reconcile).await?;
     hosted.try_routes(reconcile, &mut seen).await?;

@@ -7,16 +7,19 @@ mod prune_routes;
 use std::time::Duration;
 
 use api::JoinTokenRequest;
+use api::defaults::Backend;
 use api::hosted::HostedClusterStatus;
 use api::reasons::cluster::events as event;
 use cluster_api::ValidationError;
 use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Secret};
-use reconcile::{Effect, Event, Next, ObjectId, Plan};
+use reconcile::{Effect, Event, Next, ObjectId, Plan, PublishWhen};
 
 use super::act::Action;
 use super::decide::{self, Deletion, PodRestart, Step};
+use super::defragment::Defragment;
+use super::etcd::Database;
 use super::facts::{Seen, SetFact};
 use super::membership::{DATA_LOST, MemberStep};
 use super::observe::{Observed, Request};
@@ -70,17 +73,22 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
             plan.next = plan.next.or_sooner(SOON);
         }
         Step::PushConfig(config) => {
-            declare(&mut plan, situation, None);
+            declare(&mut plan, situation, &step);
             plan.effects.push(Effect::Act(Action::PushConfig(config.clone())));
         }
+        Step::Surge => {
+            declare(&mut plan, situation, &step);
+            plan.events.push(Event::normal(event::SURGING, message(&step)));
+        }
+        Step::Defragment(next) => defragment(&mut plan, situation, next),
         Step::Replace(set, step) => replace(&mut plan, situation, set, step),
         Step::Wait(_, _, at) => {
-            declare(&mut plan, situation, None);
+            declare(&mut plan, situation, &step);
             if let Some(at) = at {
                 plan.next = plan.next.or_sooner(until(seen, *at));
             }
         }
-        Step::Settled => declare(&mut plan, situation, None),
+        Step::Settled => declare(&mut plan, situation, &step),
     }
     let mut unfit = None;
     for effects in [&mut plan.effects, &mut plan.independent] {
@@ -126,6 +134,10 @@ fn next_timer(situation: &Situation<'_>) -> Next {
         // Updates of the nodes of the workload cluster are not watched.
         next = next.or_sooner(Next::In(Duration::from_mins(1)));
     }
+    if seen.databases.is_some() {
+        // A defragmentation is due, and may wait for a member that does not answer.
+        next = next.or_sooner(Next::In(Duration::from_secs(30)));
+    }
     if !seen.refused_expansions.is_empty() {
         // Nor are storage classes and quotas.
         next = next.or_sooner(Next::In(Duration::from_mins(1)));
@@ -160,7 +172,7 @@ fn restart(plan: &mut ClusterPlan, seen: &Observed, pod: &PodRestart) {
 fn replace(plan: &mut ClusterPlan, situation: &Situation<'_>, name: &str, step: &Replace) {
     let seen = situation.seen;
     let Some(set) = seen.etcd.iter().chain(&seen.control_plane).find(|set| set.name == name) else { return };
-    declare(plan, situation, None);
+    declare(plan, situation, &Step::Settled);
     objects::leave_out(plan, name);
     plan.effects.extend(replacement::effects(seen, &situation.wanted, set, step));
     plan.disruptive = *step == Replace::Delete;
@@ -172,11 +184,52 @@ fn replace(plan: &mut ClusterPlan, situation: &Situation<'_>, name: &str, step: 
     }
 }
 
+/// The objects are declared first, because a defragmentation may take minutes.
+fn defragment(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Defragment) {
+    declare(plan, situation, &Step::Settled);
+    match step {
+        Defragment::Member(Database { pod, size, .. }) => {
+            plan.effects.push(Effect::Act(Action::Defragment(pod.clone())));
+            plan.disruptive = true;
+            let message = format!(
+                "{pod} had a database of {} MiB, of which {} MiB were in use",
+                size.total >> 20,
+                size.in_use >> 20
+            );
+            plan.events.push(Event::normal(event::DEFRAGMENTED, message));
+        }
+        Defragment::Disarm(pod) => {
+            plan.effects.push(Effect::Act(Action::Disarm(pod.clone())));
+            plan.events.push(Event::normal(
+                event::ALARM_DISARMED,
+                "etcd is below its quota, and accepts writes again",
+            ));
+            plan.next = plan.next.or_sooner(SOON);
+        }
+        Defragment::Done(skipped) => {
+            // The next time follows from the status.
+            plan.next = plan.next.or_sooner(SOON);
+            if !skipped.is_empty() {
+                let message = format!(
+                    "the volumes of {} have no room for a copy of the database; increase spec.storage.etcd.persistence.size",
+                    skipped.join(", ")
+                );
+                plan.events.push(Event {
+                    publish: PublishWhen::New,
+                    ..Event::warning(event::DEFRAGMENTATION_SKIPPED, message)
+                });
+            }
+        }
+    }
+}
+
 fn change_members(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &MemberStep) {
     let seen = situation.seen;
     plan.next = plan.next.or_sooner(SOON);
     match step {
-        MemberStep::Record(_) | MemberStep::Resize(_) => declare(plan, situation, Some(step)),
+        MemberStep::Record(_) | MemberStep::Resize(_) => {
+            declare(plan, situation, &Step::Membership(step.clone()))
+        }
         MemberStep::AddLearner(pod) => {
             plan.effects = vec![Effect::Act(Action::AddLearner(pod.clone()))];
             plan.events.push(Event::normal(event::MEMBER_ADDED, format!("{pod} joins etcd as a learner")));
@@ -275,6 +328,11 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
             let message = format!("these PVCs stay: {}", kept.join(", "));
             plan.events.push(Event::normal(event::VOLUMES_KEPT, message));
         }
+        if let Backend::ExternalEtcd(external) = seen.spec.backend() {
+            let prefix = external.prefix_of(&seen.origin.namespace, &seen.origin.name);
+            let message = format!("the keys below /{}/ stay in the external etcd", prefix.trim_matches('/'));
+            plan.events.push(Event::normal(event::DATA_KEPT, message));
+        }
     }
     plan
 }
@@ -299,6 +357,8 @@ fn name(step: &Step) -> &'static str {
         Step::RestartEtcd(_) => "RestartEtcd",
         Step::RestartControlPlane(_) => "RestartControlPlane",
         Step::PushConfig(_) => "PushConfig",
+        Step::Surge => "Surge",
+        Step::Defragment(_) => "Defragment",
         Step::Replace(..) => "ReplaceStatefulSet",
         Step::Settled => "Settled",
     }
@@ -316,6 +376,8 @@ fn message(step: &Step) -> String {
         }
         Step::PushConfig(_) => "applying the dynamic configuration in the workload cluster".to_owned(),
         Step::Replace(set, _) => format!("replacing StatefulSet {set}, whose pods stay"),
+        Step::Surge => "a second pod starts, so that the first one can restart".to_owned(),
+        Step::Defragment(_) => "defragmenting etcd".to_owned(),
         Step::Settled => "nothing to do".to_owned(),
     }
 }

@@ -10,11 +10,11 @@ use serde_json::{Value, json};
 use super::customise::{self, Customised, Target};
 use super::exposure::Endpoint;
 use super::objects::config::{self, Discovered};
-use super::objects::{control_plane, etcd, konnectivity, manifests, routes, service};
+use super::objects::{control_plane, etcd, konnectivity, manifests, nats, routes, service};
 use super::observe::Observed;
 use super::template::Template;
-use super::volumes;
 use super::wanted::Wanted;
+use super::{budgets, volumes};
 
 fn with_address<T>(wanted: &Wanted<'_>, build: impl FnOnce(&Discovered<'_>) -> T) -> T {
     let ports = (wanted.spec.api_port(), wanted.spec.konnectivity_port());
@@ -43,7 +43,12 @@ pub fn stateful_set(wanted: &Wanted<'_>, target: Target<'_>, body: Value) -> Dyn
     if target == customise::ETCD {
         etcd::stateful_set(wanted, wanted.spec.etcd_replicas(), &etcd::claims(wanted), &template)
     } else {
-        control_plane::stateful_set(wanted, &control_plane::claims(wanted), &template)
+        control_plane::stateful_set(
+            wanted,
+            wanted.spec.effective_replicas(),
+            &control_plane::claims(wanted),
+            &template,
+        )
     }
 }
 
@@ -55,18 +60,29 @@ pub fn objects(seen: &Observed, wanted: &Wanted<'_>) -> Result<Vec<Customised>, 
         volumes::live_or_new(seen, wanted, seen.control_plane.as_ref(), control_plane::claims(wanted));
     let mut all = vec![
         service::service(wanted),
-        control_plane::stateful_set(wanted, &claims, &pods(customise::CONTROL_PLANE)),
+        control_plane::stateful_set(
+            wanted,
+            wanted.spec.effective_replicas(),
+            &claims,
+            &pods(customise::CONTROL_PLANE),
+        ),
     ];
     all.extend(routes::wanted_routes(wanted, &seen.routes, true).iter().map(|route| route.object(wanted)));
     // Of these objects only patches can be wrong.
     let mut constant = vec![manifests::telemetry(wanted)];
-    if wanted.uses_etcd() {
+    if wanted.runs_etcd() {
         let claims = volumes::live_or_new(seen, wanted, seen.etcd.as_ref(), etcd::claims(wanted));
         let replicas = seen.etcd.as_ref().map_or(1, |set| set.fact.replicas);
         all.push(etcd::stateful_set(wanted, replicas, &claims, &pods(customise::ETCD)));
         constant.extend([etcd::peer_service(wanted), etcd::client_service(wanted)]);
+        constant.extend(budgets::of_etcd(
+            wanted,
+            usize::try_from(wanted.spec.etcd_replicas()).unwrap_or_default(),
+        ));
     }
     constant.extend(konnectivity::agents(wanted));
+    constant.extend(budgets::of_control_plane(wanted));
+    constant.extend(wanted.runs_nats().then(|| nats::service(wanted)));
     with_address(wanted, |discovered| {
         constant.extend([
             config::config_map(wanted, discovered),

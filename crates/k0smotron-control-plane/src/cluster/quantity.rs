@@ -21,6 +21,11 @@ pub fn differ(one: &str, other: &str) -> bool {
     is_less(one, other) || is_less(other, one)
 }
 
+/// The whole number that a quantity stands for.
+pub fn bytes(text: &str) -> Option<u64> {
+    u64::try_from(parse(text)?.0 / NANO).ok()
+}
+
 fn read(text: &str) -> Option<String> {
     let (value, form) = parse(text)?;
     let nanos = value.abs();

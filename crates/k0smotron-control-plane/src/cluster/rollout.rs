@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use jiff::{SignedDuration, Timestamp};
 
 use super::facts::{PodFact, Seen, SetFact};
+use super::template::MOVED;
 
 /// How long a restarted pod must be Ready before the next one restarts, in case it fails at once.
 const READY_FOR: SignedDuration = SignedDuration::from_secs(5);
@@ -16,6 +17,9 @@ const RESTART_DUE: SignedDuration = SignedDuration::from_hours(305 * 24);
 const ANNOUNCED_BEFORE: SignedDuration = SignedDuration::from_hours(14 * 24);
 /// After this time the restart needs only a quorum of etcd, because the certificates expire within days (H-23).
 pub const RESTART_AT_LATEST: SignedDuration = SignedDuration::from_hours(350 * 24);
+
+/// Outside the window, a pod counts as broken only after this time, because many a fault ends sooner by itself.
+const BROKEN_AFTER: SignedDuration = SignedDuration::from_mins(1);
 
 const REMOUNT: &str = "its file system grows only when it is mounted again";
 
@@ -39,6 +43,8 @@ pub struct Rollout<'a> {
     pub parallel: bool,
     /// The rollout stops if a pod is not Ready after that time.
     pub deadline: SignedDuration,
+    /// When the window for restarts opens, if it is closed (H-70).
+    pub closed_until: Option<Timestamp>,
     /// The time.
     pub now: Timestamp,
 }
@@ -63,6 +69,8 @@ pub enum Restart {
     Wait(String, Option<Timestamp>),
     /// A pod of the current revision does not become Ready (H-25).
     Stalled(String),
+    /// A restart is due, but the window opens only then.
+    OutsideWindow(Timestamp),
 }
 
 impl Rollout<'_> {
@@ -78,7 +86,8 @@ impl Rollout<'_> {
     /// 3. A pod of an outdated revision is not Ready: restart it at once (H-24), unless it may recover by itself and
     ///    the current revision is not known to work. So is one that is not Ready and whose file system has to grow.
     /// 4. None of rules 7 to 10 applies to a pod: nothing.
-    /// 5. A pod of the current revision is not Ready within the deadline: stop (H-25).
+    /// 5. A pod of the current revision is not Ready within the deadline: stop (H-25). The window is closed: wait,
+    ///    unless the API has a new address or certificates expire within days (H-70).
     /// 6. A pod is missing or not Ready, or has been Ready for less than five seconds: wait (H-23).
     /// 7. Pods of an outdated revision: restart the one with the highest ordinal, and the leader of etcd last.
     /// 8. A pod has run for 305 days: restart it (H-12).
@@ -94,9 +103,8 @@ impl Rollout<'_> {
         if let Some(pod) = self.pods.iter().find(|pod| pod.deleting) {
             return Restart::Wait(format!("{} is being replaced", pod.name), None);
         }
-        let order = |pod: &&&Seen<PodFact>| (Some(&*pod.name) != self.last, pod.ordinal());
         let mut outdated: Vec<_> = self.pods.iter().filter(|pod| !self.is_current(pod)).collect();
-        outdated.sort_by_key(order);
+        outdated.sort_by_key(|pod| self.order(pod));
         let restart = |pod: &Seen<PodFact>, why, repair| Restart::Pod {
             name: pod.name.clone(),
             uid: pod.uid.clone(),
@@ -113,24 +121,12 @@ impl Rollout<'_> {
         if let Some(pod) = self.pods.iter().find(full) {
             return restart(pod, REMOUNT, true);
         }
-        let due = self
-            .pods
-            .iter()
-            .filter(|pod| self.due(pod, RESTART_DUE))
-            .min_by_key(|pod| pod.fact.running_since);
-        let requested = self.pods.iter().filter(|pod| self.is_older(pod, self.after)).max_by_key(order);
-        let growing = self.pods.iter().filter(|pod| self.must_remount(pod)).max_by_key(order);
-        let candidates = [
-            (outdated.last().copied(), "a new revision is rolled out"),
-            (due, "its certificates expire within 60 days"),
-            (requested, "it is older than spec.rollout.after"),
-            (growing, REMOUNT),
-        ];
-        let Some((next, why)) = candidates.into_iter().find_map(|(pod, why)| Some((pod?, why))) else {
-            return Restart::Nothing;
-        };
+        let Some((next, why, is_urgent)) = self.candidate() else { return Restart::Nothing };
         if let Some(stalled) = self.stalled() {
             return Restart::Stalled(stalled);
+        }
+        if let Some(opening) = self.closed_until.filter(|_| !is_urgent) {
+            return Restart::OutsideWindow(opening);
         }
         let present = i32::try_from(self.pods.len()).unwrap_or(i32::MAX);
         if present < self.replicas {
@@ -153,6 +149,46 @@ impl Rollout<'_> {
         restart(next, why, false)
     }
 
+    /// Rules 7 to 10: the pod, why it restarts, and whether that cannot wait for the window.
+    fn candidate(&self) -> Option<(&Seen<PodFact>, &'static str, bool)> {
+        let pods = || self.pods.iter().copied();
+        let last = |is_due: &dyn Fn(&Seen<PodFact>) -> bool| {
+            pods().filter(|pod| is_due(pod)).max_by_key(|pod| self.order(pod))
+        };
+        let oldest = pods().filter(|pod| self.due(pod, RESTART_DUE)).min_by_key(|pod| pod.fact.running_since);
+        let candidates = [
+            (
+                last(&|pod| !self.is_current(pod)),
+                "a new revision is rolled out",
+                self.set.annotation(MOVED).is_some(),
+            ),
+            (
+                oldest,
+                "its certificates expire within 60 days",
+                oldest.is_some_and(|pod| self.due(pod, RESTART_AT_LATEST)),
+            ),
+            (last(&|pod| self.is_older(pod, self.after)), "it is older than spec.rollout.after", false),
+            (last(&|pod| self.must_remount(pod)), REMOUNT, false),
+        ];
+        let due = candidates.into_iter().filter_map(|(pod, why, is_urgent)| Some((pod?, why, is_urgent)));
+        due.min_by_key(|(.., is_urgent)| self.closed_until.is_some() && !is_urgent)
+    }
+
+    /// The pod with the highest value restarts first.
+    fn order(&self, pod: &Seen<PodFact>) -> (bool, Option<i32>) {
+        (Some(&*pod.name) != self.last, pod.ordinal())
+    }
+
+    /// Whether there are pods, all have been Ready for a while, and none is going to restart now.
+    pub fn is_at_rest(&self) -> bool {
+        let settled = |pod: &&Seen<PodFact>| {
+            pod.fact.ready_since.is_some_and(|since| self.now.duration_since(since) >= READY_FOR)
+        };
+        !self.pods.is_empty()
+            && self.pods.iter().all(settled)
+            && matches!(self.next(), Restart::Nothing | Restart::OutsideWindow(_))
+    }
+
     /// Whether a pod was created before that time, which has passed.
     fn is_older(&self, pod: &Seen<PodFact>, time: Option<Timestamp>) -> bool {
         time.zip(pod.created).is_some_and(|(time, created)| created < time && time <= self.now)
@@ -170,6 +206,9 @@ impl Rollout<'_> {
             return false;
         }
         let Some(unready_since) = pod.fact.unready_since else { return true };
+        if self.closed_until.is_some() && self.now.duration_since(unready_since) < BROKEN_AFTER {
+            return false;
+        }
         let present = i32::try_from(self.pods.len()).unwrap_or(i32::MAX);
         // In an ordered StatefulSet a pod is missing because this one is not Ready.
         let current_works = (!self.parallel || present >= self.replicas)
@@ -220,14 +259,14 @@ impl Rollout<'_> {
         let due = expiring.flat_map(|pod| steps.into_iter().filter_map(|after| due_at(pod, after)));
         let waiting = self.pods.iter().filter(|pod| pod.fact.ready_since.is_none());
         let late = waiting.flat_map(|pod| {
-            let not_back = pod.fact.unready_since.and_then(|since| since.checked_add(self.deadline).ok());
-            [self.deadline_of(pod), not_back]
+            let after = |time| pod.fact.unready_since?.checked_add(time).ok();
+            [self.deadline_of(pod), after(self.deadline), self.closed_until.and(after(BROKEN_AFTER))]
         });
         let late = late.flatten();
         // The next restart waits until the last restarted pod has been Ready for a while.
         let settled = self.pods.iter().filter_map(|pod| pod.fact.ready_since?.checked_add(READY_FOR).ok());
         // What was due earlier and has not happened waits for something that is watched.
-        let asked = self.after.iter().chain(self.remount.values()).copied();
+        let asked = self.after.iter().chain(&self.closed_until).chain(self.remount.values()).copied();
         due.chain(late).chain(settled).chain(asked).filter(|at| *at > self.now).min()
     }
 }

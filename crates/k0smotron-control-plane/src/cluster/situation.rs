@@ -19,7 +19,7 @@ use super::observe::{Observed, Source, count};
 use super::rollout::Rollout;
 use super::template::{self, Candidate, INPUTS, TRUSTED_CAS, Template};
 use super::wanted::Wanted;
-use super::{customise, upgrade, validation};
+use super::{customise, defragment, hibernation, surge, upgrade, validation, window};
 
 /// What the observation of a cluster means that is not being deleted.
 pub struct Situation<'a> {
@@ -47,6 +47,8 @@ pub struct Situation<'a> {
     pub templates_held_back: bool,
     /// The config Secret that the pod template of the control plane refers to.
     pub config_secret: Option<String>,
+    /// How many control plane pods there should be now.
+    pub replicas: i32,
     /// The members of etcd.
     pub membership: Option<Membership>,
     /// Volumes that grow, without those that may not.
@@ -93,6 +95,7 @@ impl<'a> Situation<'a> {
             etcd_template: None,
             templates_held_back: false,
             config_secret: None,
+            replicas: seen.spec.effective_replicas(),
             membership: None,
             growths,
             remounts,
@@ -110,6 +113,8 @@ impl<'a> Situation<'a> {
         }
         situation.check_kubeconfig();
         situation.derive_membership();
+        situation.derive_replicas();
+        situation.sooner(defragment::start(seen).filter(|start| *start > seen.now));
         Ok(situation)
     }
 
@@ -137,10 +142,10 @@ impl<'a> Situation<'a> {
         Some(Discovered { endpoint, cluster_ips, ports, former_addresses, other_addresses })
     }
 
-    /// Digest of the address of the SQL database.
+    /// Digest of the credentials for a database of the user.
     pub fn source(&self) -> Option<&str> {
         match &self.seen.source {
-            Source::Known(digest) => Some(digest),
+            Source::Known(digest) | Source::InPod(digest) => Some(digest),
             Source::None | Source::Missing(_) => None,
         }
     }
@@ -157,6 +162,8 @@ impl<'a> Situation<'a> {
         let held_back = self.blocked.is_some()
             || self.certificates.problem.is_some()
             || source_missing
+// Otherwise one version could follow another that has never run.
+|| hibernation::applies(self.seen)
             // The pods mount the Secrets of all CAs, so none can start before those exist.
             || self.certificates.digest.is_none();
         self.templates_held_back = held_back;
@@ -182,7 +189,7 @@ impl<'a> Situation<'a> {
         };
         self.config_secret = chosen.as_ref().and_then(|template| config_secret(&template.body["spec"]));
         self.template = chosen;
-        if self.wanted.uses_etcd() {
+        if self.wanted.runs_etcd() {
             let candidate = Candidate {
                 inputs: inputs::etcd(&self.wanted),
                 endpoint: String::new(),
@@ -229,13 +236,24 @@ impl<'a> Situation<'a> {
     }
 
     fn derive_membership(&mut self) {
-        if !self.wanted.uses_etcd() {
+        if !self.wanted.runs_etcd() {
             return;
         }
         let membership = Membership::of(self.seen, &self.wanted);
         self.sooner(membership.shrinks_at(self.seen, &self.wanted));
         self.sooner(membership.timer());
         self.membership = Some(membership);
+    }
+
+    fn derive_replicas(&mut self) {
+        let seen = self.seen;
+        if hibernation::applies(seen)
+            || self.membership.as_ref().is_some_and(|etcd| hibernation::waits_for_etcd(seen, etcd))
+        {
+            self.replicas = 0;
+        } else if surge::goes_on(self) {
+            self.replicas = 2;
+        }
     }
 
     /// The rollout of the control plane pods.
@@ -245,14 +263,15 @@ impl<'a> Situation<'a> {
         Some(Rollout {
             set,
             pods,
-            replicas: self.wanted.spec.effective_replicas(),
+            replicas: self.replicas,
             // If the data is deleted with the pod, its script restarts the container instead (H-12).
-            expires: !self.wanted.loses_data_with_its_pod(),
-            after: after.filter(|_| !self.wanted.loses_data_with_its_pod()),
+            expires: !self.wanted.spec.loses_data_with_its_pod(),
+            after: after.filter(|_| !self.wanted.spec.loses_data_with_its_pod()),
             remount: &self.remounts,
             last: None,
-            parallel: false,
+            parallel: self.wanted.runs_nats(),
             deadline: self.deadline(),
+            closed_until: window::closed_until(self.wanted.spec, self.seen.now),
             now: self.seen.now,
         })
     }
@@ -272,6 +291,7 @@ impl<'a> Situation<'a> {
             last: leader.map(|leader| leader.name.as_str()),
             parallel: true,
             deadline: self.deadline(),
+            closed_until: window::closed_until(self.wanted.spec, self.seen.now),
             now: self.seen.now,
         })
     }
@@ -296,7 +316,10 @@ impl<'a> Situation<'a> {
     fn has_both_families(&self) -> Option<bool> {
         let spec = self.wanted.spec;
         let is_used = spec.pinned_address().is_none() && spec.routing().is_none();
-        self.service.filter(|_| is_used && !self.wanted.loses_data_with_its_pod())?.fact.has_both_families()
+        self.service
+            .filter(|_| is_used && !self.wanted.spec.loses_data_with_its_pod())?
+            .fact
+            .has_both_families()
     }
 
     /// How many control plane pods run the current revision.

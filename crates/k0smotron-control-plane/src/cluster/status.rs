@@ -14,6 +14,7 @@ use reconcile::{Condition, ConditionStatus};
 
 use super::certificates::{ETCD_CERTIFICATES, cas};
 use super::decide::Step;
+use super::defragment::Defragment;
 use super::growth::Growth;
 use super::observe::{Observed, count};
 use super::replacement::{self, Replace};
@@ -32,7 +33,8 @@ pub fn of(situation: &Situation<'_>, step: &Step) -> StatusAndConditions {
     let mut status = with_counts(seen);
     status.observed_generation = seen.generation;
     status.updated_replicas = Some(situation.updated_replicas());
-    status.version = version(seen).or(status.version);
+    status.version = ready_versions(seen).min().map(|version| version.to_string()).or(status.version);
+    status.highest_version = highest_version(situation, status.version.as_deref());
     status.former_external_addresses.clone_from(&situation.former_addresses);
     if let Some(endpoint) = situation.endpoint() {
         status.external_address = Some(endpoint.host.clone());
@@ -43,7 +45,7 @@ pub fn of(situation: &Situation<'_>, step: &Step) -> StatusAndConditions {
         });
     }
     status.routing = routing::status(seen, routing::former::unused_since(situation));
-    status.etcd = situation.membership.as_ref().map(|_| etcd(situation));
+    status.etcd = situation.membership.as_ref().map(|_| etcd(situation, step));
     status.certificates = certificates(situation);
     status.dynamic_config = dynamic_config(situation);
     status.volume_resize = volume_resize(situation, step);
@@ -84,15 +86,25 @@ fn with_counts(seen: &Observed) -> HostedClusterStatus {
     status
 }
 
-/// The lowest version that a Ready pod runs.
-fn version(seen: &Observed) -> Option<String> {
+fn ready_versions(seen: &Observed) -> impl Iterator<Item = k0s::Version> {
     let ready = seen.pods.iter().filter(|pod| pod.fact.ready_since.is_some());
-    let versions = ready.filter_map(|pod| Image::of(&pod.fact.image).k0s_version());
-    versions.min().map(|version| version.to_string())
+    ready.filter_map(|pod| Image::of(&pod.fact.image).k0s_version())
 }
 
-fn etcd(situation: &Situation<'_>) -> EtcdStatus {
-    let mut status = EtcdStatus::default();
+/// It may have written data that the lowest one cannot read, so it is remembered when its pods are gone (H-27).
+fn highest_version(situation: &Situation<'_>, lowest: Option<&str>) -> Option<String> {
+    let seen = situation.seen;
+    let known = seen.status.highest_version.as_ref().filter(|_| !situation.is_rolled_out());
+    let highest = ready_versions(seen).chain(known.and_then(|text| text.parse().ok())).max()?.to_string();
+    (Some(&*highest) != lowest).then_some(highest)
+}
+
+fn etcd(situation: &Situation<'_>, step: &Step) -> EtcdStatus {
+    let last_defragmentation = match step {
+        Step::Defragment(Defragment::Done(_)) => Some(Time(situation.seen.now)),
+        _ => situation.seen.status.etcd.as_ref().and_then(|etcd| etcd.last_defragmentation.clone()),
+    };
+    let mut status = EtcdStatus { last_defragmentation, ..EtcdStatus::default() };
     let Some(membership) = &situation.membership else { return status };
     status.shrinking_since = membership.shrinking_since(situation.seen).map(Time);
     let Some(record) = &membership.record else { return status };
@@ -129,7 +141,7 @@ fn certificates(situation: &Situation<'_>) -> Vec<CertificateStatus> {
     let (seen, wanted) = (situation.seen, &situation.wanted);
     let mut names: Vec<(String, bool)> =
         cas(wanted).into_iter().map(|purpose| (wanted.certificate_secret(purpose), true)).collect();
-    if wanted.uses_etcd() {
+    if wanted.runs_etcd() {
         names.extend(ETCD_CERTIFICATES.iter().map(|certificate| (certificate.secret(wanted), false)));
     }
     names.extend(wanted.spec.routing().map(|_| (wanted.names.worker_proxy(), false)));

@@ -25,6 +25,9 @@ pub const RENDERED: &str = "k0smotron.io/template-rendered";
 pub const NETWORK: &str = "k0smotron.io/network";
 /// Annotation: the template was built when the load balancer had an address in only one of two IP families.
 const LACKS_A_FAMILY: &str = "k0smotron.io/template-lacks-ip-family";
+/// Annotation: the template was built because the API has a new address, at which older pods do not serve.
+pub const MOVED: &str = "k0smotron.io/template-for-new-address";
+
 /// The layout of templates that this release builds.
 const OUR_LAYOUT: &str = "1";
 
@@ -81,13 +84,17 @@ pub fn choose(live: Option<&Seen<SetFact>>, candidate: Candidate) -> Option<Temp
         (LACKS_A_FAMILY, (has_both_families == Some(false)).then_some("true")),
         (NETWORK, network.as_deref()),
     ];
-    let annotations: BTreeMap<_, _> =
+    let mut annotations: BTreeMap<_, _> =
         written.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value?.to_owned()))).collect();
     let is = |live: &Seen<SetFact>, key: &str, value: &str| live.annotation(key) == Some(value);
     if let Some(live) = live {
         let new_family = is(live, LACKS_A_FAMILY, "true") && has_both_families == Some(true);
         let same = is(live, INPUTS, &inputs) && is(live, ENDPOINT, &endpoint) && !new_family;
-        if held_back || (same && !is(live, RENDERED, &rendered)) {
+        if !is(live, ENDPOINT, &endpoint) || (same && is(live, MOVED, "true")) {
+            annotations.insert(MOVED.to_owned(), "true".to_owned());
+        }
+        // A cluster that wakes up has no pod that would restart.
+        if held_back || (same && !is(live, RENDERED, &rendered) && live.fact.replicas > 0) {
             return Some(Template::of(live));
         }
         // The successor of a StatefulSet owns what others have added, so an apply without that would remove it.
@@ -136,7 +143,7 @@ mod tests {
     }
 
     fn live(template: &Template) -> Seen<SetFact> {
-        let fact = SetFact { template: template.body.to_string(), ..SetFact::default() };
+        let fact = SetFact { replicas: 1, template: template.body.to_string(), ..SetFact::default() };
         Seen { annotations: template.annotations.clone(), fact, ..Seen::default() }
     }
 

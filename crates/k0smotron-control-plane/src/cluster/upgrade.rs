@@ -35,8 +35,15 @@ pub fn blocked(
         .iter()
         .filter(|pod| pod.fact.ready_since.is_some())
         .filter_map(|pod| version(&pod.fact.image));
-    let served: Vec<Version> =
-        ready.chain(seen.status.version.as_ref().and_then(|text| text.parse().ok())).collect();
+    let served: Vec<Version> = ready
+        .chain(
+            seen.status
+                .version
+                .iter()
+                .chain(&seen.status.highest_version)
+                .filter_map(|text| text.parse().ok()),
+        )
+        .collect();
     let allowed =
         seen.origin.annotations.get(api::records::ALLOW_DOWNGRADE).and_then(|text| text.parse().ok());
     let kubelets = seen

@@ -3,13 +3,13 @@
 //! Kubernetes does not let them change, and refuses an apply with other ones as a whole. So an apply contains the live
 //! ones, and a condition reports what a spec asks for in vain. Only their size can change, see [`super::growth`].
 
-use api::defaults::VOLUME_SIZE;
+use api::defaults::{Backend, VOLUME_SIZE};
 use cluster_api::ValidationError;
 use serde_json::{Map, Value};
 
 use super::claims::claims_of;
 use super::facts::{Seen, SetFact};
-use super::objects::{control_plane, etcd};
+use super::objects::{control_plane, etcd, nats};
 use super::observe::Observed;
 use super::quantity::{canonical, differ, is_less};
 use super::wanted::{DataVolume, Wanted};
@@ -17,6 +17,7 @@ use super::wanted::{DataVolume, Wanted};
 /// Where a claim template has its size.
 const SIZE: &str = "/spec/resources/requests/storage";
 const ETCD_SIZE_FIELD: &str = "spec.storage.etcd.persistence.size";
+const NATS_SIZE_FIELD: &str = "spec.storage.nats.persistence.size";
 
 /// The size that the spec sets for the volumes of a StatefulSet that exists.
 pub struct Size<'a> {
@@ -48,10 +49,15 @@ impl Size<'_> {
     /// The claim templates of the StatefulSet with this size.
     pub fn claim_templates(&self) -> Vec<Value> {
         let mut templates = self.set.fact.claim_templates();
-        if let Some(size) = templates.first_mut().and_then(|template| template.pointer_mut(SIZE)) {
+        self.set_in(&mut templates);
+        templates
+    }
+
+    fn set_in(&self, templates: &mut [Value]) {
+        let template = templates.iter_mut().find(|template| template["metadata"]["name"] == *self.template);
+        if let Some(size) = template.and_then(|template| template.pointer_mut(SIZE)) {
             *size = self.wanted.clone().into();
         }
-        templates
     }
 
     /// Tells that volumes are, or are about to be, larger than this.
@@ -74,7 +80,7 @@ impl Size<'_> {
 
     /// Whether the user may have removed the field, in place of which the API server writes the default.
     fn may_be_absent(&self) -> bool {
-        self.field == ETCD_SIZE_FIELD && self.wanted == VOLUME_SIZE
+        [ETCD_SIZE_FIELD, NATS_SIZE_FIELD].contains(&self.field) && self.wanted == VOLUME_SIZE
     }
 }
 
@@ -82,7 +88,8 @@ impl Size<'_> {
 pub fn sizes<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<Size<'a>> {
     let size = |set: &'a Option<Seen<SetFact>>, field, size: Option<&str>| {
         let (set, size) = (set.as_ref()?, size?);
-        let live = set.fact.claim_templates().into_iter().next()?;
+        let mut templates = set.fact.claim_templates().into_iter();
+        let live = templates.find(|template| is_of_nats(wanted, template) == (field == NATS_SIZE_FIELD))?;
         let text = |path| Some(live.pointer(path)?.as_str()?.to_owned());
         Some(Size {
             set,
@@ -98,7 +105,12 @@ pub fn sizes<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<Size<'a>> {
     };
     let of_data = "spec.persistence.persistentVolumeClaim.spec.resources.requests.storage";
     let of_etcd = size(&seen.etcd, ETCD_SIZE_FIELD, wanted.spec.own_etcd_volume_size());
-    of_etcd.into_iter().chain(size(&seen.control_plane, of_data, data)).collect()
+    let of_nats = size(&seen.control_plane, NATS_SIZE_FIELD, wanted.spec.own_nats_volume_size());
+    [of_etcd, of_nats, size(&seen.control_plane, of_data, data)].into_iter().flatten().collect()
+}
+
+fn is_of_nats(wanted: &Wanted<'_>, template: &Value) -> bool {
+    wanted.runs_nats() && template["metadata"]["name"] == nats::CLAIM
 }
 
 /// The claim templates for an apply: those of the live StatefulSet, else new ones. The successor of one that was replaced
@@ -112,8 +124,11 @@ pub fn live_or_new(
     let Some(live) = live else { return new };
     let of_successor =
         |size: &Size<'_>| size.set.fact.recorded && size.set.name == live.name && !size.shrinks(seen);
-    let size = sizes(seen, wanted).into_iter().find(of_successor);
-    size.map_or_else(|| live.fact.claim_templates(), |size| size.claim_templates())
+    let mut templates = live.fact.claim_templates();
+    for size in sizes(seen, wanted).into_iter().filter(of_successor) {
+        size.set_in(&mut templates);
+    }
+    templates
 }
 
 /// Tells that volumes are larger than the spec says, where that is no error.
@@ -124,28 +139,32 @@ pub fn larger(seen: &Observed, wanted: &Wanted<'_>) -> Option<String> {
 /// Errors for fields that would change volumes which exist. They hold up nothing else.
 pub fn changed(seen: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
     let mut errors = Vec::new();
-    let mut compare = |live: &Option<Seen<SetFact>>, new: Vec<Value>, field: fn(&str) -> Option<String>| {
-        let live = live.as_ref().map(|set| set.fact.claim_templates()).unwrap_or_default();
-        for (live, new) in live.iter().zip(&new) {
-            let mut found = Vec::new();
-            differences(&live["spec"], &new["spec"], "", &mut found);
-            errors.extend(
-                found
-                    .into_iter()
-                    .filter_map(|(path, live, new)| Some(cannot_change(field(&path)?, live, new))),
-            );
-        }
+    let mut compare =
+        |live: &Option<Seen<SetFact>>, new: Vec<Value>, field: &dyn Fn(&Value, &str) -> Option<String>| {
+            let live = live.as_ref().map(|set| set.fact.claim_templates()).unwrap_or_default();
+            for (live, template) in live.iter().zip(&new) {
+                let mut found = Vec::new();
+                differences(&live["spec"], &template["spec"], "", &mut found);
+                errors.extend(
+                    found.into_iter().filter_map(|(path, live, new)| {
+                        Some(cannot_change(field(template, &path)?, live, new))
+                    }),
+                );
+            }
+        };
+    // Besides size and class, users set nothing of these volumes, and another release may have chosen differently.
+    let class = |storage: &str, path: &str| {
+        (path == "storageClassName").then(|| format!("spec.storage.{storage}.persistence.storageClass"))
     };
-    compare(&seen.control_plane, control_plane::claims(wanted), |path| {
+    compare(&seen.control_plane, control_plane::claims(wanted), &|template, path| {
+        if is_of_nats(wanted, template) {
+            return class("nats", path);
+        }
         (path != "resources.requests.storage")
             .then(|| format!("spec.persistence.persistentVolumeClaim.spec.{path}"))
     });
-    if wanted.uses_etcd() {
-        compare(&seen.etcd, etcd::claims(wanted), |path| match path {
-            "storageClassName" => Some("spec.storage.etcd.persistence.storageClass".to_owned()),
-            // Besides the size, users do not set the rest, which another release may have chosen differently.
-            _ => None,
-        });
+    if wanted.runs_etcd() {
+        compare(&seen.etcd, etcd::claims(wanted), &|_, path| class("etcd", path));
     }
     let smaller = sizes(seen, wanted).into_iter().filter(|size| size.shrinks(seen) && !size.may_be_absent());
     errors.extend(smaller.map(|size| {
@@ -160,7 +179,10 @@ pub fn changed(seen: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
 pub fn replaced(seen: &Observed, wanted: &Wanted<'_>) -> Option<ValidationError> {
     let set = &seen.control_plane.as_ref()?.fact;
     let live = set.claim_templates();
-    let name = live.first().and_then(|claim| claim["metadata"]["name"].as_str());
+    let name = live
+        .iter()
+        .find(|claim| !is_of_nats(wanted, claim))
+        .and_then(|claim| claim["metadata"]["name"].as_str());
     let type_ = "spec.persistence.type";
     match (name, &wanted.data) {
         (None, DataVolume::Claim(_)) => Some(ValidationError::new(
@@ -178,7 +200,9 @@ pub fn replaced(seen: &Observed, wanted: &Wanted<'_>) -> Option<ValidationError>
             &wanted.data_name,
             format!("cannot change while the volumes exist; set it back to {name:?}"),
         )),
-        (None, DataVolume::EmptyDir | DataVolume::HostPath(_)) if wanted.is_on_sqlite() => {
+        (None, DataVolume::EmptyDir | DataVolume::HostPath(_))
+            if wanted.spec.backend() == Backend::Sqlite =>
+        {
             let volume = data_volume(&set.template())?;
             let live = volume["hostPath"]["path"].as_str();
             let new = match &wanted.data {

@@ -1,7 +1,7 @@
 //! The desired state: the spec with all defaults, in a form from which objects can be built without errors.
 
-use api::defaults::{ETCD_IMAGE, K0S_IMAGE, KineSource, PROXY_IMAGE, PersistenceType};
-use api::hosted::{CertificateType, PortAllocation, ServiceType, StorageType};
+use api::defaults::{Backend, ETCD_IMAGE, K0S_IMAGE, PROXY_IMAGE, PersistenceType};
+use api::hosted::{CertificateType, PortAllocation, ServiceType};
 use api::{HostedControlPlaneSpec, Image};
 use cluster_api::ValidationError;
 use k0s::{Feature, Version};
@@ -9,7 +9,7 @@ use serde_json::{Map, Value, json};
 
 use super::labels::{Origin, clean};
 use super::names::{Names, mount_volume};
-use super::objects::control_plane;
+use super::objects::script;
 use super::quantity;
 
 /// Settings of the manager that matter for each cluster.
@@ -160,23 +160,18 @@ impl<'a> Wanted<'a> {
             volumes,
             domain,
         };
-        wanted.script = control_plane::patched_script(&wanted).map_err(|error| vec![error])?;
+        wanted.script = script::patched(&wanted).map_err(|error| vec![error])?;
         Ok(wanted)
     }
 
     /// Whether etcd runs in pods of its own.
-    pub fn uses_etcd(&self) -> bool {
-        self.spec.storage_type() == StorageType::Etcd
+    pub fn runs_etcd(&self) -> bool {
+        self.spec.backend() == Backend::Members
     }
 
-    /// Whether the data is in a file on the data volume.
-    pub fn is_on_sqlite(&self) -> bool {
-        self.spec.storage_type() == StorageType::Kine && self.spec.kine_source() == KineSource::Sqlite
-    }
-
-    /// Whether deleting the pod deletes the data.
-    pub fn loses_data_with_its_pod(&self) -> bool {
-        self.is_on_sqlite() && self.data == DataVolume::EmptyDir
+    /// Whether NATS runs in the control plane pods.
+    pub fn runs_nats(&self) -> bool {
+        self.spec.backend() == Backend::Nats
     }
 
     /// Name of the Service of the control plane.

@@ -2,8 +2,8 @@
 
 use anyhow::Context as _;
 use api::FreeForm;
-use api::defaults::KineSource;
-use api::hosted::{HostedCluster, StorageType};
+use api::defaults::Backend;
+use api::hosted::HostedCluster;
 use api::records::CLUSTER_ID;
 use cluster_api::cluster::ApiEndpoint;
 use kube::ResourceExt;
@@ -46,10 +46,7 @@ pub fn hosted(observed: &Observed, cluster: &ClusterFacts) -> anyhow::Result<Dyn
 
 /// Whether the data is in volumes of this management cluster, and not in an external database.
 fn keeps_data_here(observed: &Observed) -> bool {
-    match observed.spec.storage_type() {
-        StorageType::Etcd | StorageType::Nats => true,
-        StorageType::Kine => matches!(observed.spec.kine_source(), KineSource::Sqlite),
-    }
+    matches!(observed.spec.backend(), Backend::Members | Backend::Nats | Backend::Sqlite)
 }
 
 /// The coordinates of the `k0smotron.io` Cluster.

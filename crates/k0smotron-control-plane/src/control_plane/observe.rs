@@ -105,6 +105,8 @@ pub struct HostedFacts {
     pub former: bool,
     /// Whether it deletes the PVC with its data, and the PVCs of its etcd, when it is deleted.
     pub auto_delete: (bool, bool),
+    /// `spec.replicas`, if it is not that of this control plane.
+    pub other_replicas: Option<i32>,
     /// Its status.
     pub status: HostedClusterStatus,
 }
@@ -139,6 +141,8 @@ pub(super) async fn observe(
                 ours,
                 former: !ours && owners.next().is_some(),
                 auto_delete: auto_delete(&entry.fact.spec),
+                other_replicas: Some(entry.fact.spec.effective_replicas())
+                    .filter(|it| *it != object.spec.effective_replicas()),
                 status: entry.fact.status.clone().unwrap_or_default(),
             }
         });

@@ -85,6 +85,13 @@ fn delete_hosted(observed: &Observed) -> Vec<Effect> {
 
 /// The finalizer first, then the `k0smotron.io` Cluster.
 fn declare(observed: &Observed, events: &mut Vec<Event>) -> Vec<Effect> {
+    let scaled = observed.hosted.as_ref().and_then(|hosted| hosted.other_replicas);
+    if let Some(replicas) = scaled.filter(|_| observed.status.observed_generation == observed.generation) {
+        let message = format!(
+            "The k0smotron.io Cluster was scaled to {replicas} replicas, which is undone; scale this K0smotronControlPlane instead"
+        );
+        events.push(Event::warning(events::REPLICAS_RESTORED, message));
+    }
     let hosted = observed.cluster.as_ref().map(|cluster| apply(objects::hosted(observed, cluster), events));
     [Effect::AddFinalizer].into_iter().chain(hosted.flatten()).collect()
 }

@@ -1,8 +1,7 @@
 //! The status and conditions that users and Cluster API read, from what the `k0smotron.io` Cluster observed.
 
-use api::hosted::{
-    ControlPlaneInitialization, HostedClusterStatus, K0smotronControlPlaneStatus, StorageType,
-};
+use api::defaults::Backend;
+use api::hosted::{ControlPlaneInitialization, HostedClusterStatus, K0smotronControlPlaneStatus};
 use api::reasons::cluster;
 use api::reasons::control_plane::{
     available, certificates_available, deleting, etcd_cluster_healthy, reconciled, rolling_out, scaling_down,
@@ -65,14 +64,17 @@ pub fn status(observed: &Observed) -> K0smotronControlPlaneStatus {
     let endpoint_known = hosted.is_some_and(|hosted| hosted.endpoint.is_some());
     let was =
         observed.status.initialization.as_ref().and_then(|done| done.control_plane_initialized) == Some(true);
-    let versions = versions(observed, hosted);
+    let mut versions = versions(observed, hosted);
+    // Without pods the version stays, because Cluster API takes a control plane without one for a new one.
+    let version = versions.first().map(|first| first.version.clone()).unwrap_or_default();
+    versions.retain(|count| count.replicas > 0);
     K0smotronControlPlaneStatus {
         observed_generation: observed.generation,
         initialization: Some(ControlPlaneInitialization {
             control_plane_initialized: Some(was || (ready > 0 && endpoint_known)),
         }),
         external_managed_control_plane: Some(true),
-        version: Some(versions.first().map(|first| first.version.clone()).unwrap_or_default()),
+        version: Some(version),
         versions,
         selector: hosted.and_then(|hosted| hosted.selector.clone()),
         replicas: count(|hosted| hosted.replicas),
@@ -103,7 +105,6 @@ fn versions(observed: &Observed, hosted: Option<&HostedClusterStatus>) -> Vec<Ve
         }
         _ => versions.push(VersionCount { version: lowest, replicas }),
     }
-    versions.retain(|count| count.replicas > 0);
     versions
 }
 
@@ -116,7 +117,7 @@ pub fn conditions(observed: &Observed, step: &Step) -> Vec<Condition> {
         available(observed, step, hosted),
         copied(certificates_available::TYPE, certificates, certificates_available::UNKNOWN),
     ];
-    if observed.spec.storage_type() == StorageType::Etcd {
+    if observed.spec.backend() == Backend::Members {
         let healthy = find(hosted, cluster::etcd_healthy::TYPE);
         all.push(copied(etcd_cluster_healthy::TYPE, healthy, etcd_cluster_healthy::UNKNOWN));
     }

@@ -73,6 +73,8 @@ pub enum Wait {
     ClusterDeleting,
     /// The Cluster is paused.
     ClusterPaused,
+    /// The Cluster is hibernated.
+    Hibernated,
     /// The endpoint of the Cluster is not known.
     Endpoint,
     /// The CA of the Cluster does not exist.
@@ -101,7 +103,7 @@ pub const GIVE_UP_AFTER: SignedDuration = SignedDuration::from_mins(10);
 ///    id, and the workload cluster must confirm that it belongs to this request.
 /// 9. A Secret with the name of the request belongs to somebody else: do not write it.
 /// 10. The Secret exists and is up to date: settled.
-/// 11. Endpoint, CA or workload cluster are missing: wait.
+/// 11. The Cluster is hibernated, or endpoint, CA or workload cluster are missing: wait.
 /// 12. Somebody else uses the id in the workload cluster: record another one.
 /// 13. Issue the token.
 pub fn decide(observed: &Observed) -> Step {
@@ -157,6 +159,9 @@ pub fn before_reads(observed: &Observed) -> Option<Step> {
             return Some(Step::Settled { next: observed.until_end() });
         }
         _ => {}
+    }
+    if cluster.hibernated {
+        return Some(Step::Wait(Wait::Hibernated));
     }
     if observed.server().is_none() {
         return Some(Step::Wait(Wait::Endpoint));

@@ -53,6 +53,9 @@ pub struct ClusterFacts {
     pub deleting: bool,
     /// It has the annotation that pauses it.
     pub paused: bool,
+    /// It is hibernated.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub hibernated: bool,
     /// The name of the Secret with its CA.
     pub ca_secret: String,
     /// The host of its API.
@@ -109,6 +112,7 @@ impl From<&Entry<HostedCluster>> for ClusterFacts {
             uid: entry.uid().to_owned(),
             deleting: entry.deleting(),
             paused: entry.annotation(reconcile::PAUSED_ANNOTATION).is_some(),
+            hibernated: entry.fact.spec.hibernates(),
             ca_secret: entry.fact.spec.certificate_secret(&name, CertificateType::Ca),
             host: endpoint.map(|endpoint| endpoint.host.clone()).filter(|host| !host.is_empty()),
             port: endpoint.and_then(|endpoint| u16::try_from(endpoint.port).ok()).filter(|port| *port > 0),

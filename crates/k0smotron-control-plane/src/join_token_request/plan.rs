@@ -96,7 +96,9 @@ fn retry(wait: &Wait) -> Next {
     match wait {
         Wait::Occupied | Wait::Ca => Next::In(SECRET_RETRY),
         Wait::WorkloadCluster(_) => Next::In(WORKLOAD_CLUSTER_RETRY),
-        Wait::Cluster | Wait::ClusterDeleting | Wait::ClusterPaused | Wait::Endpoint => Next::OnChange,
+        Wait::Cluster | Wait::ClusterDeleting | Wait::ClusterPaused | Wait::Hibernated | Wait::Endpoint => {
+            Next::OnChange
+        }
     }
 }
 

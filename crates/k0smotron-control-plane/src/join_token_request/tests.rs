@@ -308,6 +308,7 @@ fn every_wait_has_its_own_reason() {
     let waits = [
         (json!({"cluster": {"deleting": true}}), "ClusterNotFound"),
         (json!({"cluster": {"paused": true}}), "ClusterPaused"),
+        (json!({"cluster": {"hibernated": true}}), "Hibernated"),
         (json!({"cluster": {"host": null}}), "WaitingForEndpoint"),
         (json!({"ca": null}), "WaitingForCA"),
     ];

@@ -1,8 +1,10 @@
 //! Hosted control planes on a real API server, with the real StatefulSet controller. The pods do not run: a task of the
 //! test reports that they are Ready.
 
+mod availability;
 mod control_planes;
 mod customise;
+mod defragmentation;
 mod etcds;
 mod growth;
 mod history;

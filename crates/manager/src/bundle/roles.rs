@@ -54,6 +54,7 @@ const STANDALONE: &[Rule] = &[
     // Pods are created only as a dry run, before a changed pod template restarts one.
     ("", &["pods"], &["list", "watch", "create", "delete"]),
     ("apps", &["statefulsets"], OWN),
+    ("policy", &["poddisruptionbudgets"], &["list", "watch", "create", "patch", "delete"]),
     ("networking.k8s.io", &["ingresses"], OWN),
     ("gateway.networking.k8s.io", &["tlsroutes"], OWN),
     // A Cluster is deleted when its time to live is over, or together with its K0smotronControlPlane.

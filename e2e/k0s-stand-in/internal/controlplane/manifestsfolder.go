@@ -17,12 +17,19 @@ import (
 // Folder names that k0s reserves for itself.
 var reserved = []string{"autopilot", "api-config", "etcd-member", "helm", "bootstraprbac", "windows"}
 
+// Folders that k0s fills soon after its start. The stand-in applies these stacks from memory.
+var filled = []string{"coredns", "kubeproxy", "metricserver", "kuberouter", "calico", "calico_init"}
+
 // followManifests applies each direct subfolder of <data>/manifests as a stack, about a second after a change.
 func (c *Controller) followManifests(ctx context.Context) {
 	root := filepath.Join(c.DataDir, "manifests")
 	if err := os.MkdirAll(root, 0o755); err != nil {
 		slog.Error("cannot make the manifests folder", "err", err)
 		return
+	}
+	for _, name := range filled {
+		// Only where a start script has created the folder, and waits for a file in it.
+		_ = os.WriteFile(filepath.Join(root, name, "stand-in.yaml"), nil, 0o644)
 	}
 	applied := map[string]string{}
 	pending := map[string]string{}
@@ -82,7 +89,7 @@ func readStacks(root string) map[string]string {
 	}
 	for _, d := range dirs {
 		st, err := os.Stat(filepath.Join(root, d.Name())) // in a mounted volume the folder may be a link
-		if err != nil || !st.IsDir() || slices.Contains(reserved, d.Name()) {
+		if err != nil || !st.IsDir() || slices.Contains(reserved, d.Name()) || slices.Contains(filled, d.Name()) {
 			continue
 		}
 		files, _ := filepath.Glob(filepath.Join(root, d.Name(), "*.yaml"))

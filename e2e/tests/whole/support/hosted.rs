@@ -47,7 +47,7 @@ pub async fn hosted_ready(run: &TestRun, name: &str, replicas: i64, members: usi
 
 /// The pods of a hosted control plane.
 pub async fn pods(run: &TestRun, name: &str) -> Result<Vec<Pod>> {
-    let api: Api<Pod> = Api::namespaced(run.client.clone(), "default");
+    let api: Api<Pod> = Api::namespaced(run.client.clone(), &run.namespace);
     Ok(api.list(&ListParams::default().labels(&format!("cluster={name}"))).await?.items)
 }
 

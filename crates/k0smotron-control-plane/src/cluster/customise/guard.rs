@@ -6,6 +6,7 @@ use std::path::Path;
 use serde_json::{Map, Value, json};
 
 use crate::cluster::labels::{COMPONENT, OURS};
+use crate::cluster::objects::nats;
 
 /// The labels by which objects are found.
 const LABELS: [&str; 6] = [
@@ -40,7 +41,7 @@ pub(super) fn restore(changed: &mut Value, original: &Value, data: &str) -> Resu
             guard.members("/spec", |name| OF_SETS.contains(&name))?;
             guard.labels_and_annotations("/spec/template/metadata")?;
             guard.members("/spec/template/spec/containers/0", |name| name == "image")?;
-            guard.volumes(&[data, "etcd-data", "k0s-config", "members"])?;
+            guard.volumes(&[data, nats::CLAIM, "etcd-data", "k0s-config", "members"])?;
             guard.nothing_hides_the_data()?;
         }
         "Service" => {
@@ -61,6 +62,8 @@ pub(super) fn restore(changed: &mut Value, original: &Value, data: &str) -> Resu
                 ["defaultBackend", "tls"].contains(&name) || (name == "rules" && differ)
             })?;
         }
+        // Its numbers follow those of the pods.
+        "PodDisruptionBudget" => guard.members("/spec", |_| true)?,
         "TLSRoute" => guard.members("/spec", |name| ["hostnames", "parentRefs"].contains(&name))?,
         _ => {}
     }
@@ -138,7 +141,9 @@ impl Guard<'_> {
             .map(|set| &set["spec"]["template"]["spec"]["containers"][0]["volumeMounts"]);
         let mut added = list(changed).filter(|mount| !list(original).any(|known| known == *mount));
         let hides = |path: &&str| {
-            ["/var/lib/k0s/etcd", "/var/lib/k0s/db"].iter().any(|data| Path::new(path).starts_with(data))
+            ["/var/lib/k0s/etcd", "/var/lib/k0s/db", nats::DATA]
+                .iter()
+                .any(|data| Path::new(path).starts_with(data))
         };
         let hidden = added.find_map(|mount| mount["mountPath"].as_str().filter(hides));
         hidden.map_or(Ok(()), |path| Err(format!("a mount at {path} would hide the data of the cluster")))

@@ -42,6 +42,34 @@ impl MemberList {
     }
 }
 
+/// The database of one member.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Database {
+    /// The name of its pod.
+    pub pod: String,
+    /// Its size. Versions before 3.6 do not tell their quota, which is 0 then.
+    pub size: api::DatabaseSize,
+    /// The member is the leader.
+    pub leader: bool,
+    /// etcd refuses writes, because a member has exceeded its quota.
+    pub full: bool,
+}
+
+impl Database {
+    pub(super) fn read(pod: &str, status: &Value) -> anyhow::Result<Self> {
+        let number = |field: &str| status[field].as_str().and_then(|text| text.parse().ok());
+        let (total, in_use) =
+            number("dbSize").zip(number("dbSizeInUse")).context("etcd does not tell its size")?;
+        Ok(Self {
+            pod: pod.to_owned(),
+            size: api::DatabaseSize { total, in_use, quota: number("dbSizeQuota").unwrap_or_default() },
+            leader: status["leader"] == status["header"]["member_id"],
+            full: status["errors"].to_string().contains("NOSPACE"),
+        })
+    }
+}
+
 /// The error message of etcd in the body of an answer.
 pub(super) fn error_message(body: &str) -> String {
     let body_as_json = serde_json::from_str::<Value>(body).ok();

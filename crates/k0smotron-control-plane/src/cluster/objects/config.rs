@@ -2,14 +2,16 @@
 
 use std::collections::BTreeMap;
 
-use api::defaults::{KINE_PLACEHOLDER, KineSource};
-use api::hosted::{ServiceType, StorageType};
+use api::defaults::{Backend, KINE_PLACEHOLDER};
+use api::hosted::ServiceType;
 use cluster_api::ValidationError;
 use k0s::{Feature, digest, sorted};
+use k8s_openapi::ByteString;
 use kube::api::DynamicObject;
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 
+use super::nats;
 use crate::cluster::customise;
 use crate::cluster::exposure::Endpoint;
 use crate::cluster::labels::Component;
@@ -37,6 +39,17 @@ impl Discovered<'_> {
         // The name of the node is left out, because workers know its address only.
         digest(&json!([endpoint.host, endpoint.port, cluster_ips, ports.0, ports.1, former_addresses]))
     }
+}
+
+/// The files with which an API server connects to etcd, as keys of a Secret.
+pub const ETCD_FILES: [&str; 3] = ["ca.crt", "tls.crt", "tls.key"];
+
+/// What pods need to connect to a database of the user.
+pub enum Credentials {
+    /// The data source of kine.
+    DataSource(String),
+    /// The content of [`ETCD_FILES`].
+    Etcd(Vec<ByteString>),
 }
 
 /// The key of the configuration in the ConfigMap.
@@ -147,18 +160,27 @@ fn sans(wanted: &Wanted<'_>, discovered: &Discovered<'_>, external: &str) -> Vec
 }
 
 fn storage(wanted: &Wanted<'_>, source: Option<&str>) -> Value {
-    match wanted.spec.storage_type() {
-        StorageType::Etcd => json!({"type": "etcd", "etcd": {"externalCluster": {
-            "endpoints": [format!("https://{}.{}.svc:2379", wanted.names.etcd_clients(), wanted.origin.namespace)],
-            "etcdPrefix": wanted.origin.name,
-            "caFile": "/run/k0smotron/etcd/ca.crt",
-            "clientCertFile": "/run/k0smotron/etcd/tls.crt",
-            "clientKeyFile": "/run/k0smotron/etcd/tls.key",
-        }}}),
-        StorageType::Kine | StorageType::Nats => match source {
-            Some(source) => json!({"type": "kine", "kine": {"dataSource": source}}),
-            None => json!({"type": "kine"}),
-        },
+    let etcd = |endpoints: Value, prefix: &str, tls: bool| {
+        let mut cluster = json!({"endpoints": endpoints, "etcdPrefix": prefix});
+        for (field, file) in
+            ["caFile", "clientCertFile", "clientKeyFile"].iter().zip(ETCD_FILES).filter(|_| tls)
+        {
+            cluster[field] = format!("/run/k0smotron/etcd/{file}").into();
+        }
+        json!({"type": "etcd", "etcd": {"externalCluster": cluster}})
+    };
+    let kine = |source: &str| json!({"type": "kine", "kine": {"dataSource": source}});
+    let (namespace, name) = (&wanted.origin.namespace, &wanted.origin.name);
+    match (wanted.spec.backend(), source) {
+        (Backend::Members, _) => {
+            etcd(json!([format!("https://{}.{namespace}.svc:2379", wanted.names.etcd_clients())]), name, true)
+        }
+        (Backend::ExternalEtcd(external), _) => {
+            etcd(json!(external.endpoints), &external.prefix_of(namespace, name), external.secret().is_some())
+        }
+        (Backend::Nats, _) => kine(&nats::data_source(wanted)),
+        (Backend::DataSource, Some(source)) => kine(source),
+        (Backend::DataSource | Backend::Sqlite, _) => json!({"type": "kine"}),
     }
 }
 
@@ -195,15 +217,14 @@ pub fn revision(
     let mut parts = vec![json!(static_part(&config)), json!(source_digest), json!(file)];
     // k0s reads its whole file at a start, so a restart that a user asks for should bring the current configuration.
     parts.extend(wanted.restart_at().0.map(|at| json!(at)));
+    parts.extend(wanted.runs_nats().then(|| json!(nats::config(wanted))));
     let text = sorted(&json!(parts)).to_string();
     Ok(hex::encode(&Sha256::digest(text)[..5]))
 }
 
 /// What replaces the data source where its password must not appear (H-34).
 pub fn placeholder(wanted: &Wanted<'_>) -> Option<&'static str> {
-    let sql =
-        wanted.spec.storage_type() == StorageType::Kine && wanted.spec.kine_source() != KineSource::Sqlite;
-    sql.then_some(KINE_PLACEHOLDER)
+    (wanted.spec.backend() == Backend::DataSource).then_some(KINE_PLACEHOLDER)
 }
 
 /// The ConfigMap in which users can read the configuration.
@@ -219,13 +240,25 @@ pub fn config_secret(
     wanted: &Wanted<'_>,
     name: &str,
     discovered: &Discovered<'_>,
-    source: Option<&str>,
+    credentials: Option<&Credentials>,
 ) -> Result<DynamicObject, ValidationError> {
+    let source = match credentials {
+        Some(Credentials::DataSource(source)) => Some(source.as_str()),
+        _ => None,
+    };
     let mut files = json!({"k0s.yaml": pretty(&config(wanted, discovered, source)?)});
     if wanted.probes_anonymously() {
         files["authentication.yaml"] = json!(pretty(&authentication()));
     }
-    let body = json!({"type": "Opaque", "immutable": true, "stringData": files});
+    if wanted.runs_nats() {
+        files["nats.conf"] = nats::config(wanted).into();
+    }
+    let mut body = json!({"type": "Opaque", "immutable": true, "stringData": files});
+    if let Some(Credentials::Etcd(contents)) = credentials {
+        for (file, content) in ETCD_FILES.iter().zip(contents) {
+            body["data"][format!("etcd-{file}")] = json!(content);
+        }
+    }
     Ok(wanted.origin.secret(name, Component::ClusterConfig, BTreeMap::new(), body))
 }
 

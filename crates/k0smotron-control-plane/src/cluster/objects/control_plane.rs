@@ -1,26 +1,17 @@
 //! The StatefulSet of the control plane.
 
+use api::defaults::Backend;
 use api::hosted::CertificateType;
-use cluster_api::ValidationError;
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
-use super::config::Discovered;
-use super::{konnectivity, probes};
-use crate::cluster::customise;
+use super::config::{Discovered, ETCD_FILES};
+use super::{konnectivity, nats, probes, script};
 use crate::cluster::labels::{Component, clean};
+use crate::cluster::quantity;
 use crate::cluster::template::Template;
 use crate::cluster::wanted::{DataVolume, Wanted, canonical};
-
-/// Copies the CAs to where k0s expects them. `server.*` are deleted, so that k0s issues them again for the names in the
-/// current configuration. k0s issues its other certificates at each start anyway, for one year.
-const SCRIPT: &str = "mkdir -p /var/lib/k0s/pki\n\
-    rm -f /var/lib/k0s/pki/server.*\n\
-    cp /run/k0smotron/pki/* /var/lib/k0s/pki/\n";
-const RUN: &str = "exec k0s \"$@\"\n";
-/// After 305 days k0s needs new certificates (H-12). Deleting the pod would delete its emptyDir with the data, so only
-/// the container restarts.
-const RUN_FOR_305_DAYS: &str = "exec timeout 26352000 k0s \"$@\"\n";
 
 /// k0s gives files to the user of a component and then sets their mode (CHOWN, FOWNER), writes to files that belong to
 /// other users (DAC_OVERRIDE), and starts and stops components as their own users (SETGID, SETUID, KILL).
@@ -41,21 +32,33 @@ const MODE_CONFIG: u32 = 0o600;
 
 /// The claim templates of a new StatefulSet.
 pub fn claims(wanted: &Wanted<'_>) -> Vec<Value> {
-    match &wanted.data {
-        DataVolume::Claim(spec) => vec![claim_template(&wanted.data_name, spec.clone())],
-        DataVolume::EmptyDir | DataVolume::HostPath(_) => Vec::new(),
-    }
+    let data = match &wanted.data {
+        DataVolume::Claim(spec) => Some(claim_template(&wanted.data_name, spec.clone())),
+        DataVolume::EmptyDir | DataVolume::HostPath(_) => None,
+    };
+    wanted.runs_nats().then(|| nats::claim(wanted)).into_iter().chain(data).collect()
 }
 
 /// The StatefulSet with these claim templates and this pod template.
-pub fn stateful_set(wanted: &Wanted<'_>, claims: &[Value], template: &Template) -> DynamicObject {
+pub fn stateful_set(
+    wanted: &Wanted<'_>,
+    replicas: i32,
+    claims: &[Value],
+    template: &Template,
+) -> DynamicObject {
+    // No replica of NATS is Ready before most of them run.
+    let (service, policy) = if wanted.runs_nats() {
+        (wanted.names.nats_peers(), "Parallel")
+    } else {
+        (String::new(), "OrderedReady")
+    };
     let claims = (!claims.is_empty()).then(|| json!(claims));
     let retention = wanted.spec.auto_delete_claims().then(|| json!({"whenDeleted": "Delete"}));
     let body = json!({"spec": {
-        "replicas": wanted.spec.effective_replicas(),
+        "replicas": replicas,
         "selector": {"matchLabels": wanted.origin.control_plane_selector()},
-        "serviceName": "",
-        "podManagementPolicy": "OrderedReady",
+        "serviceName": service,
+        "podManagementPolicy": policy,
         "updateStrategy": {"type": "OnDelete"},
         "persistentVolumeClaimRetentionPolicy": retention.filter(|_| claims.is_some()),
         "volumeClaimTemplates": claims,
@@ -72,7 +75,7 @@ pub fn stateful_set(wanted: &Wanted<'_>, claims: &[Value], template: &Template) 
 }
 
 /// A claim template as the API server stores it. An apply replaces the whole list, so the defaults must be in it.
-pub fn claim_template(name: &str, mut spec: Value) -> Value {
+fn claim_template(name: &str, mut spec: Value) -> Value {
     if spec.get("volumeMode").is_none() {
         spec["volumeMode"] = json!("Filesystem");
     }
@@ -85,27 +88,14 @@ pub fn claim_template(name: &str, mut spec: Value) -> Value {
     })
 }
 
-fn script(wanted: &Wanted<'_>) -> String {
-    [SCRIPT, if wanted.loses_data_with_its_pod() { RUN_FOR_305_DAYS } else { RUN }].concat()
-}
-
-/// The script after its patches, if they change it. In the pod template it has a revision, and rolls out like any other
-/// change, which the content of a ConfigMap would not.
-pub fn patched_script(wanted: &Wanted<'_>) -> Result<Option<String>, ValidationError> {
-    const KEY: &str = "k0smotron-entrypoint.sh";
-    if customise::patches(wanted, customise::ENTRYPOINT).next().is_none() {
-        return Ok(None);
-    }
-    let (name, script) = (format!("kmc-entrypoint-{}-config", wanted.origin.name), script(wanted));
-    let map = wanted.origin.object(
-        ("v1", "ConfigMap"),
-        &name,
-        Component::Entrypoint,
-        json!({"data": {KEY: script}}),
-    );
-    let patched = customise::text(wanted, map, KEY)?;
-    // The kubelet would expand variables in it.
-    Ok((patched != script).then(|| patched.replace('$', "$$")))
+/// A claim template for one pod, with this size and storage class.
+pub fn sized_claim(name: &str, (size, class): (Quantity, Option<&str>)) -> Value {
+    let spec = json!({
+        "accessModes": ["ReadWriteOnce"],
+        "storageClassName": class,
+        "resources": {"requests": {"storage": quantity::canonical(&size.0)}},
+    });
+    claim_template(name, clean(spec))
 }
 
 /// The pod template. It follows from the spec and the static k0s configuration alone, so that nothing else restarts
@@ -115,7 +105,7 @@ pub fn template(wanted: &Wanted<'_>, discovered: &Discovered<'_>, config_secret:
     let mut args = vec![
         json!("/bin/sh"),
         json!("-ec"),
-        json!(wanted.script.clone().unwrap_or_else(|| script(wanted))),
+        json!(wanted.script.clone().unwrap_or_else(|| script::generated(wanted))),
         json!("k0smotron"),
         json!("controller"),
     ];
@@ -128,8 +118,19 @@ pub fn template(wanted: &Wanted<'_>, discovered: &Discovered<'_>, config_secret:
     if wanted.probes_anonymously() {
         mounts.push(json!({"name": "k0s-config", "mountPath": "/etc/k0s/authentication.yaml", "subPath": "authentication.yaml", "readOnly": true}));
     }
-    if wanted.uses_etcd() {
+    if etcd_client(wanted, config_secret).is_some() {
         mounts.push(json!({"name": "etcd-client", "mountPath": "/run/k0smotron/etcd", "readOnly": true}));
+    }
+    let mut ports = vec![
+        json!({"name": "api", "containerPort": api, "protocol": "TCP"}),
+        json!({"name": "konnectivity", "containerPort": konnectivity, "protocol": "TCP"}),
+    ];
+    if wanted.runs_nats() {
+        mounts.push(json!({"name": nats::CLAIM, "mountPath": nats::DATA}));
+        mounts.push(
+            json!({"name": wanted.names.own_volume("nats"), "mountPath": nats::FILES, "readOnly": true}),
+        );
+        ports.push(json!({"name": "nats-cluster", "containerPort": nats::PORT, "protocol": "TCP"}));
     }
     mounts.push(json!({"name": wanted.names.own_volume("telemetry"), "mountPath": "/var/lib/k0s/manifests/k0s-telemetry", "readOnly": true}));
     mounts.push(json!({"name": wanted.names.own_volume("endpoint"), "mountPath": "/var/lib/k0s/manifests/k0smotron-endpoint", "readOnly": true}));
@@ -159,16 +160,13 @@ pub fn template(wanted: &Wanted<'_>, discovered: &Discovered<'_>, config_secret:
             "terminationGracePeriodSeconds": 60,
             "securityContext": pod_security,
             "affinity": affinity(&json!(wanted.origin.control_plane_selector())),
-            "topologySpreadConstraints": spread(wanted),
+            "topologySpreadConstraints": spread(wanted, &json!(wanted.origin.control_plane_selector())),
             "containers": [{
                 "name": "controller",
                 "image": wanted.image,
                 "imagePullPolicy": "IfNotPresent",
                 "args": args,
-                "ports": [
-                    {"name": "api", "containerPort": api, "protocol": "TCP"},
-                    {"name": "konnectivity", "containerPort": konnectivity, "protocol": "TCP"},
-                ],
+                "ports": ports,
                 "resources": wanted.spec.resources.as_ref().map(|resources| canonical(json!(resources))).filter(is_not_empty),
                 "securityContext": {
                     "allowPrivilegeEscalation": false,
@@ -200,10 +198,34 @@ pub fn affinity(selector: &Value) -> Value {
     ]}})
 }
 
-/// The topology spread constraints of the spec.
-pub fn spread(wanted: &Wanted<'_>) -> Option<Value> {
+/// The topology spread constraints of the spec. One without a selector would match no pod, so it gets this one.
+pub fn spread(wanted: &Wanted<'_>, selector: &Value) -> Option<Value> {
     let constraints = &wanted.spec.topology_spread_constraints;
-    (!constraints.is_empty()).then(|| canonical(json!(constraints)))
+    let with_selector = constraints.iter().map(|constraint| {
+        let mut value = canonical(json!(constraint));
+        if constraint.label_selector.is_none() {
+            value["labelSelector"] = json!({"matchLabels": selector});
+        }
+        value
+    });
+    (!constraints.is_empty()).then(|| with_selector.collect())
+}
+
+/// The sources of the files with which the API server connects to etcd, if it needs any.
+fn etcd_client(wanted: &Wanted<'_>, config_secret: &str) -> Option<Value> {
+    match wanted.spec.backend() {
+        Backend::Members => Some(json!([
+            {"secret": {"name": wanted.certificate_secret(CertificateType::Etcd), "items": [{"key": "tls.crt", "path": "ca.crt"}]}},
+            {"secret": {"name": wanted.certificate_secret(CertificateType::ApiserverEtcdClient), "items": [
+                {"key": "tls.crt", "path": "tls.crt"}, {"key": "tls.key", "path": "tls.key"},
+            ]}},
+        ])),
+        Backend::ExternalEtcd(external) if external.secret().is_some() => {
+            let items = ETCD_FILES.map(|file| json!({"key": format!("etcd-{file}"), "path": file}));
+            Some(json!([{"secret": {"name": config_secret, "items": items}}]))
+        }
+        _ => None,
+    }
 }
 
 fn volumes(wanted: &Wanted<'_>, config_secret: &str) -> Vec<Value> {
@@ -230,13 +252,18 @@ fn volumes(wanted: &Wanted<'_>, config_secret: &str) -> Vec<Value> {
         files.push(json!({"key": "authentication.yaml", "path": "authentication.yaml", "mode": MODE_PUBLIC}));
     }
     volumes.push(json!({"name": "k0s-config", "secret": {"secretName": config_secret, "items": files}}));
-    if wanted.uses_etcd() {
-        volumes.push(json!({"name": "etcd-client", "projected": {"defaultMode": MODE_PUBLIC, "sources": [
-            {"secret": {"name": wanted.certificate_secret(CertificateType::Etcd), "items": [{"key": "tls.crt", "path": "ca.crt"}]}},
-            {"secret": {"name": wanted.certificate_secret(CertificateType::ApiserverEtcdClient), "items": [
-                {"key": "tls.crt", "path": "tls.crt"}, {"key": "tls.key", "path": "tls.key"},
-            ]}},
-        ]}}));
+    if let Some(sources) = etcd_client(wanted, config_secret) {
+        volumes.push(
+            json!({"name": "etcd-client", "projected": {"defaultMode": MODE_PUBLIC, "sources": sources}}),
+        );
+    }
+    if wanted.runs_nats() {
+        let config = json!({"name": config_secret, "items": [{"key": "nats.conf", "path": "nats.conf"}]});
+        let certificate =
+            nats::secret_name(wanted.spec, &wanted.origin.name).map(|name| json!({"name": name}));
+        let sources: Value =
+            [config].into_iter().chain(certificate).map(|secret| json!({"secret": secret})).collect();
+        volumes.push(json!({"name": wanted.names.own_volume("nats"), "projected": {"defaultMode": MODE_PUBLIC, "sources": sources}}));
     }
     volumes.push(json!({"name": wanted.names.own_volume("telemetry"), "configMap": {"name": wanted.names.telemetry()}}));
     // The address may become known when the pod already runs. The kubelet then adds the file to the volume.

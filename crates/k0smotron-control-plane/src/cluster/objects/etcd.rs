@@ -5,7 +5,7 @@ use api::hosted::CertificateType;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
-use super::control_plane::{FORMER_SERVICE_ACCOUNT, affinity, claim_template, is_not_empty, spread};
+use super::control_plane::{FORMER_SERVICE_ACCOUNT, affinity, is_not_empty, sized_claim, spread};
 use crate::cluster::labels::{Component, clean};
 use crate::cluster::record::Record;
 use crate::cluster::template::Template;
@@ -79,13 +79,7 @@ pub fn domain(wanted: &Wanted<'_>) -> String {
 
 /// The claim templates of a new StatefulSet.
 pub fn claims(wanted: &Wanted<'_>) -> Vec<Value> {
-    let (size, class) = wanted.spec.etcd_volume();
-    let claim = json!({
-        "accessModes": ["ReadWriteOnce"],
-        "storageClassName": class,
-        "resources": {"requests": {"storage": crate::cluster::quantity::canonical(&size.0)}},
-    });
-    vec![claim_template("etcd-data", clean(claim))]
+    vec![sized_claim("etcd-data", wanted.spec.etcd_volume())]
 }
 
 /// The StatefulSet with these claim templates and this pod template.
@@ -145,7 +139,7 @@ pub fn template(wanted: &Wanted<'_>) -> Value {
             "imagePullSecrets": wanted.spec.etcd_pull_secrets().filter(|secrets| **secrets != json!([])),
             "securityContext": {"fsGroup": GROUP, "seccompProfile": {"type": "RuntimeDefault"}},
             "affinity": affinity(&json!(wanted.origin.etcd_selector())),
-            "topologySpreadConstraints": spread(wanted),
+            "topologySpreadConstraints": spread(wanted, &json!(wanted.origin.etcd_selector())),
             "containers": [{
                 "name": "etcd",
                 "image": wanted.etcd_image,

@@ -15,6 +15,19 @@ pub fn pair(wanted: &Wanted<'_>, name: &str, pair: &PemPair, issued_for: Option<
     secret(wanted, name, Component::Certificates, &pair_data(pair), issued_for, BTreeMap::new())
 }
 
+/// The same with the certificate of its CA.
+pub fn pair_with_ca(
+    wanted: &Wanted<'_>,
+    name: &str,
+    pair: &PemPair,
+    ca: &[u8],
+    issued_for: Option<&str>,
+) -> DynamicObject {
+    let mut data = vec![("ca.crt", ca)];
+    data.extend(pair_data(pair));
+    secret(wanted, name, Component::Certificates, &data, issued_for, BTreeMap::new())
+}
+
 /// The Secret with the certificate of the proxy on workers, and with its manifest.
 pub fn worker_proxy(
     wanted: &Wanted<'_>,

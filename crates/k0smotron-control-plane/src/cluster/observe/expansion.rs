@@ -83,7 +83,7 @@ async fn refused_successor(
     let mut successor = if set.name == wanted.names.etcd() {
         etcd::stateful_set(wanted, set.fact.replicas, &claims, &template)
     } else {
-        control_plane::stateful_set(wanted, &claims, &template)
+        control_plane::stateful_set(wanted, set.fact.replicas, &claims, &template)
     };
     if let Err(error) = customise::declared(wanted, &mut successor) {
         return Ok(Some(format!("new PVCs keep the former size, because {error}")));

@@ -10,7 +10,6 @@ use reconcile::{Key, without_permit};
 use workload::Reach;
 
 use super::Observed;
-use crate::cluster::Hosted;
 use crate::cluster::certificates::EtcdCertificate;
 use crate::cluster::etcd::{Connection, Identity, MemberList, Target};
 use crate::cluster::facts::{PodFact, Seen};
@@ -18,6 +17,7 @@ use crate::cluster::growth::{self, Growth};
 use crate::cluster::membership::Membership;
 use crate::cluster::objects::etcd::domain;
 use crate::cluster::wanted::{Running, Wanted};
+use crate::cluster::{Hosted, hibernation, window};
 
 /// A member in the same cluster answers in milliseconds, and within two seconds while a leader is elected.
 const TIMEOUT: Duration = Duration::from_secs(2);
@@ -31,13 +31,15 @@ impl Hosted {
             return Ok(());
         };
         let ready: Vec<_> = targets(seen).into_iter().filter(|target| target.ready).collect();
-        if !wanted.uses_etcd() || ready.is_empty() {
+        if !wanted.runs_etcd() || hibernation::applies(seen) || ready.is_empty() {
             return Ok(());
         }
         let restarting = seen.etcd.as_ref().is_some_and(|set| {
             let outdated = seen.etcd_pods.iter().any(|pod| pod.fact.revision != set.fact.update_revision);
             let grows = |growth: &Growth<'_>| growth.set().name == set.name && !growth.restarts().is_empty();
-            (outdated || growth::of(seen, &wanted).iter().any(grows)) && seen.etcd_pods.len() > 1
+            (outdated || growth::of(seen, &wanted).iter().any(grows))
+                && seen.etcd_pods.len() > 1
+                && window::closed_until(&seen.spec, seen.now).is_none()
         });
         if !Membership::of(seen, &wanted).needs_member_list() && !restarting {
             return Ok(());

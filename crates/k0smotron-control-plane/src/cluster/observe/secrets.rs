@@ -1,19 +1,17 @@
 //! Secrets that the cache lacks, because users or other tools have created them without our label.
 
 use api::HostedCluster;
-use api::defaults::KineSource;
-use api::hosted::{CertificateType, StorageType};
+use api::defaults::Backend;
+use api::hosted::CertificateType;
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt as _;
 use reconcile::Reconcile;
 
-use super::{Observed, Source};
+use super::{Observed, Source, database};
 use crate::cluster::Hosted;
 use crate::cluster::facts::{SecretFact, Seen, hosted_cluster};
 use crate::cluster::names::Names;
-
-/// The key with the address of the SQL database in the Secret of the user.
-pub(in crate::cluster) const SOURCE_KEY: &str = "K0SMOTRON_KINE_DATASOURCE_URL";
+use crate::cluster::objects::nats;
 
 impl Hosted {
     /// The Secret of this name, with its data.
@@ -43,7 +41,7 @@ impl Hosted {
             CertificateType::EtcdServer,
             CertificateType::EtcdPeer,
         ];
-        let etcd = seen.spec.storage_type() == StorageType::Etcd;
+        let etcd = seen.spec.backend() == Backend::Members;
         let purposes = &purposes[..if etcd { purposes.len() } else { 3 }];
         let secret = |purpose: &CertificateType| seen.spec.certificate_secret(&key.name, *purpose);
         let names_others = purposes.iter().any(|purpose| secret(purpose) != names.secret(purpose.as_str()));
@@ -52,6 +50,7 @@ impl Hosted {
         if reconcile.found_name_taken() || !seen.is_new() || !seen.secrets.is_empty() || names_others {
             needed.extend(purposes.iter().map(secret));
             needed.extend(etcd.then(|| names.secret("etcd-client")));
+            needed.extend(nats::secret_name(&seen.spec, &key.name));
         }
         if reconcile.found_name_taken() && seen.spec.routing().is_some() {
             needed.push(names.worker_proxy());
@@ -73,22 +72,10 @@ impl Hosted {
                 followed.push(name);
             }
         }
-        seen.source = match (seen.spec.storage_type(), seen.spec.kine_source()) {
-            (StorageType::Kine, KineSource::Inline(text)) => Source::Known(workload::digest(text.as_bytes())),
-            (StorageType::Kine, KineSource::Secret(name)) => {
-                followed.push(name.to_owned());
-                let found = self.read_secret(&key.namespace, name).await?;
-                let data = found.and_then(|secret| secret.data?.remove(SOURCE_KEY));
-                match data.filter(|data| !data.0.is_empty()) {
-                    Some(data) => Source::Known(workload::digest(&data.0)),
-                    None => Source::Missing(format!(
-                        "Secret {name} with key {SOURCE_KEY} does not exist; create it in namespace {}",
-                        key.namespace
-                    )),
-                }
-            }
-            _ => Source::None,
-        };
+        followed.extend(database::secret_of(&seen.spec).map(|(name, _)| name.to_owned()));
+        let credentials = self.read_credentials(&key.namespace, &seen.spec).await?;
+        seen.source =
+            credentials.map_or_else(Source::Missing, |credentials| Source::of(credentials.as_ref()));
         self.references.follow(key, followed);
         Ok(())
     }

@@ -9,16 +9,17 @@ use workload::keys::KubeconfigState;
 
 use super::{ClusterPlan, prune::prune, prune_routes};
 use crate::cluster::act::Action;
+use crate::cluster::decide::Step;
 use crate::cluster::facts::{ClaimFact, Seen};
 use crate::cluster::labels::CLUSTER_UID;
 use crate::cluster::membership::MemberStep;
 use crate::cluster::names::ordinal;
-use crate::cluster::objects::{config, control_plane, etcd, konnectivity, manifests, routes, service};
+use crate::cluster::objects::{config, control_plane, etcd, konnectivity, manifests, nats, routes, service};
 use crate::cluster::observe::Observed;
 use crate::cluster::record::Record;
 use crate::cluster::routing::former;
 use crate::cluster::situation::Situation;
-use crate::cluster::{accepted, claims, volumes};
+use crate::cluster::{accepted, budgets, claims, hibernation, volumes};
 
 /// What does not depend on the address of the Service: the finalizer, the Service itself, and the CAs.
 pub(super) fn open(situation: &Situation<'_>) -> Vec<Effect<Action>> {
@@ -31,9 +32,9 @@ pub(super) fn open(situation: &Situation<'_>) -> Vec<Effect<Action>> {
     effects
 }
 
-/// Everything, as far as it can be built already. `members` is the step about the members of etcd in this reconcile.
-pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, members: Option<&MemberStep>) {
-    plan.effects = for_pods(situation, members);
+/// Everything, as far as it can be built already. The step may change the size of a StatefulSet, or the record of etcd.
+pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Step) {
+    plan.effects = for_pods(situation, step);
     let wanted = &situation.wanted;
     let endpoint = situation.endpoint().map(|endpoint| manifests::endpoint(wanted, endpoint));
     match endpoint {
@@ -47,6 +48,7 @@ pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, members
     let routes = routes::wanted_routes(wanted, &situation.seen.routes, !former::are_due(situation));
     plan.independent.extend(routes.iter().map(|route| Effect::apply(route.object(wanted))));
     plan.independent.extend(prune_routes::prune(situation));
+    plan.independent.extend(budgets::effects(situation));
     let unlabelled = claims::unlabelled(situation.seen, wanted);
     plan.independent.extend(unlabelled.into_iter().map(|claim| Effect::apply(label(situation.seen, claim))));
     let seen = situation.seen;
@@ -75,7 +77,7 @@ pub(super) fn leave_out(plan: &mut ClusterPlan, set: &str) {
 
 /// The StatefulSets and what their pods mount, which comes before them. The spec is recorded, and old objects are
 /// deleted, only after all of this has succeeded.
-fn for_pods(situation: &Situation<'_>, members: Option<&MemberStep>) -> Vec<Effect<Action>> {
+fn for_pods(situation: &Situation<'_>, step: &Step) -> Vec<Effect<Action>> {
     let Situation { seen, wanted, .. } = situation;
     let mut effects = open(situation);
     effects.push(Effect::apply(manifests::telemetry(wanted)));
@@ -93,15 +95,20 @@ fn for_pods(situation: &Situation<'_>, members: Option<&MemberStep>) -> Vec<Effe
         effects.push(Effect::Act(Action::WriteWorkerProxy));
     }
     effects.extend(konnectivity::agents(wanted).map(Effect::apply));
-    if wanted.uses_etcd() {
-        effects.extend(for_etcd(situation, members));
+    if wanted.runs_etcd() {
+        effects.extend(for_etcd(situation, step));
     }
+    effects.extend(wanted.runs_nats().then(|| Effect::apply(nats::service(wanted))));
+    let of_nats =
+        nats::secret_name(wanted.spec, &seen.origin.name).filter(|name| seen.secret(name).is_none());
+    effects.extend(of_nats.map(|name| Effect::Act(Action::WriteNatsCertificate(name))));
     if let Some(template) = &situation.template
         && situation.config_secret.is_some()
     {
         let claims =
             volumes::live_or_new(seen, wanted, seen.control_plane.as_ref(), control_plane::claims(wanted));
-        effects.push(Effect::apply(control_plane::stateful_set(wanted, &claims, template)));
+        let replicas = if *step == Step::Surge { 2 } else { situation.replicas };
+        effects.push(Effect::apply(control_plane::stateful_set(wanted, replicas, &claims, template)));
     }
     // An invalid spec is replaced by the recorded one only to maintain a cluster that has served.
     let served = seen.ready() > 0 || seen.secret(&wanted.names.secret("kubeconfig")).is_some();
@@ -118,24 +125,29 @@ fn for_pods(situation: &Situation<'_>, members: Option<&MemberStep>) -> Vec<Effe
     effects
 }
 
-fn for_etcd(situation: &Situation<'_>, members: Option<&MemberStep>) -> Vec<Effect<Action>> {
+fn for_etcd(situation: &Situation<'_>, step: &Step) -> Vec<Effect<Action>> {
     let wanted = &situation.wanted;
     let mut effects =
         vec![Effect::apply(etcd::peer_service(wanted)), Effect::apply(etcd::client_service(wanted))];
     let Some(membership) = &situation.membership else { return effects };
-    let record: Option<&Record> = match members {
-        Some(MemberStep::Record(record)) => Some(record),
+    let record: Option<&Record> = match step {
+        Step::Membership(MemberStep::Record(record)) => Some(record),
         _ => membership.record.as_ref(),
     };
     if let Some(record) = record {
         effects.push(Effect::apply(etcd::members(wanted, record)));
     }
     let by_claims = membership.claims.iter().filter_map(|claim| ordinal(&claim.pod)).max();
-    let replicas = match members {
-        Some(MemberStep::Resize(replicas)) => Some(*replicas),
-        // A StatefulSet that was deleted gets a pod for each member again, or for each PVC if the record is lost, too
-        // (H-30).
-        _ => membership.replicas.or(record.map(Record::pods)).or(by_claims.map(|ordinal| ordinal + 1)),
+    let replicas = match step {
+        Step::Membership(MemberStep::Resize(replicas)) => Some(*replicas),
+        _ if hibernation::stops_etcd(situation.seen) => Some(0),
+        // A StatefulSet that was deleted or hibernated gets a pod for each member again, or for each PVC if the record is
+        // lost, too (H-30).
+        _ => membership
+            .replicas
+            .filter(|replicas| *replicas > 0)
+            .or(record.map(Record::pods))
+            .or(by_claims.map(|ordinal| ordinal + 1)),
     };
     if let (Some(replicas), Some(template)) = (replicas, &situation.etcd_template) {
         let claims =

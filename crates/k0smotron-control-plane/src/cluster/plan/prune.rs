@@ -70,7 +70,7 @@ fn former_service_until(situation: &Situation<'_>) -> Option<Timestamp> {
 }
 
 /// The names of the Services that the cluster needs.
-fn services(situation: &Situation<'_>) -> [String; 3] {
+fn services(situation: &Situation<'_>) -> [String; 4] {
     let names = &situation.wanted.names;
-    [situation.wanted.service_name(), names.etcd_peers(), names.etcd_clients()]
+    [situation.wanted.service_name(), names.etcd_peers(), names.etcd_clients(), names.nats_peers()]
 }

@@ -16,13 +16,13 @@ use workload::keys::KubeconfigState;
 use crate::cluster::decide::Step;
 use crate::cluster::exposure::Exposure;
 use crate::cluster::facts::pod_problem;
-use crate::cluster::membership::{MemberStep, Membership};
+use crate::cluster::membership::{MemberStep, Membership, Pod};
 use crate::cluster::objects::config::dynamic_part;
 use crate::cluster::observe::{Observed, Source, count};
 use crate::cluster::record::{Phase, Record};
 use crate::cluster::rollout::{Restart, Rollout};
 use crate::cluster::situation::Situation;
-use crate::cluster::{accepted, preview, routing, volumes};
+use crate::cluster::{accepted, hibernation, preview, routing, volumes};
 
 /// The conditions of a cluster with a valid spec.
 pub(super) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
@@ -89,6 +89,13 @@ fn available(parts: &[Condition]) -> Condition {
 }
 
 fn functional(seen: &Observed) -> Condition {
+    if hibernation::applies(seen) && (hibernation::is_stopped(seen) || seen.pods.is_empty()) {
+        let message = match seen.pods.len() + seen.etcd_pods.len() {
+            0 => "the cluster is hibernated; set spec.hibernate to false to wake it",
+            _ => "the cluster is hibernated, and its last pods are ending",
+        };
+        return Condition::new(functional::TYPE, false, functional::HIBERNATED, message);
+    }
     if seen.ready() > 0 {
         return Condition::new(functional::TYPE, true, functional::KUBE_SYSTEM_NAMESPACE_FOUND, "");
     }
@@ -200,11 +207,20 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
     if let Some(message) = &situation.blocked {
         return Condition::new(up_to_date::TYPE, false, up_to_date::UPGRADE_BLOCKED, message.clone());
     }
+    if hibernation::applies(situation.seen) {
+        return Condition::new(up_to_date::TYPE, true, up_to_date::HIBERNATED, "");
+    }
     let (pods, etcd_pods): (Vec<_>, Vec<_>) =
         (situation.seen.pods.iter().collect(), situation.seen.etcd_pods.iter().collect());
     let rollouts = [situation.control_plane_rollout(&pods), situation.etcd_rollout(&etcd_pods)];
     if let Some(message) = rollouts.iter().flatten().find_map(Rollout::stalled) {
         return Condition::new(up_to_date::TYPE, false, up_to_date::ROLLOUT_STALLED, message);
+    }
+    if let Some(Restart::OutsideWindow(opening)) =
+        rollouts.iter().flatten().map(Rollout::next).find(|next| *next != Restart::Nothing)
+    {
+        let message = format!("pods restart when spec.rollout.window opens, at {opening}");
+        return Condition::new(up_to_date::TYPE, false, up_to_date::OUTSIDE_WINDOW, message);
     }
     let wanted = situation.wanted.spec.effective_replicas();
     let (updated, all) = (situation.updated_replicas(), count(pods.len()));
@@ -229,6 +245,13 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
 
 fn etcd_healthy(situation: &Situation<'_>, membership: &Membership) -> Condition {
     let type_ = etcd_healthy::TYPE;
+    if hibernation::applies(situation.seen) {
+        return Condition::new(type_, false, etcd_healthy::HIBERNATED, "");
+    }
+    let is_starting = |pod: &Pod| pod.ready || pod.deleting || membership.is_about_to_be_ready(&[&pod.name]);
+    if hibernation::waits_for_etcd(situation.seen, membership) && membership.pods.iter().all(is_starting) {
+        return Condition::new(type_, false, etcd_healthy::SCALING, "the members are waking up");
+    }
     if let MemberStep::Unknown(message) = membership.next() {
         return Condition::new(type_, ConditionStatus::Unknown, etcd_healthy::MEMBERSHIP_UNKNOWN, message);
     }
@@ -301,6 +324,14 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
     if let Source::Missing(message) = &situation.seen.source {
         return Condition::new(type_, false, reconciled::DATA_SOURCE_MISSING, message.clone());
     }
+    if let Some(why) = hibernation::obstacle(situation.seen) {
+        return Condition::new(
+            type_,
+            false,
+            reconciled::INVALID_SPEC,
+            format!("spec.hibernate: {why}; remove it"),
+        );
+    }
     if let Some(problem) = routing::why_not_move(situation.seen) {
         let message = format!("{problem}; meanwhile the cluster keeps its address");
         return Condition::new(type_, false, reconciled::WAITING_FOR_ROUTE, message);
@@ -315,5 +346,10 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
     }
     let mut remarks = preview::remarks(situation.seen, &situation.wanted);
     remarks.extend(volumes::larger(situation.seen, &situation.wanted));
+    if situation.wanted.spec.surges() && matches!(situation.seen.source, Source::InPod(_)) {
+        remarks.push(
+            "spec.rollout.surge has no effect, because a second pod would have another database".to_owned(),
+        );
+    }
     Condition::new(type_, true, reconciled::RECONCILED, remarks.join("; "))
 }

@@ -71,3 +71,8 @@ fn three_members_of_etcd() {
         "version: v1.36.3+k0s.2\nreplicas: 3\nstorage: {etcd: {args: [--quota-backend-bytes=1], autoDeletePVCs: true, persistence: {storageClass: fast, size: 2Gi}}}",
     );
 }
+
+#[test]
+fn three_replicas_of_nats() {
+    check("nats-3", "version: v1.36.3+k0s.2\nreplicas: 3\nstorage: {type: nats}");
+}

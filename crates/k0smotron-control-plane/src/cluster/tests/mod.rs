@@ -2,10 +2,12 @@
 
 mod accepted;
 mod addresses;
+mod availability;
 mod certificates;
 mod claims;
 mod configuration;
 mod customise;
+mod defragmentation;
 mod events;
 mod former;
 mod golden;
@@ -19,5 +21,6 @@ mod retention;
 mod rollouts;
 mod routing;
 mod settled;
+mod storage;
 mod volumes;
 mod world;

@@ -103,7 +103,7 @@ pub fn with_keys(mut seen: Observed) -> Observed {
         };
         secrets.push(named(&seen, &name, fact));
     }
-    if wanted.uses_etcd() {
+    if wanted.runs_etcd() {
         for certificate in ETCD_CERTIFICATES {
             let name = certificate.secret(&wanted);
             let fact = SecretFact {
@@ -215,6 +215,18 @@ pub fn running(mut seen: Observed) -> Observed {
         }
     }
     seen
+}
+
+/// The observation after its plan has been carried out.
+pub fn reconciled(seen: Observed) -> Observed {
+    let next = plan(&seen);
+    after(seen, &next)
+}
+
+/// The same with another spec.
+pub fn changed(mut seen: Observed, spec: &str) -> Observed {
+    seen.spec = with_spec(spec).spec;
+    reconciled(seen)
 }
 
 /// A cluster with this spec whose pods are Ready and whose kubeconfig exists.

@@ -1,0 +1,46 @@
+//! Hibernation (H-69): the control plane goes to zero pods and then etcd, and they come back in the reverse order.
+//!
+//! The record of etcd's members stays as it is, and etcd is not asked. Both directions follow from the sizes of the
+//! StatefulSets, so a manager that has restarted goes on where it was.
+
+use k0s::quorum;
+
+use super::membership::Membership;
+use super::observe::{Observed, Source};
+
+/// Why the cluster stays awake although its spec asks for hibernation.
+pub fn obstacle(seen: &Observed) -> Option<&'static str> {
+    match seen.source {
+        _ if !seen.spec.hibernates() => None,
+        _ if seen.spec.loses_data_with_its_pod() => {
+            Some("would delete the data, which is in sqlite on an emptyDir")
+        }
+        Source::InPod(_) => {
+            Some("would delete the data, because the data source is sqlite, or NATS without noEmbed")
+        }
+        Source::Missing(_) if !is_stopped(seen) => Some("waits until it is known where the data is"),
+        _ => None,
+    }
+}
+
+/// Whether the cluster should have no pods.
+pub fn applies(seen: &Observed) -> bool {
+    seen.spec.hibernates() && obstacle(seen).is_none()
+}
+
+/// Whether the StatefulSet of the control plane has been scaled to zero.
+pub fn is_stopped(seen: &Observed) -> bool {
+    seen.control_plane.as_ref().is_some_and(|set| set.fact.replicas == 0)
+}
+
+/// Whether etcd should have no pods. API servers need it until they have ended.
+pub fn stops_etcd(seen: &Observed) -> bool {
+    applies(seen) && seen.pods.is_empty() && (is_stopped(seen) || seen.control_plane.is_none())
+}
+
+/// Whether a control plane that wakes up still waits for etcd. A member that does not come back must not keep it asleep.
+pub fn waits_for_etcd(seen: &Observed, membership: &Membership) -> bool {
+    let members = membership.record.as_ref().map_or(1, |record| record.members.len());
+    let ready = membership.pods.iter().filter(|pod| pod.ready && !pod.deleting).count();
+    is_stopped(seen) && ready < quorum(members)
+}

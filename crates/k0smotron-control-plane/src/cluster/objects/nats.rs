@@ -1,0 +1,94 @@
+//! NATS in the control plane pods: kine runs it as an embedded server.
+
+use api::defaults::Backend;
+use jiff::Timestamp;
+use kube::api::DynamicObject;
+use pki::{Ca, CaKind, KeyKind};
+use serde_json::{Value, json};
+
+use super::control_plane::sized_claim;
+use super::secrets;
+use crate::cluster::labels::Component;
+use crate::cluster::wanted::Wanted;
+
+/// The name of the claim template.
+pub const CLAIM: &str = "nats-data";
+/// Where its volume is mounted.
+pub const DATA: &str = "/nats-data";
+/// Where the configuration and the certificate are mounted.
+pub const FILES: &str = "/run/k0smotron/nats";
+/// The port at which the replicas reach each other.
+pub const PORT: u16 = 6222;
+
+/// JetStream keeps at most so many copies.
+const MOST_COPIES: i32 = 5;
+
+/// The data source of kine.
+pub fn data_source(wanted: &Wanted<'_>) -> String {
+    let embedded = format!("nats://?serverConfig={FILES}/nats.conf");
+    match wanted.spec.effective_replicas().min(MOST_COPIES) {
+        1 => embedded,
+        // k0s elects a leader among its controllers only if it finds `noEmbed`. kine reads no options of a second address.
+        copies => format!("{embedded}&replicas={copies},nats://unused?&noEmbed"),
+    }
+}
+
+/// The configuration of the server. A write is on the disk before it is acknowledged, as with etcd.
+pub fn config(wanted: &Wanted<'_>) -> String {
+    let own = format!(
+        "server_name: $HOSTNAME
+host: 127.0.0.1
+max_payload: 4MB
+jetstream {{ store_dir: {DATA:?}, sync_interval: always }}
+"
+    );
+    let (set, domain, replicas) =
+        (wanted.names.control_plane(), domain(wanted), wanted.spec.effective_replicas());
+    if replicas == 1 {
+        return own;
+    }
+    let routes: Value =
+        (0..replicas).map(|ordinal| format!("nats://{set}-{ordinal}.{domain}:{PORT}")).collect();
+    format!(
+        r#"{own}cluster {{
+  name: {set:?}
+  port: {PORT}
+  routes: {routes}
+  tls {{ ca_file: "{FILES}/ca.crt", cert_file: "{FILES}/tls.crt", key_file: "{FILES}/tls.key", verify: true }}
+}}
+"#
+    )
+}
+
+fn domain(wanted: &Wanted<'_>) -> String {
+    format!("{}.{}.svc", wanted.names.nats_peers(), wanted.origin.namespace)
+}
+
+/// The name of the Secret with the certificate of the replicas, if the spec has several.
+pub fn secret_name(spec: &api::HostedControlPlaneSpec, cluster: &str) -> Option<String> {
+    (spec.backend() == Backend::Nats && spec.effective_replicas() > 1).then(|| format!("{cluster}-nats"))
+}
+
+/// A new such Secret. Its CA signs nothing else, so only the replicas can connect to each other.
+pub fn secret(wanted: &Wanted<'_>, name: &str, now: Timestamp) -> anyhow::Result<DynamicObject> {
+    let ca = pki::generate_ca(CaKind::Nats, KeyKind::EcdsaP256, now)?;
+    let pair = Ca::from_pair(&ca)?.issue(&pki::nats_peer(&domain(wanted)), now)?;
+    Ok(secrets::pair_with_ca(wanted, name, &pair, ca.certificate.as_bytes(), None))
+}
+
+/// The headless Service: replicas must find each other before they are Ready.
+pub fn service(wanted: &Wanted<'_>) -> DynamicObject {
+    let body = json!({"spec": {
+        "type": "ClusterIP",
+        "clusterIP": "None",
+        "publishNotReadyAddresses": true,
+        "selector": wanted.origin.control_plane_selector(),
+        "ports": [{"name": "cluster", "port": PORT, "protocol": "TCP", "targetPort": PORT}],
+    }});
+    wanted.origin.object(("v1", "Service"), &wanted.names.nats_peers(), Component::Nats, body)
+}
+
+/// The claim template.
+pub fn claim(wanted: &Wanted<'_>) -> Value {
+    sized_claim(CLAIM, wanted.spec.nats_volume())
+}

@@ -1,0 +1,74 @@
+//! The credentials for a database of the user: a data source of kine, or the client certificate for an external etcd.
+
+use api::HostedControlPlaneSpec;
+use api::defaults::{Backend, KineSource};
+
+use super::Source;
+use crate::cluster::Hosted;
+use crate::cluster::facts::data_digest;
+use crate::cluster::objects::config::{Credentials, ETCD_FILES};
+
+/// The key with the data source in the Secret of the user.
+const SOURCE_KEY: &str = "K0SMOTRON_KINE_DATASOURCE_URL";
+
+/// The Secret with the credentials, and its keys.
+pub(super) fn secret_of(spec: &HostedControlPlaneSpec) -> Option<(&str, &[&str])> {
+    match (spec.backend(), spec.kine_source()) {
+        (Backend::DataSource, KineSource::Secret(name)) => Some((name, &[SOURCE_KEY])),
+        (Backend::ExternalEtcd(external), _) => Some((external.secret()?, &ETCD_FILES)),
+        _ => None,
+    }
+}
+
+impl Hosted {
+    /// The credentials if the spec needs any, or what is missing.
+    pub(in crate::cluster) async fn read_credentials(
+        &self,
+        namespace: &str,
+        spec: &HostedControlPlaneSpec,
+    ) -> anyhow::Result<Result<Option<Credentials>, String>> {
+        if let (Backend::DataSource, KineSource::Inline(text)) = (spec.backend(), spec.kine_source()) {
+            return Ok(Ok(Some(Credentials::DataSource(text.0.clone()))));
+        }
+        let Some((name, keys)) = secret_of(spec) else { return Ok(Ok(None)) };
+        let secret = reconcile::read_secret(self.context.client(), namespace, name).await?;
+        let mut data = secret.and_then(|secret| secret.data).unwrap_or_default();
+        let mut values = Vec::new();
+        for key in keys {
+            let Some(value) = data.remove(*key).filter(|value| !value.0.is_empty()) else {
+                return Ok(Err(format!(
+                    "Secret {name} with key {key} does not exist; create it in namespace {namespace}"
+                )));
+            };
+            values.push(value);
+        }
+        if spec.backend() != Backend::DataSource {
+            return Ok(Ok(Some(Credentials::Etcd(values))));
+        }
+        let text = String::from_utf8(values.remove(0).0)
+            .map_err(|_| format!("the address in Secret {name} is not valid UTF-8"));
+        Ok(text.map(|text| Some(Credentials::DataSource(text))))
+    }
+}
+
+impl Source {
+    /// What is kept of credentials.
+    pub(in crate::cluster) fn of(credentials: Option<&Credentials>) -> Self {
+        match credentials {
+            None => Self::None,
+            Some(Credentials::DataSource(text)) if is_in_the_pod(text) => {
+                Self::InPod(workload::digest(text.as_bytes()))
+            }
+            Some(Credentials::DataSource(text)) => Self::Known(workload::digest(text.as_bytes())),
+            Some(Credentials::Etcd(contents)) => Self::Known(data_digest(
+                ETCD_FILES.into_iter().zip(contents.iter().map(|content| &*content.0)),
+            )),
+        }
+    }
+}
+
+/// kine starts a server of its own for NATS, unless the first address says `noEmbed`.
+fn is_in_the_pod(source: &str) -> bool {
+    let first = source.split(',').next().unwrap_or_default();
+    first.starts_with("sqlite:") || (first.starts_with("nats:") && !first.contains("noEmbed"))
+}

@@ -1,0 +1,27 @@
+//! A second pod while the only replica restarts (H-26).
+//!
+//! The StatefulSet gets two replicas, the first pod restarts by the usual rules, and then the second one goes. The step
+//! follows from the pods, so a manager that has restarted goes on where it was.
+
+use super::observe::Source;
+use super::situation::Situation;
+
+fn is_possible(situation: &Situation<'_>) -> bool {
+    situation.wanted.spec.surges() && !matches!(situation.seen.source, Source::InPod(_))
+}
+
+/// Whether a pod that is due for a restart must wait for a second one.
+pub fn must_begin(situation: &Situation<'_>) -> bool {
+    is_possible(situation) && situation.replicas == 1
+}
+
+/// Whether there is a second replica that is still needed, because the first one is about to restart or not back yet.
+pub fn goes_on(situation: &Situation<'_>) -> bool {
+    let seen = situation.seen;
+    if !is_possible(situation) || seen.control_plane.as_ref().is_none_or(|set| set.fact.replicas != 2) {
+        return false;
+    }
+    let first: Vec<_> = seen.pods.iter().filter(|pod| pod.ordinal() == Some(0)).collect();
+    !situation.control_plane_applied()
+        || situation.control_plane_rollout(&first).is_some_and(|rollout| !rollout.is_at_rest())
+}

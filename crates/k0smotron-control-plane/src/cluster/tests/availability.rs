@@ -1,0 +1,152 @@
+//! Window, surge, hibernation and disruption budgets.
+
+use jiff::SignedDuration;
+use serde_json::json;
+
+use super::settled::{ETCD, SQLITE, condition, settled};
+use super::world::{applied, changed, effects, reconciled, running, with_spec};
+use crate::cluster::accepted;
+use crate::cluster::budgets::BudgetFact;
+use crate::cluster::facts::Seen;
+use crate::cluster::observe::{Observed, Source};
+use crate::cluster::plan::plan;
+
+const WINDOW: &str = "rollout: {window: {schedule: 0 2 * * *, durationMinutes: 60}}";
+const SINGLE: &str = "version: v1.36.3+k0s.2\nstorage: {etcd: {replicas: 3}}\nrollout: {surge: true}";
+
+fn newer(spec: &str) -> String {
+    spec.replace("v1.36.3+k0s.2", "v1.36.4+k0s.0")
+}
+
+fn replicas(seen: &Observed) -> [i32; 2] {
+    [&seen.control_plane, &seen.etcd].map(|set| set.as_ref().unwrap().fact.replicas)
+}
+
+fn at(mut seen: Observed, time: &str) -> Observed {
+    seen.now = time.parse().unwrap();
+    seen
+}
+
+#[test]
+fn h70_outside_the_window_no_pod_restarts_and_the_condition_names_the_opening() {
+    let seen = changed(settled(ETCD), &format!("{}\n{WINDOW}", newer(ETCD)));
+    let closed = plan(&seen);
+    assert!(!closed.disruptive);
+    assert_eq!(closed.next, reconcile::Next::In(std::time::Duration::from_hours(14)));
+    let up_to_date = condition(&closed, "ControlPlaneUpToDate");
+    assert!(up_to_date.reason == "OutsideWindow" && up_to_date.message.ends_with("2026-06-02T02:00:00Z"));
+    for (time, open) in [("01:59:59", false), ("02:00:00", true), ("02:59:59", true), ("03:00:00", false)] {
+        assert_eq!(plan(&at(seen.clone(), &format!("2026-06-02T{time}Z"))).disruptive, open, "{time}");
+    }
+}
+
+#[test]
+fn h70_repairs_a_new_address_and_expiring_certificates_do_not_wait_for_the_window() {
+    let mut seen = changed(settled(ETCD), &format!("{}\n{WINDOW}", newer(ETCD)));
+    (seen.pods[1].fact.ready_since, seen.pods[1].fact.unready_since) = (None, Some(seen.now));
+    assert!(!plan(&seen).disruptive, "it may recover by itself");
+    assert_eq!(effects(&plan(&at(seen, "2026-06-01T12:01:00Z"))), ["delete Pod kmc-one-1"]);
+
+    let moved = changed(settled(ETCD), &format!("{ETCD}\n{WINDOW}\nexternalAddress: new.example"));
+    assert_eq!(effects(&plan(&moved)), ["delete Pod kmc-one-2"]);
+
+    let mut old = changed(settled(ETCD), &format!("{ETCD}\n{WINDOW}"));
+    for (days, restarts) in [(349, false), (350, true)] {
+        old.pods[0].fact.running_since = old.now.checked_sub(SignedDuration::from_hours(days * 24)).ok();
+        assert_eq!(plan(&old).disruptive, restarts, "{days}");
+    }
+}
+
+#[test]
+fn h26_the_only_replica_restarts_while_a_second_one_serves() {
+    let mut seen = reconciled(changed(settled(SINGLE), &newer(SINGLE)));
+    assert_eq!(replicas(&seen), [2, 3]);
+    assert!(!plan(&seen).disruptive, "the second pod does not exist yet");
+    let [first, second] = running(seen.clone()).pods.try_into().unwrap();
+    seen.pods.push(second);
+    assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-0"]);
+
+    seen.pods.remove(0);
+    assert_eq!(replicas(&reconciled(seen.clone()))[0], 2);
+    seen.pods.insert(0, first);
+    seen.pods[0].fact.ready_since = Some(seen.now);
+    assert_eq!(replicas(&reconciled(seen.clone()))[0], 2, "the first pod may still fail");
+    assert_eq!(replicas(&reconciled(at(seen, "2026-06-01T12:00:05Z")))[0], 1);
+}
+
+#[test]
+fn h26_a_second_pod_that_does_not_start_goes_when_the_change_is_reverted() {
+    let mut seen = reconciled(changed(settled(SINGLE), &newer(SINGLE)));
+    seen.pods.push(running(seen.clone()).pods.remove(1));
+    seen.pods[1].fact.ready_since = None;
+    assert!(!plan(&seen).disruptive);
+    let recorded = seen.spec.clone();
+    accepted::follow(&mut seen, recorded, Vec::new());
+    assert_eq!(seen.spec.effective_replicas(), 1, "the second pod is not taken for a replica");
+    let seen = reconciled(changed(seen, SINGLE));
+    assert_eq!(replicas(&seen)[0], 1);
+}
+
+#[test]
+fn h69_the_control_plane_stops_before_etcd_and_starts_after_it() {
+    let awake = settled(ETCD);
+    let mut seen = reconciled(changed(awake.clone(), &format!("{}\nhibernate: true", newer(ETCD))));
+    assert_eq!(replicas(&seen), [0, 3]);
+    seen.pods.clear();
+    seen = reconciled(seen);
+    assert_eq!(replicas(&seen), [0, 0]);
+    seen.etcd_pods.clear();
+    let asleep = plan(&seen);
+    assert_eq!(condition(&asleep, "Available").reason, "Hibernated");
+    assert!(asleep.events.iter().all(|event| !event.warning), "{:?}", asleep.events);
+    assert_eq!(
+        seen.control_plane.as_ref().unwrap().fact.template,
+        awake.control_plane.unwrap().fact.template
+    );
+
+    seen = reconciled(changed(seen, ETCD));
+    assert_eq!(replicas(&seen), [0, 3]);
+    assert!(plan(&seen).events.iter().all(|event| !event.warning));
+    // One member that does not come back keeps nobody asleep.
+    seen.etcd_pods = awake.etcd_pods[..2].to_vec();
+    assert_eq!(replicas(&reconciled(seen)), [3, 3]);
+}
+
+#[test]
+fn h69_a_cluster_whose_data_is_in_its_pod_stays_awake() {
+    assert_eq!(with_spec(&format!("{SQLITE}\nhibernate: true")).errors[0].path, "spec.hibernate");
+    let mut seen = settled("version: v1.36.3+k0s.2\nstorage: {type: kine, kine: {dataSourceSecretName: db}}");
+    seen.spec.hibernate = Some(true);
+    for source in [Source::InPod(String::new()), Source::Missing(String::new())] {
+        seen.source = source;
+        assert_eq!(applied(&seen, ("StatefulSet", "kmc-one"))["spec"]["replicas"], 1);
+        assert_eq!(condition(&plan(&seen), "Reconciled").status, false.into());
+    }
+}
+
+#[test]
+fn h27_a_minor_version_that_has_served_is_remembered_without_its_pods() {
+    let mut seen = settled(ETCD);
+    seen.pods[2].fact.image = "quay.io/k0sproject/k0s:v1.37.0-k0s.0".into();
+    seen.pods[2].fact.revision = "newer".into();
+    seen.status = plan(&seen).status.unwrap();
+    seen.pods.clear();
+    assert_eq!(condition(&plan(&seen), "ControlPlaneUpToDate").reason, "UpgradeBlocked");
+}
+
+#[test]
+fn h29_several_replicas_get_a_budget_unless_a_user_has_one_for_them() {
+    let budget = |seen: &Observed, name| applied(seen, ("PodDisruptionBudget", name))["spec"].take();
+    let mut seen = settled(ETCD);
+    assert_eq!(budget(&seen, "kmc-one")["maxUnavailable"], 1);
+    assert_eq!(budget(&seen, "kmc-one-etcd")["minAvailable"], 2);
+    assert!(budget(&settled(SQLITE), "kmc-one").is_null());
+
+    let selector = serde_json::from_value(json!({"matchLabels": {"component": "etcd"}})).ok();
+    let ours =
+        Seen { name: "kmc-one-etcd".into(), controller: Some(seen.origin.uid.clone()), ..Seen::default() };
+    seen.budgets = vec![ours, Seen { name: "mine".into(), fact: BudgetFact { selector }, ..Seen::default() }];
+    let all = effects(&plan(&seen));
+    let of_budgets: Vec<_> = all.iter().filter(|effect| effect.contains("Budget")).collect();
+    assert_eq!(of_budgets, ["apply PodDisruptionBudget kmc-one", "delete PodDisruptionBudget kmc-one-etcd"]);
+}
