@@ -6,7 +6,7 @@ use anyhow::{Context, Result, bail};
 pub use testbed::cluster_api::{MANAGER_IMAGE as MANAGER, manager_image as manager};
 use testbed::image::ImageBuilder;
 use testbed::tools::{self, Tool};
-use testbed::{Cluster, machine};
+use testbed::{Cluster, debian, machine};
 
 use crate::host_images::HostImages;
 use crate::k0s::K0s;
@@ -14,6 +14,8 @@ use crate::{run, stand_in};
 
 /// The default etcd image of hosted control planes.
 pub const ETCD: &str = "quay.io/k0sproject/etcd:v3.7.1";
+/// The default image of Prometheus.
+pub const PROMETHEUS: &str = "quay.io/k0sproject/prometheus:v2.44.0";
 /// An image with curl and a shell.
 pub const CURL: &str = "testbed.local/curl:1";
 /// The default k0s image of hosted control planes, without its tag.
@@ -113,6 +115,17 @@ pub fn etcd() -> Result<PathBuf> {
 pub fn haproxy() -> Result<PathBuf> {
     let program = machine::haproxy()?;
     with_busybox("docker.io/library/haproxy:2.8")?.program(program, "/usr/local/sbin/haproxy").build_cached()
+}
+
+/// Builds images with the Prometheus and the nginx of Debian, under the names that the sidecars for metrics use by default.
+pub fn sidecars() -> Result<[PathBuf; 2]> {
+    debian::ensure(&["libpcre2-8-0", "libssl3", "zlib1g"])?;
+    let (prometheus, nginx) =
+        (debian::unpacked("prometheus", "usr/bin/prometheus")?, debian::unpacked("nginx", "usr/sbin/nginx")?);
+    Ok([
+        with_busybox(PROMETHEUS)?.program(&prometheus, "/bin/prometheus").build_cached()?,
+        with_busybox("docker.io/library/nginx:1.19.10")?.program(&nginx, "/usr/sbin/nginx").build_cached()?,
+    ])
 }
 
 /// Builds the image [`CURL`].

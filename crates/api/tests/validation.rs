@@ -251,14 +251,6 @@ fn a_field_without_effect_is_refused_unless_it_asks_for_what_happens_anyway() {
         ),
         (json!({"remoteHostCluster": {}}), ""),
         (
-            json!({"networkPolicy": {"enabled": true}}),
-            "spec.networkPolicy.enabled: has no effect in this release yet; set it to false",
-        ),
-        (
-            json!({"monitoring": {"enabled": true}}),
-            "spec.monitoring.enabled: has no effect in this release yet; set it to false",
-        ),
-        (
             json!({"hibernate": false, "monitoring": {"enabled": false}, "rollout": {"surge": false},
                 "networkPolicy": {"enabled": false}, "podDisruptionBudget": {"enabled": false},
                 "storage": {"etcd": {"defragJob": {"enabled": false}}}}),

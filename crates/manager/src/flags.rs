@@ -151,6 +151,15 @@ pub struct Flags {
     /// DNS domain of the management cluster.
     #[arg(long, env = "K0SMOTRON_CLUSTER_DOMAIN", default_value = "cluster.local")]
     pub cluster_domain: String,
+    /// Namespaces whose pods reach the API of hosted control planes whatever their `networkPolicy.apiFrom` says, besides
+    /// that of this manager. Separated by commas.
+    #[arg(
+        long,
+        env = "K0SMOTRON_API_CLIENT_NAMESPACES",
+        default_value = "capi-system",
+        value_delimiter = ','
+    )]
+    pub api_client_namespaces: Vec<String>,
     /// required: a reference to an object of another namespace must be allowed by the owner of that object. off: it
     /// need not be.
     #[arg(long, env = "K0SMOTRON_CROSS_NAMESPACE_GRANTS", default_value = "required", value_parser = ["required", "off"])]

@@ -193,6 +193,13 @@ fn start_hosted(context: &Context, flags: &Flags, workloads: &WorkloadClusters) 
     let operator = cluster::Operator {
         cluster_domain: flags.cluster_domain.clone(),
         image_registry: Some(flags.image_registry.clone()).filter(|registry| !registry.is_empty()),
+        namespace: own_namespace(),
+        api_client_namespaces: flags
+            .api_client_namespaces
+            .iter()
+            .filter(|name| !name.is_empty())
+            .cloned()
+            .collect(),
         ..cluster::Operator::default()
     };
     let options = cluster::Options { operator, workloads: workloads.clone(), concurrency };

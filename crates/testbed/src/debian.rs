@@ -1,5 +1,6 @@
 //! Debian packages that the test bed needs on this computer.
 
+use std::path::PathBuf;
 use std::process::Command;
 
 use anyhow::{Context, Result, bail};
@@ -50,6 +51,19 @@ pub fn ensure(packages: &[&str]) -> Result<()> {
     }
     eprintln!("debian: installed in {:.0} s", start.elapsed().as_secs_f64());
     Ok(())
+}
+
+/// A program of a package that is only unpacked, because its installation would start a server on all addresses.
+pub fn unpacked(package: &str, path: &str) -> Result<PathBuf> {
+    let cache = crate::tools::own_cache_dir()?;
+    let program = cache.join(package);
+    if !program.exists() {
+        let work = tempfile::tempdir_in(cache)?;
+        let unpack = r#"apt-get -qq update && apt-get -qq download "$0" && dpkg-deb --extract ./*.deb ."#;
+        crate::run::output(Command::new("sh").args(["-c", unpack, package]).current_dir(&work))?;
+        std::fs::rename(work.path().join(path), &program)?;
+    }
+    Ok(program)
 }
 
 fn missing<'a>(packages: &[&'a str]) -> Result<Vec<&'a str>> {

@@ -16,6 +16,7 @@
 //! * [`postgres`]: a PostgreSQL server for a test; needs root.
 //! * [`databases`]: MariaDB, NATS and an etcd with TLS.
 //! * [`metrics_server`]: for autoscalers.
+//! * [`network_policies`]: a firewall that enforces them.
 //! * [`registry`]: a registry for images.
 //! * [`traefik`]: an ingress controller and Gateway.
 //! * [`manual`]: the pages of the manual, for tests that run or check what they say.
@@ -36,6 +37,7 @@ pub mod image;
 pub mod machine;
 pub mod manual;
 pub mod metrics_server;
+pub mod network_policies;
 pub mod postgres;
 pub mod process;
 pub mod registry;

@@ -1,15 +1,13 @@
 //! A registry for images on the loopback interface, without TLS.
 
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Result;
 use serde_json::{Value, json};
 
 use crate::process::{Lifetime, Process, Program};
-use crate::run::output;
-use crate::{Port, tools};
+use crate::{Port, debian};
 
 /// The user of a registry with a password.
 pub const USER: &str = "tester";
@@ -45,7 +43,11 @@ impl Registry {
             "storage": {"filesystem": {"rootdirectory": dir.join("registry")}},
         });
         std::fs::write(&file, config.to_string())?;
-        let program = Program::new("registry", &program()?, Lifetime::ThisProcess);
+        let program = Program::new(
+            "registry",
+            &debian::unpacked("docker-registry", "usr/bin/docker-registry")?,
+            Lifetime::ThisProcess,
+        );
         let this = Self { process: program.args([Path::new("serve"), &file]).start(dir)?, port };
         this.process.until_listening(&this.address()).await?;
         Ok(this)
@@ -61,18 +63,4 @@ impl Drop for Registry {
     fn drop(&mut self) {
         self.process.stop(Duration::from_secs(5));
     }
-}
-
-/// Debian's package is only unpacked, because its installation would start a registry that listens on all addresses.
-fn program() -> Result<PathBuf> {
-    let cache = tools::own_cache_dir()?;
-    let program = cache.join("docker-registry");
-    if !program.exists() {
-        let work = tempfile::tempdir_in(cache)?;
-        let unpack =
-            "apt-get -qq update && apt-get -qq download docker-registry && dpkg-deb --extract ./*.deb .";
-        output(Command::new("sh").args(["-c", unpack]).current_dir(&work))?;
-        std::fs::rename(work.path().join("usr/bin/docker-registry"), &program)?;
-    }
-    Ok(program)
 }

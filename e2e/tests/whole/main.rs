@@ -12,6 +12,7 @@ mod etcd;
 mod hosts;
 mod joining;
 mod machines;
+mod observed;
 mod one_address;
 mod plug_in;
 mod private_images;
@@ -132,6 +133,7 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
             one_address::NAME,
             databases::NAME,
             availability::NAME,
+            observed::NAME,
         ];
         for name in machines::LONG.into_iter().chain(sites::LONG).chain(others) {
             long_scenarios(run, &[name]).await?;
@@ -203,6 +205,8 @@ async fn long_scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
             Box::pin(databases::keep_the_data_of_their_clusters(run)).await
         } else if *name == availability::NAME {
             Box::pin(availability::clusters_hibernate_surge_and_scale(run)).await
+        } else if *name == observed::NAME {
+            Box::pin(observed::metrics_are_found_and_strangers_are_kept_out(run)).await
         } else if *name == dual_stack::NAME {
             Box::pin(dual_stack::a_service_is_reached_by_both_families(run)).await
         } else if *name == workers_in_pods::NAME {

@@ -35,6 +35,12 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
     ("control-plane", "*", "gateway.networking.k8s.io/tlsroutes", ROUTES),
     (
         "control-plane",
+        "*",
+        "networking.k8s.io/networkpolicies",
+        "used in the long run, by the scenario observed",
+    ),
+    (
+        "control-plane",
         "create",
         "/pods",
         "the dry run for a changed pod template; tested in crates/k0smotron-control-plane",

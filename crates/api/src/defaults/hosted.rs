@@ -5,8 +5,8 @@ use serde_json::Value;
 
 use super::non_empty;
 use crate::hosted::{
-    EtcdStorage, ExternalEtcd, HostedControlPlaneSpec, PortAllocation, ServiceType, StorageType,
-    VolumeRequest,
+    EtcdStorage, ExternalEtcd, HostedControlPlaneSpec, NetworkPolicy, PortAllocation, ServiceType,
+    StorageType, VolumeRequest,
 };
 
 /// Default image of k0s.
@@ -15,6 +15,16 @@ pub const K0S_IMAGE: &str = "quay.io/k0sproject/k0s";
 pub const K0S_VERSION: &str = "v1.36.3+k0s.2";
 /// Default image of etcd.
 pub const ETCD_IMAGE: &str = "quay.io/k0sproject/etcd:v3.7.1";
+/// Default image of Prometheus.
+pub const PROMETHEUS_IMAGE: &str = "quay.io/k0sproject/prometheus:v2.44.0";
+/// Default image of the proxy in front of it, in Docker Hub.
+pub const METRICS_PROXY_IMAGE: &str = "nginx:1.19.10";
+/// The port of Prometheus in control plane pods.
+pub const PROMETHEUS_PORT: u16 = 9090;
+/// The port of the proxy in front of it.
+pub const METRICS_PORT: u16 = 8090;
+/// The port at which the replicas of NATS reach each other.
+pub const NATS_PORT: u16 = 6222;
 /// Default port of the API.
 pub const API_PORT: u16 = 30443;
 /// Default port of konnectivity.
@@ -172,6 +182,25 @@ impl HostedControlPlaneSpec {
     /// Whether PodDisruptionBudgets are created where they help.
     pub fn has_budgets(&self) -> bool {
         self.pod_disruption_budget.as_ref().and_then(|budget| budget.enabled) != Some(false)
+    }
+
+    /// If metrics are collected: the images of Prometheus and of its proxy that the user chose (H-1).
+    pub fn monitoring_images(&self) -> Option<[Option<&str>; 2]> {
+        let monitoring = self.monitoring.as_ref().filter(|monitoring| monitoring.enabled)?;
+        Some([
+            non_empty(monitoring.prometheus_image.as_ref()).filter(|image| *image != PROMETHEUS_IMAGE),
+            non_empty(monitoring.proxy_image.as_ref()).filter(|image| *image != METRICS_PROXY_IMAGE),
+        ])
+    }
+
+    /// Whether metrics are collected.
+    pub fn is_monitored(&self) -> bool {
+        self.monitoring_images().is_some()
+    }
+
+    /// The settings of the NetworkPolicies, if they are created.
+    pub fn network_policies(&self) -> Option<&NetworkPolicy> {
+        self.network_policy.as_ref().filter(|policy| policy.enabled == Some(true))
     }
 
     /// Schedule and rule of the defragmentation, if it is enabled.

@@ -97,7 +97,9 @@ pub struct NetworkPolicy {
     /// Whether they are created. Default false.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub enabled: Option<bool>,
-    /// Peers that may connect to the API. Default: all.
+    /// Peers that may connect to the API and to konnectivity, besides the managers of k0smotron and Cluster API. Workers and an
+    /// ingress controller must be among them. Node ports and many load balancers hide the address of the client, unless
+    /// `service.externalTrafficPolicy` is `Local`. Default: all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub api_from: Option<Vec<NetworkPolicyPeer>>,
 }

@@ -75,7 +75,7 @@ pub struct HostedControlPlaneSpec {
     /// expanded.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub control_plane_flags: Vec<String>,
-    /// Collects metrics of the control plane in a sidecar. Not supported yet.
+    /// Collects metrics of API server, scheduler, controller manager and etcd in sidecars, and serves them on port 8090.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub monitoring: Option<Monitoring>,
     /// Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
@@ -98,7 +98,7 @@ pub struct HostedControlPlaneSpec {
     /// PodDisruptionBudgets for control plane and etcd pods.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub pod_disruption_budget: Option<PodDisruptionBudget>,
-    /// NetworkPolicies for control plane and etcd pods. Not supported yet.
+    /// NetworkPolicies that limit who connects to control plane and etcd pods.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub network_policy: Option<NetworkPolicy>,
     /// How changes reach the pods.

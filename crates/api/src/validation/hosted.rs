@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use crate::{
     Image,
-    defaults::{Backend, PersistenceType},
+    defaults::{Backend, METRICS_PORT, NATS_PORT, PROMETHEUS_PORT, PersistenceType},
     hosted::{HostedControlPlaneSpec, PortAllocation, ServiceSpec, ServiceType, former_service_annotations},
 };
 
@@ -54,6 +54,7 @@ impl Validate for HostedControlPlaneSpec {
         if let Some(service) = &self.service {
             exposure(service, self.service_type(), &mut errors);
         }
+        taken_ports(self, &mut errors);
         persistence(self, &mut errors);
         certificates(self, &mut errors);
         volumes(self, &mut errors);
@@ -245,6 +246,22 @@ fn exposure(service: &ServiceSpec, type_: ServiceType, errors: &mut Vec<Validati
             )
             .tolerated(),
         );
+    }
+}
+
+/// The containers of a pod share its ports.
+fn taken_ports(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {
+    for (field, port) in [("apiPort", spec.api_port()), ("konnectivityPort", spec.konnectivity_port())] {
+        let user = match port {
+            PROMETHEUS_PORT | METRICS_PORT if spec.is_monitored() => "monitoring",
+            NATS_PORT if spec.backend() == Backend::Nats => "NATS",
+            _ => continue,
+        };
+        errors.push(ValidationError::new(
+            format!("spec.service.{field}"),
+            port,
+            format!("is used by {user}; choose another port"),
+        ));
     }
 }
 

@@ -26,24 +26,12 @@ fn refuse<const N: usize>(fields: [(bool, &str, &str); N]) -> Vec<ValidationErro
 
 /// Fields of a hosted control plane.
 pub(super) fn hosted(spec: &HostedControlPlaneSpec) -> Vec<ValidationError> {
-    let HostedControlPlaneSpec { remote_host_cluster, network_policy, monitoring, .. } = spec;
-    refuse([
-        (
-            remote_host_cluster.as_ref().is_some_and(|remote| remote.kubeconfig_ref.is_some()),
-            "spec.remoteHostCluster.kubeconfigRef",
-            "remove it: the pods run in this cluster",
-        ),
-        (
-            network_policy.as_ref().and_then(|policy| policy.enabled) == Some(true),
-            "spec.networkPolicy.enabled",
-            "set it to false",
-        ),
-        (
-            monitoring.as_ref().is_some_and(|monitoring| monitoring.enabled),
-            "spec.monitoring.enabled",
-            "set it to false",
-        ),
-    ])
+    let HostedControlPlaneSpec { remote_host_cluster, .. } = spec;
+    refuse([(
+        remote_host_cluster.as_ref().is_some_and(|remote| remote.kubeconfig_ref.is_some()),
+        "spec.remoteHostCluster.kubeconfigRef",
+        "remove it: the pods run in this cluster",
+    )])
 }
 
 /// Fields of a K0sControlPlane.

@@ -7,9 +7,10 @@ use api::HostedCluster;
 use api::hosted::{CertificateType, DynamicConfigStatus};
 use cluster_api::ValidationError;
 
+use jiff::Timestamp;
 use kube::ResourceExt as _;
 use kube::api::DynamicObject;
-use pki::{Ca, KeyKind};
+use pki::{Ca, CertificateTemplate, KeyKind, PemPair};
 use reconcile::Reconcile;
 use workload::keys::{self, Purpose};
 
@@ -22,6 +23,7 @@ use super::objects::{nats, secrets, worker_proxy};
 use super::observe::{Observed, Source, targets};
 use super::situation::Situation;
 use super::wanted::Wanted;
+
 use super::{Hosted, accepted};
 
 /// One such act.
@@ -38,6 +40,8 @@ pub enum Action {
     WriteConfig(String),
     /// Issue the certificate of the proxy on workers, and write it with the manifest that contains it.
     WriteWorkerProxy,
+    /// Issue the client certificate of the sidecars for metrics.
+    WriteMetricsClient,
     /// Generate the certificate of the replicas of NATS into the Secret of this name.
     WriteNatsCertificate(String),
     /// Record the spec as the last valid one.
@@ -75,6 +79,16 @@ pub(super) async fn act(
         }
         Action::WriteConfig(name) => hosted.write_config(reconcile, &situation, name).await,
         Action::WriteWorkerProxy => hosted.write_worker_proxy(reconcile, &situation).await,
+        Action::WriteMetricsClient => {
+            let (wanted, name) = (&situation.wanted, situation.wanted.names.metrics_client());
+            let (pair, ca) = hosted.issue(wanted, pki::metrics_client(), reconcile.now).await?;
+            write_secret(
+                reconcile,
+                seen,
+                secrets::pair(wanted, &name, &pair, Some(&pki::certificates_digest(&ca)?)),
+            )
+            .await
+        }
         Action::WriteNatsCertificate(name) => {
             reconcile.create_new(&nats::secret(&situation.wanted, name, reconcile.now)?).await.map(|()| true)
         }
@@ -137,6 +151,19 @@ impl Hosted {
         Ok(changed)
     }
 
+    /// Issues a certificate with the CA of the cluster. Returns the certificate of that, too.
+    async fn issue(
+        &self,
+        wanted: &Wanted<'_>,
+        template: CertificateTemplate,
+        now: Timestamp,
+    ) -> anyhow::Result<(PemPair, Vec<u8>)> {
+        let name = wanted.certificate_secret(CertificateType::Ca);
+        let (ca, key) = keys::read_ca(self.context.client(), &wanted.origin.namespace, &name).await?;
+        let signer = Ca::parse(&ca, key.as_deref())?;
+        Ok((tokio::task::spawn_blocking(move || signer.issue(&template, now)).await??, ca))
+    }
+
     async fn write_worker_proxy(
         &self,
         reconcile: &Reconcile<HostedCluster>,
@@ -144,10 +171,7 @@ impl Hosted {
     ) -> anyhow::Result<bool> {
         let (now, wanted) = (reconcile.now, &situation.wanted);
         let routing = wanted.spec.routing().context("the cluster has neither ingress nor gateway")?;
-        let name = wanted.certificate_secret(CertificateType::Ca);
-        let (ca, key) = keys::read_ca(self.context.client(), &wanted.origin.namespace, &name).await?;
-        let (signer, template) = (Ca::parse(&ca, key.as_deref())?, worker_proxy::certificate(wanted));
-        let pair = tokio::task::spawn_blocking(move || signer.issue(&template, now)).await??;
+        let (pair, ca) = self.issue(wanted, worker_proxy::certificate(wanted), now).await?;
         let manifest = worker_proxy::manifest(wanted, &routing, &pair, &ca);
         let issued_for = worker_proxy::issued_for(wanted, &routing, &pki::certificates_digest(&ca)?);
         write_secret(reconcile, situation.seen, secrets::worker_proxy(wanted, &pair, &manifest, &issued_for))

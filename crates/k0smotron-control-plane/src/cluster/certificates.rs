@@ -106,6 +106,8 @@ pub struct Certificates {
     pub due: Vec<EtcdCertificate>,
     /// The Secret for the proxy on workers must be written.
     pub proxy_due: bool,
+    /// So must the one for the sidecars for metrics.
+    pub metrics_due: bool,
     /// The first problem. Pods get no new template until it is solved.
     pub problem: Option<Problem>,
     /// A problem concerns something that pods mount, so a new pod would not work.
@@ -190,7 +192,14 @@ pub fn check(
         // Running pods read new certificates, but not the new CAs.
         all.due.clear();
     } else if let Some(ca) = signer {
-        all.check_worker_proxy(wanted, secret, &ca, now);
+        if let Some(routing) = wanted.spec.routing() {
+            let (name, issued_for) =
+                (wanted.names.worker_proxy(), worker_proxy::issued_for(wanted, &routing, &ca));
+            all.proxy_due = all.is_due(wanted, secret(&name), &issued_for, now);
+        }
+        if wanted.spec.is_monitored() {
+            all.metrics_due = all.is_due(wanted, secret(&wanted.names.metrics_client()), &ca, now);
+        }
     }
     all
 }
@@ -205,29 +214,25 @@ impl Certificates {
         self.problem.get_or_insert(Problem { reason, message });
     }
 
-    fn check_worker_proxy(
+    /// Whether a certificate that users cannot bring themselves must be issued.
+    fn is_due(
         &mut self,
         wanted: &Wanted<'_>,
-        secret: &dyn Fn(&str) -> Option<Seen<SecretFact>>,
-        ca: &str,
+        found: Option<Seen<SecretFact>>,
+        issued_for: &str,
         now: Timestamp,
-    ) {
-        let Some(routing) = wanted.spec.routing() else { return };
-        let name = wanted.names.worker_proxy();
-        match secret(&name) {
-            None => self.proxy_due = true,
-            Some(found)
-                if found.controller.as_ref() != Some(&wanted.origin.uid)
-                    && !found.labels.contains_key(CLUSTER_UID) =>
-            {
-                let message = format!("somebody else has created Secret {name}; delete or rename it");
-                self.report(reasons::NOT_OURS, message);
-            }
-            Some(found) => match renewal(&found, Some(&worker_proxy::issued_for(wanted, &routing, ca))) {
-                Some(at) if at > now => self.sooner(Some(at)),
-                _ => self.proxy_due = true,
-            },
+    ) -> bool {
+        let Some(found) = found else { return true };
+        if !wanted.origin.controls(&found) && !found.labels.contains_key(CLUSTER_UID) {
+            self.report(
+                reasons::NOT_OURS,
+                format!("somebody else has created Secret {}; delete or rename it", found.name),
+            );
+            return false;
         }
+        let later = renewal(&found, Some(issued_for)).filter(|at| *at > now);
+        self.sooner(later);
+        later.is_none()
     }
 
     fn check_etcd_certificates(

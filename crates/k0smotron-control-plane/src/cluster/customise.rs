@@ -25,6 +25,8 @@ pub type Target<'a> = (&'a str, &'a str);
 pub const CONFIG: Target<'static> = ("ConfigMap", "cluster-config");
 /// The script with which k0s starts. It is patched as a ConfigMap, but is a part of the pod template.
 pub const ENTRYPOINT: Target<'static> = ("ConfigMap", "entrypoint");
+/// The ConfigMap of the sidecars for metrics.
+pub const MONITORING: Target<'static> = ("ConfigMap", "monitoring");
 /// The StatefulSet of the control plane.
 pub const CONTROL_PLANE: Target<'static> = ("StatefulSet", "control-plane");
 /// The StatefulSet of etcd.

@@ -8,7 +8,7 @@ use k0s::{sorted, without_empty};
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 
-use super::customise::{self, CONFIG, CONTROL_PLANE, ENTRYPOINT, ETCD};
+use super::customise::{self, CONFIG, CONTROL_PLANE, ENTRYPOINT, ETCD, MONITORING};
 use super::wanted::{DataVolume, Wanted, canonical};
 
 /// The version of this list of inputs. Another one would restart the pods of all clusters.
@@ -52,6 +52,9 @@ pub fn control_plane(wanted: &Wanted<'_>, source: Option<&str>) -> String {
         "resources": spec.resources.as_ref().map(|resources| canonical(json!(resources))),
         "podTemplate": {"spec": {"imagePullSecrets": spec.pull_secrets()}},
         "customised": customise::digest(wanted, &[CONTROL_PLANE, CONFIG, ENTRYPOINT]),
+        "monitoring": spec.monitoring_images().map(|[prometheus, proxy]| {
+            json!({"enabled": true, "prometheus": prometheus, "proxy": proxy, "patches": customise::digest(wanted, &[MONITORING])})
+        }),
         "restartAt": wanted.restart_at().0,
     }))
 }

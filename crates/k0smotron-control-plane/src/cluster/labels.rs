@@ -33,6 +33,8 @@ pub enum Component {
     Ingress,
     /// The kubeconfig.
     Kubeconfig,
+    /// The configuration of the sidecars for metrics.
+    Monitoring,
     /// Everything of NATS.
     Nats,
     /// The telemetry manifest.
@@ -50,6 +52,7 @@ impl Component {
             Self::Etcd => "etcd",
             Self::Ingress => "ingress",
             Self::Kubeconfig => "kubeconfig",
+            Self::Monitoring => "monitoring",
             Self::Nats => "nats",
             Self::Telemetry => "telemetry",
         }

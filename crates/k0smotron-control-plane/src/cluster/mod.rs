@@ -56,7 +56,7 @@ use api::{HostedCluster, JoinTokenRequest};
 use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, Node, PersistentVolumeClaim, Pod, Service};
-use k8s_openapi::api::networking::v1::Ingress;
+use k8s_openapi::api::networking::v1::{Ingress, NetworkPolicy};
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use kube::api::ApiResource;
 use reconcile::{
@@ -106,6 +106,7 @@ pub struct Hosted {
     secrets: Cache<SecretFact>,
     sets: Cache<SetFact>,
     budgets: Cache<BudgetFact>,
+    policies: Cache<()>,
     pods: Cache<PodFact>,
     claims: Cache<ClaimFact>,
     nodes: Cache<NodeFact>,
@@ -158,6 +159,7 @@ impl Hosted {
             sets: context.cache(kind::<StatefulSet>(), WATCHED, facts::set),
             // Also those of users, because a pod with two budgets cannot be evicted.
             budgets: context.cache(kind::<PodDisruptionBudget>(), "", budgets::fact),
+            policies: context.cache(kind::<NetworkPolicy>(), WATCHED, reconcile::nothing),
             pods: context.cache(kind::<Pod>(), WATCHED, facts::pod),
             claims: context.cache(kind::<PersistentVolumeClaim>(), WATCHED, facts::claim),
             nodes: context.cluster_cache(kind::<Node>(), "", facts::node),
@@ -210,6 +212,7 @@ impl Hosted {
             .by(primary, rivals)
             .owned(&controller.config_maps)
             .owned(&controller.sets)
+            .owned(&controller.policies)
             .by(&controller.budgets, budgets::concerned(primary.clone()))
             .by(&controller.secrets, |change| labelled(change, "cluster.x-k8s.io/cluster-name"))
             .by(&controller.pods, |change| labelled(change, "cluster"))
@@ -277,8 +280,8 @@ impl Controller for Hosted {
         let kind = object.types.as_ref().map_or("", |types| types.kind.as_str());
         let sources =
             validation::wanted(observed).ok().and_then(|wanted| customise::sources(&wanted, object));
-        let from_spec =
-            sources.is_some() || ["Service", "StatefulSet", "Ingress", TLS_ROUTE.1].contains(&kind);
+        let from_spec = sources.is_some()
+            || ["Service", "StatefulSet", "Ingress", "NetworkPolicy", TLS_ROUTE.1].contains(&kind);
         if !trial::is_refusal(status) || !from_spec {
             return None;
         }

@@ -103,6 +103,16 @@ impl Names {
         label(&format!("kmc-{}-endpoint", self.cluster))
     }
 
+    /// The ConfigMap of the sidecars for metrics.
+    pub fn monitoring(&self) -> String {
+        label(&format!("kmc-prometheus-{}-config", self.cluster))
+    }
+
+    /// The Secret with their client certificate.
+    pub fn metrics_client(&self) -> String {
+        self.secret("metrics-client")
+    }
+
     /// The Ingress.
     pub fn ingress(&self) -> String {
         label(&format!("kmc-{}", self.cluster))

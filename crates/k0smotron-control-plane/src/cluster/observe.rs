@@ -88,6 +88,8 @@ pub struct Observed {
     pub claims: Vec<Seen<ClaimFact>>,
     /// Its PodDisruptionBudgets, and those of users in its namespace.
     pub budgets: Vec<Seen<BudgetFact>>,
+    /// Its NetworkPolicies.
+    pub policies: Vec<Seen<()>>,
     /// Nodes of the management cluster, if the Service has type NodePort.
     pub nodes: Vec<Seen<NodeFact>>,
     /// Join token requests for this cluster, if it is being deleted.
@@ -310,6 +312,8 @@ async fn read_objects(hosted: &Hosted, reconcile: &Reconcile<HostedCluster>) -> 
             .await?),
         config_maps: all(reconcile.list_here(&hosted.config_maps, &ours).await?),
         claims: all(reconcile.list_here(&hosted.claims, &ours).await?),
+        // No disruptive step depends on them.
+        policies: all(hosted.policies.list(&origin.namespace, &ours)),
         ..Observed::default()
     };
     // Its errors are among those of the reconcile.

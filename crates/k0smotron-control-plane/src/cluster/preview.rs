@@ -10,7 +10,9 @@ use serde_json::{Value, json};
 use super::customise::{self, Customised, Target};
 use super::exposure::Endpoint;
 use super::objects::config::{self, Discovered};
-use super::objects::{control_plane, etcd, konnectivity, manifests, nats, routes, service};
+use super::objects::{
+    control_plane, etcd, konnectivity, manifests, monitoring, nats, policies, routes, service,
+};
 use super::observe::Observed;
 use super::template::Template;
 use super::wanted::Wanted;
@@ -68,6 +70,7 @@ pub fn objects(seen: &Observed, wanted: &Wanted<'_>) -> Result<Vec<Customised>, 
         ),
     ];
     all.extend(routes::wanted_routes(wanted, &seen.routes, true).iter().map(|route| route.object(wanted)));
+    all.extend(with_address(wanted, |discovered| policies::of_control_plane(wanted, discovered.ports)));
     // Of these objects only patches can be wrong.
     let mut constant = vec![manifests::telemetry(wanted)];
     if wanted.runs_etcd() {
@@ -81,6 +84,7 @@ pub fn objects(seen: &Observed, wanted: &Wanted<'_>) -> Result<Vec<Customised>, 
         ));
     }
     constant.extend(konnectivity::agents(wanted));
+    constant.extend(policies::of_etcd(wanted));
     constant.extend(budgets::of_control_plane(wanted));
     constant.extend(wanted.runs_nats().then(|| nats::service(wanted)));
     with_address(wanted, |discovered| {
@@ -88,6 +92,7 @@ pub fn objects(seen: &Observed, wanted: &Wanted<'_>) -> Result<Vec<Customised>, 
             config::config_map(wanted, discovered),
             manifests::endpoint(wanted, discovered.endpoint),
         ]);
+        constant.extend(monitoring::config_map(wanted, discovered));
         config::config(wanted, discovered, None)
     })?;
     all.extend(constant.into_iter().filter(|object| customise::sources(wanted, object).is_some()));

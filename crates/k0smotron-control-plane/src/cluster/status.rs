@@ -16,6 +16,7 @@ use super::certificates::{ETCD_CERTIFICATES, cas};
 use super::decide::Step;
 use super::defragment::Defragment;
 use super::growth::Growth;
+use super::objects::nats;
 use super::observe::{Observed, count};
 use super::replacement::{self, Replace};
 use super::routing;
@@ -145,6 +146,8 @@ fn certificates(situation: &Situation<'_>) -> Vec<CertificateStatus> {
         names.extend(ETCD_CERTIFICATES.iter().map(|certificate| (certificate.secret(wanted), false)));
     }
     names.extend(wanted.spec.routing().map(|_| (wanted.names.worker_proxy(), false)));
+    names.extend(wanted.spec.is_monitored().then(|| (wanted.names.metrics_client(), false)));
+    names.extend(nats::secret_name(wanted.spec, &seen.origin.name).map(|name| (name, false)));
     names.push((wanted.names.secret("kubeconfig"), false));
     names.sort();
     let status = |(secret, is_ca): (String, bool)| {

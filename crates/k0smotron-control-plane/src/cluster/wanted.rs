@@ -1,6 +1,8 @@
 //! The desired state: the spec with all defaults, in a form from which objects can be built without errors.
 
-use api::defaults::{Backend, ETCD_IMAGE, K0S_IMAGE, PROXY_IMAGE, PersistenceType};
+use api::defaults::{
+    Backend, ETCD_IMAGE, K0S_IMAGE, METRICS_PROXY_IMAGE, PROMETHEUS_IMAGE, PROXY_IMAGE, PersistenceType,
+};
 use api::hosted::{CertificateType, PortAllocation, ServiceType};
 use api::{HostedControlPlaneSpec, Image};
 use cluster_api::ValidationError;
@@ -22,6 +24,10 @@ pub struct Operator {
     pub image_registry: Option<String>,
     /// The version of new clusters whose spec has none.
     pub default_version: String,
+    /// The namespace of the manager, if it runs in a pod.
+    pub namespace: Option<String>,
+    /// Other namespaces whose pods need the API of each cluster, such as that of Cluster API.
+    pub api_client_namespaces: Vec<String>,
 }
 
 impl Default for Operator {
@@ -29,6 +35,8 @@ impl Default for Operator {
         Self {
             cluster_domain: "cluster.local".to_owned(),
             image_registry: None,
+            namespace: None,
+            api_client_namespaces: Vec::new(),
             default_version: api::defaults::K0S_VERSION.to_owned(),
         }
     }
@@ -85,6 +93,8 @@ pub struct Wanted<'a> {
     pub etcd_image: String,
     /// Image of the proxy on workers.
     pub proxy_image: String,
+    /// Images of Prometheus and of its proxy, if metrics are collected.
+    pub monitoring_images: Option<[String; 2]>,
     /// Arguments of `k0s controller`.
     pub flags: Vec<String>,
     /// The script that starts k0s, if patches change it.
@@ -99,6 +109,10 @@ pub struct Wanted<'a> {
     pub volumes: Vec<UserVolume>,
     /// The DNS domain of the management cluster.
     pub domain: String,
+    /// The namespace of the manager, if that runs in the same cluster as the pods.
+    pub manager_namespace: Option<String>,
+    /// Other namespaces there whose pods need the API.
+    pub api_client_namespaces: Vec<String>,
 }
 
 /// What runs now. An image or version that the spec does not set stays as it is, whatever the defaults of this release
@@ -144,6 +158,17 @@ impl<'a> Wanted<'a> {
         let own_proxy = routing.and_then(|routing| routing.proxy?.image.clone()).filter(|it| !it.is_empty());
         let proxy_image = own_proxy.unwrap_or_else(|| config.in_repository(&operator.image(PROXY_IMAGE)));
         let domain = operator.cluster_domain.clone();
+        let monitoring_images = spec.monitoring_images().map(|[prometheus, proxy]| {
+            [
+                prometheus.map_or_else(|| operator.image(PROMETHEUS_IMAGE), str::to_owned),
+                proxy.map_or_else(
+                    || operator.image(&format!("docker.io/library/{METRICS_PROXY_IMAGE}")),
+                    str::to_owned,
+                ),
+            ]
+        });
+        let manager_namespace = operator.namespace.clone();
+        let api_client_namespaces = operator.api_client_namespaces.clone();
         let mut wanted = Self {
             origin,
             names,
@@ -152,6 +177,7 @@ impl<'a> Wanted<'a> {
             image,
             etcd_image,
             proxy_image,
+            monitoring_images,
             flags,
             script: None,
             config,
@@ -159,6 +185,8 @@ impl<'a> Wanted<'a> {
             data,
             volumes,
             domain,
+            manager_namespace,
+            api_client_namespaces,
         };
         wanted.script = script::patched(&wanted).map_err(|error| vec![error])?;
         Ok(wanted)

@@ -11,7 +11,7 @@ use kube::api::ListParams;
 use serde_json::json;
 use testbed::faults::FaultHandle;
 
-use crate::stories::{available, sqlite};
+use crate::stories::{a_restarted_manager_writes_nothing, available, has, sqlite};
 use crate::world::World;
 
 /// The Secrets that hold a k0s configuration.
@@ -68,6 +68,40 @@ async fn a_former_configuration_is_deleted_when_no_pod_mounts_it_any_more() -> R
         .await?;
     assert_eq!(configurations(&world).await?.len(), 1);
     world.quiet(&faults, Duration::from_secs(1)).await
+}
+
+/// H-61, H-71.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn sidecars_and_network_policies_come_to_rest_and_leave_nothing_when_they_are_switched_off()
+-> Result<()> {
+    let world = World::new().await?;
+    let faults = FaultHandle::new();
+    let manager = world.manager(&faults)?;
+    let objects =
+        || world.kubectl(&["get", "configmaps,secrets,networkpolicies", "-l", "cluster=one", "-o", "name"]);
+    world.create("one", sqlite()).await?;
+    world.until("one", "available", available).await?;
+    world.quiet(&faults, Duration::from_secs(1)).await?;
+    let before = objects()?;
+    let switch = |enabled: bool, cidr: &str| {
+        let peers = json!([{"ipBlock": {"cidr": cidr}}, {"podSelector": {"matchLabels": {}}}]);
+        world.patch("one", json!({"spec": {"monitoring": {"enabled": enabled}, "networkPolicy": {"enabled": enabled, "apiFrom": peers}}}))
+    };
+    switch(true, "nowhere").await?;
+    world.until("one", "refused", has("Reconciled", "InvalidSpec", "nowhere")).await?;
+    assert_eq!(objects()?, before);
+    switch(true, "10.0.0.0/8").await?;
+    world
+        .until("one", "rolled out", |one| available(one) && has("Reconciled", "Reconciled", "")(one))
+        .await?;
+    assert_eq!(objects()?.lines().count(), before.lines().count() + 3);
+    world.quiet(&faults, Duration::from_secs(2)).await?;
+    drop(manager);
+    a_restarted_manager_writes_nothing(&world).await?;
+
+    let _manager = world.manager(&faults)?;
+    switch(false, "10.0.0.0/8").await?;
+    world.eventually("they are gone", || async { Ok(objects()? == before) }).await
 }
 
 /// The ConfigMap of the user stays.

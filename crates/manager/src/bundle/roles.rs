@@ -55,7 +55,7 @@ const STANDALONE: &[Rule] = &[
     ("", &["pods"], &["list", "watch", "create", "delete"]),
     ("apps", &["statefulsets"], OWN),
     ("policy", &["poddisruptionbudgets"], &["list", "watch", "create", "patch", "delete"]),
-    ("networking.k8s.io", &["ingresses"], OWN),
+    ("networking.k8s.io", &["ingresses", "networkpolicies"], OWN),
     ("gateway.networking.k8s.io", &["tlsroutes"], OWN),
     // A Cluster is deleted when its time to live is over, or together with its K0smotronControlPlane.
     ("k0smotron.io", &["clusters", "jointokenrequests"], READ_PATCH_DELETE),

@@ -94,6 +94,7 @@ pub fn up() -> Result<()> {
 
 /// Removes them, as far as they exist.
 pub fn down() {
+    crate::network_policies::remove_rules();
     let _ = run("ip", &["link", "delete", BRIDGE]);
     let _ = run("ip", &["route", "delete", "local", LOAD_BALANCER_SUBNET, "dev", "lo"]);
     let _ = run("ip", &["route", "delete", "unreachable", LOAD_BALANCERS_AND_MACHINES]);

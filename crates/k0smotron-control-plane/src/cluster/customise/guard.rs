@@ -64,6 +64,7 @@ pub(super) fn restore(changed: &mut Value, original: &Value, data: &str) -> Resu
         }
         // Its numbers follow those of the pods.
         "PodDisruptionBudget" => guard.members("/spec", |_| true)?,
+        "NetworkPolicy" => guard.members("/spec", |name| name == "podSelector")?,
         "TLSRoute" => guard.members("/spec", |name| ["hostnames", "parentRefs"].contains(&name))?,
         _ => {}
     }

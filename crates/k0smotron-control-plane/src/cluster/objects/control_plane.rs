@@ -1,13 +1,13 @@
 //! The StatefulSet of the control plane.
 
-use api::defaults::Backend;
+use api::defaults::{Backend, NATS_PORT};
 use api::hosted::CertificateType;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
 use super::config::{Discovered, ETCD_FILES};
-use super::{konnectivity, nats, probes, script};
+use super::{konnectivity, monitoring, nats, probes, script};
 use crate::cluster::labels::{Component, clean};
 use crate::cluster::quantity;
 use crate::cluster::template::Template;
@@ -130,7 +130,7 @@ pub fn template(wanted: &Wanted<'_>, discovered: &Discovered<'_>, config_secret:
         mounts.push(
             json!({"name": wanted.names.own_volume("nats"), "mountPath": nats::FILES, "readOnly": true}),
         );
-        ports.push(json!({"name": "nats-cluster", "containerPort": nats::PORT, "protocol": "TCP"}));
+        ports.push(json!({"name": "nats-cluster", "containerPort": NATS_PORT, "protocol": "TCP"}));
     }
     mounts.push(json!({"name": wanted.names.own_volume("telemetry"), "mountPath": "/var/lib/k0s/manifests/k0s-telemetry", "readOnly": true}));
     mounts.push(json!({"name": wanted.names.own_volume("endpoint"), "mountPath": "/var/lib/k0s/manifests/k0smotron-endpoint", "readOnly": true}));
@@ -146,7 +146,7 @@ pub fn template(wanted: &Wanted<'_>, discovered: &Discovered<'_>, config_secret:
         pod_security["sysctls"] = json!([{"name": "net.ipv4.ip_unprivileged_port_start", "value": "0"}]);
     }
     let (restart_at, _) = wanted.restart_at();
-    clean(json!({
+    let mut template = clean(json!({
         "metadata": {
             "labels": wanted.origin.control_plane_pod(),
             "annotations": restart_at.map(|value| json!({"k0smotron.io/restart-at": value})),
@@ -181,7 +181,9 @@ pub fn template(wanted: &Wanted<'_>, discovered: &Discovered<'_>, config_secret:
             }],
             "volumes": volumes(wanted, config_secret),
         },
-    }))
+    }));
+    monitoring::add_to(&mut template, wanted);
+    template
 }
 
 /// An empty map in the spec means the same as none.

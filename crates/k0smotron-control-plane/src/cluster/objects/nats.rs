@@ -1,6 +1,6 @@
 //! NATS in the control plane pods: kine runs it as an embedded server.
 
-use api::defaults::Backend;
+use api::defaults::{Backend, NATS_PORT};
 use jiff::Timestamp;
 use kube::api::DynamicObject;
 use pki::{Ca, CaKind, KeyKind};
@@ -17,8 +17,6 @@ pub const CLAIM: &str = "nats-data";
 pub const DATA: &str = "/nats-data";
 /// Where the configuration and the certificate are mounted.
 pub const FILES: &str = "/run/k0smotron/nats";
-/// The port at which the replicas reach each other.
-pub const PORT: u16 = 6222;
 
 /// JetStream keeps at most so many copies.
 const MOST_COPIES: i32 = 5;
@@ -48,11 +46,11 @@ jetstream {{ store_dir: {DATA:?}, sync_interval: always }}
         return own;
     }
     let routes: Value =
-        (0..replicas).map(|ordinal| format!("nats://{set}-{ordinal}.{domain}:{PORT}")).collect();
+        (0..replicas).map(|ordinal| format!("nats://{set}-{ordinal}.{domain}:{NATS_PORT}")).collect();
     format!(
         r#"{own}cluster {{
   name: {set:?}
-  port: {PORT}
+  port: {NATS_PORT}
   routes: {routes}
   tls {{ ca_file: "{FILES}/ca.crt", cert_file: "{FILES}/tls.crt", key_file: "{FILES}/tls.key", verify: true }}
 }}
@@ -73,7 +71,7 @@ pub fn secret_name(spec: &api::HostedControlPlaneSpec, cluster: &str) -> Option<
 pub fn secret(wanted: &Wanted<'_>, name: &str, now: Timestamp) -> anyhow::Result<DynamicObject> {
     let ca = pki::generate_ca(CaKind::Nats, KeyKind::EcdsaP256, now)?;
     let pair = Ca::from_pair(&ca)?.issue(&pki::nats_peer(&domain(wanted)), now)?;
-    Ok(secrets::pair_with_ca(wanted, name, &pair, ca.certificate.as_bytes(), None))
+    Ok(secrets::pair_with_ca(wanted, name, &pair, ca.certificate.as_bytes()))
 }
 
 /// The headless Service: replicas must find each other before they are Ready.
@@ -83,7 +81,7 @@ pub fn service(wanted: &Wanted<'_>) -> DynamicObject {
         "clusterIP": "None",
         "publishNotReadyAddresses": true,
         "selector": wanted.origin.control_plane_selector(),
-        "ports": [{"name": "cluster", "port": PORT, "protocol": "TCP", "targetPort": PORT}],
+        "ports": [{"name": "cluster", "port": NATS_PORT, "protocol": "TCP", "targetPort": NATS_PORT}],
     }});
     wanted.origin.object(("v1", "Service"), &wanted.names.nats_peers(), Component::Nats, body)
 }

@@ -16,16 +16,10 @@ pub fn pair(wanted: &Wanted<'_>, name: &str, pair: &PemPair, issued_for: Option<
 }
 
 /// The same with the certificate of its CA.
-pub fn pair_with_ca(
-    wanted: &Wanted<'_>,
-    name: &str,
-    pair: &PemPair,
-    ca: &[u8],
-    issued_for: Option<&str>,
-) -> DynamicObject {
+pub fn pair_with_ca(wanted: &Wanted<'_>, name: &str, pair: &PemPair, ca: &[u8]) -> DynamicObject {
     let mut data = vec![("ca.crt", ca)];
     data.extend(pair_data(pair));
-    secret(wanted, name, Component::Certificates, &data, issued_for, BTreeMap::new())
+    secret(wanted, name, Component::Certificates, &data, None, BTreeMap::new())
 }
 
 /// The Secret with the certificate of the proxy on workers, and with its manifest.

@@ -50,6 +50,7 @@ impl Hosted {
             maps.push(names.etcd_members());
         }
         services.extend((seen.spec.backend() == Backend::Nats).then(|| names.nats_peers()));
+        maps.extend(seen.spec.is_monitored().then(|| names.monitoring()));
         let wanted = seen.spec.routing().and_then(|_| validation::wanted(seen).ok());
         maps.extend(wanted.as_ref().filter(|it| konnectivity::is_needed(it)).map(|_| names.konnectivity()));
         for route in
@@ -71,6 +72,9 @@ impl Hosted {
         let sets = [Some(names.control_plane()), etcd.then(|| names.etcd())];
         for name in sets.into_iter().flatten() {
             found.push(self.find(reconcile, ask, &self.sets, &name).await?);
+            if seen.spec.network_policies().is_some() {
+                found.push(self.find(reconcile, ask, &self.policies, &name).await?);
+            }
         }
         for one in found {
             match one {

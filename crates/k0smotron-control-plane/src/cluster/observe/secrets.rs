@@ -55,6 +55,9 @@ impl Hosted {
         if reconcile.found_name_taken() && seen.spec.routing().is_some() {
             needed.push(names.worker_proxy());
         }
+        if reconcile.found_name_taken() && seen.spec.is_monitored() {
+            needed.push(names.metrics_client());
+        }
         // The kubeconfig does not matter before a replica is Ready, and the reconcile that sees the first one creates it.
         let was_ready = seen.status.version.is_some() || seen.status.ready_replicas.unwrap_or_default() > 0;
         if seen.ready() > 0 && (was_ready || reconcile.found_name_taken()) {

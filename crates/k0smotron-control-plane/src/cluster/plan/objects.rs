@@ -7,14 +7,20 @@ use reconcile::{Effect, Guard, ObjectId, part_of};
 use serde_json::json;
 use workload::keys::KubeconfigState;
 
-use super::{ClusterPlan, prune::prune, prune_routes};
+use super::{
+    ClusterPlan,
+    prune::{prune, switched_off},
+    prune_routes,
+};
 use crate::cluster::act::Action;
 use crate::cluster::decide::Step;
 use crate::cluster::facts::{ClaimFact, Seen};
 use crate::cluster::labels::CLUSTER_UID;
 use crate::cluster::membership::MemberStep;
 use crate::cluster::names::ordinal;
-use crate::cluster::objects::{config, control_plane, etcd, konnectivity, manifests, nats, routes, service};
+use crate::cluster::objects::{
+    config, control_plane, etcd, konnectivity, manifests, monitoring, nats, policies, routes, service,
+};
 use crate::cluster::observe::Observed;
 use crate::cluster::record::Record;
 use crate::cluster::routing::former;
@@ -48,6 +54,7 @@ pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &
     let routes = routes::wanted_routes(wanted, &situation.seen.routes, !former::are_due(situation));
     plan.independent.extend(routes.iter().map(|route| Effect::apply(route.object(wanted))));
     plan.independent.extend(prune_routes::prune(situation));
+    plan.independent.extend(switched_off(situation));
     plan.independent.extend(budgets::effects(situation));
     let unlabelled = claims::unlabelled(situation.seen, wanted);
     plan.independent.extend(unlabelled.into_iter().map(|claim| Effect::apply(label(situation.seen, claim))));
@@ -83,7 +90,11 @@ fn for_pods(situation: &Situation<'_>, step: &Step) -> Vec<Effect<Action>> {
     effects.push(Effect::apply(manifests::telemetry(wanted)));
     if let Some(discovered) = situation.discovered() {
         effects.push(Effect::apply(config::config_map(wanted, &discovered)));
+        effects.extend(monitoring::config_map(wanted, &discovered).map(Effect::apply));
+        effects.extend(policies::of_control_plane(wanted, discovered.ports).map(Effect::apply));
     }
+    effects.extend(policies::of_etcd(wanted).map(Effect::apply));
+    effects.extend(situation.certificates.metrics_due.then_some(Effect::Act(Action::WriteMetricsClient)));
     if let Some(name) = &situation.config_secret
         && seen.secret(name).is_none()
     {

@@ -1,8 +1,9 @@
 //! Deletes what is no longer needed (H-8): config Secrets that no pod uses, the record of a StatefulSet that has been
-//! replaced, and the Service of a former type.
+//! replaced, the Service of a former type, and the objects of what has been switched off.
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::{Secret, Service};
+use k8s_openapi::api::core::v1::{ConfigMap, Secret, Service};
+use k8s_openapi::api::networking::v1::NetworkPolicy;
 use reconcile::Effect;
 
 use super::remove;
@@ -10,6 +11,8 @@ use crate::cluster::act::Action;
 use crate::cluster::facts::{SecretFact, Seen, SetFact};
 use crate::cluster::growth::Growth;
 use crate::cluster::labels::{CLUSTER_UID, COMPONENT};
+use crate::cluster::objects::konnectivity;
+use crate::cluster::observe::Observed;
 use crate::cluster::replacement;
 use crate::cluster::situation::Situation;
 
@@ -55,6 +58,40 @@ pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
         effects.extend(former.map(|service| remove::<Service>(seen, &service.name, &service.uid)));
     }
     effects
+}
+
+/// The objects of features that the spec no longer has.
+pub(super) fn switched_off(situation: &Situation<'_>) -> Vec<Effect<Action>> {
+    let (seen, wanted) = (situation.seen, &situation.wanted);
+    let (names, spec) = (&wanted.names, wanted.spec);
+    let policies = seen.policies.iter().filter(|_| spec.network_policies().is_none());
+    let mut effects = remove_own::<NetworkPolicy, _>(seen, policies);
+    // Until then pods may mount them.
+    if situation.is_rolled_out() {
+        let unneeded =
+            |all: [(String, bool); 2]| all.into_iter().filter(|(_, needed)| !needed).map(|(name, _)| name);
+        let secrets =
+            [(names.worker_proxy(), spec.routing().is_some()), (names.metrics_client(), spec.is_monitored())];
+        effects
+            .extend(remove_own::<Secret, _>(seen, unneeded(secrets).filter_map(|name| seen.secret(&name))));
+        let maps = [
+            (names.konnectivity(), konnectivity::is_needed(wanted)),
+            (names.monitoring(), spec.is_monitored()),
+        ];
+        effects.extend(remove_own::<ConfigMap, _>(
+            seen,
+            unneeded(maps).filter_map(|name| seen.config_map(&name)),
+        ));
+    }
+    effects
+}
+
+fn remove_own<'a, K: kube::Resource<DynamicType = ()>, F: 'a>(
+    seen: &Observed,
+    objects: impl Iterator<Item = &'a Seen<F>>,
+) -> Vec<Effect<Action>> {
+    let own = objects.filter(|object| !object.deleting && seen.origin.controls(object));
+    own.map(|object| remove::<K>(seen, &object.name, &object.uid)).collect()
 }
 
 /// When the Service of a former type may be deleted, if there is one and that is later.

@@ -1,14 +1,12 @@
-//! Deletes the routes that a cluster no longer needs or must not have, and the manifests for workers behind them.
+//! Deletes the routes that a cluster no longer needs or must not have.
 
-use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use k8s_openapi::api::networking::v1::Ingress;
 use kube::api::{ApiResource, GroupVersionKind};
 use reconcile::{Effect, ObjectId};
 
-use super::remove;
 use crate::cluster::act::Action;
 use crate::cluster::facts::Seen;
-use crate::cluster::objects::konnectivity;
+
 use crate::cluster::objects::routes::wanted_routes;
 use crate::cluster::observe::Observed;
 use crate::cluster::routing::{RouteFact, TLS_ROUTE, former};
@@ -18,21 +16,9 @@ pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
     let (seen, wanted) = (situation.seen, &situation.wanted);
     let needed = wanted_routes(wanted, &seen.routes, false);
     let are_due = former::are_due(situation);
-    let mut effects = delete_routes(seen, |route| {
+    delete_routes(seen, |route| {
         needed.iter().all(|needed| needed.name != route.name) && (are_due || is_forbidden(seen, route))
-    });
-    // Until then pods may mount them.
-    if situation.is_rolled_out() {
-        let ours = |controller: &Option<String>| controller.as_ref() == Some(&seen.origin.uid);
-        let proxy = seen.secret(&wanted.names.worker_proxy()).filter(|_| wanted.spec.routing().is_none());
-        let proxy = proxy.filter(|secret| !secret.deleting && ours(&secret.controller));
-        effects.extend(proxy.map(|secret| remove::<Secret>(seen, &secret.name, &secret.uid)));
-        let agents =
-            seen.config_map(&wanted.names.konnectivity()).filter(|_| !konnectivity::is_needed(wanted));
-        let agents = agents.filter(|map| !map.deleting && ours(&map.controller));
-        effects.extend(agents.map(|map| remove::<ConfigMap>(seen, &map.name, &map.uid)));
-    }
-    effects
+    })
 }
 
 /// For a cluster whose spec is rejected: the routes with a host name of another cluster.

@@ -76,3 +76,11 @@ fn three_members_of_etcd() {
 fn three_replicas_of_nats() {
     check("nats-3", "version: v1.36.3+k0s.2\nreplicas: 3\nstorage: {type: nats}");
 }
+
+#[test]
+fn sidecars_for_metrics_and_network_policies() {
+    check(
+        "monitoring-policies",
+        "version: v1.36.3+k0s.2\nmonitoring: {enabled: true}\nnetworkPolicy: {enabled: true, apiFrom: [{ipBlock: {cidr: 10.0.0.0/8}}]}",
+    );
+}
