@@ -154,7 +154,7 @@ fn container(name: &str, image: &str, program: &[&str], port: u16, memory: &str,
         "name": name,
         "image": image,
         "imagePullPolicy": "IfNotPresent",
-        "command": [&["/bin/sh", "-c", RESTART, name], program].concat(),
+        "command": ([&["/bin/sh", "-c", RESTART, name], program].concat()),
         "ports": [{"name": program.first(), "containerPort": port, "protocol": "TCP"}],
         "resources": {"requests": {"cpu": "10m", "memory": memory}},
         "securityContext": {
