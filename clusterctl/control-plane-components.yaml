@@ -3236,7 +3236,9 @@ spec:
                 - konnectivityHost
                 type: object
               hibernate:
-                description: Scales all pods to zero and keeps the data. Default false. Not supported yet.
+                description: >-
+                  Scales all pods to zero. Data, address and CAs stay. Not possible with sqlite
+                  on an emptyDir. Default false.
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
@@ -4607,7 +4609,9 @@ spec:
                   type: object
                 type: array
               monitoring:
-                description: Collects metrics of the control plane in a sidecar. Not supported yet.
+                description: >-
+                  Collects metrics of API server, scheduler, controller manager and etcd in
+                  sidecars, and serves them on port 8090.
                 properties:
                   enabled:
                     description: Whether the sidecars run.
@@ -5807,10 +5811,13 @@ spec:
                   type: object
                 type: array
               networkPolicy:
-                description: NetworkPolicies for control plane and etcd pods. Not supported yet.
+                description: NetworkPolicies that limit who connects to control plane and etcd pods.
                 properties:
                   apiFrom:
-                    description: "Peers that may connect to the API. Default: all."
+                    description: |-
+                      Peers that may connect to the API and to konnectivity, besides the managers of k0smotron and Cluster API. Workers and an
+                      ingress controller must be among them. Node ports and many load balancers hide the address of the client, unless
+                      `service.externalTrafficPolicy` is `Local`; Cluster API then needs the addresses of its nodes here. Default: all.
                     items:
                       description: NetworkPolicyPeer describes a peer to allow traffic to/from.
                       properties:
@@ -6225,7 +6232,7 @@ spec:
                 - message: persistence.type hostPath requires an absolute path in persistence.hostPath
                   rule: "!has(self.type) || self.type != 'hostPath' || (has(self.hostPath) && self.hostPath.startsWith('/'))"
               podDisruptionBudget:
-                description: PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+                description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
@@ -6256,7 +6263,9 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
               remoteHostCluster:
-                description: Runs the pods in another cluster. Not supported yet.
+                description: >-
+                  Runs the pods in another cluster, in the namespace of the same name. It cannot
+                  be added or removed later.
                 properties:
                   kubeconfigRef:
                     description: The Secret with the kubeconfig of that cluster.
@@ -6353,10 +6362,12 @@ spec:
                   surge:
                     description: |-
                       Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not supported yet.
+                      Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
-                    description: "When pods may be restarted for other reasons than repair. Default: always. Not supported yet."
+                    description: |-
+                      When pods may be restarted for other reasons than a repair, a new address, or certificates that expire within
+                      15 days. Default: always.
                     properties:
                       durationMinutes:
                         description: Minutes for which the window stays open.
@@ -6486,7 +6497,9 @@ spec:
                         description: "Whether the PVCs are deleted together with this object. Default false: they stay."
                         type: boolean
                       defragJob:
-                        description: Defragments the members regularly. Not supported yet.
+                        description: >-
+                          Defragments the members regularly. The manager does that itself, one member at
+                          a time.
                         properties:
                           enabled:
                             default: false
@@ -6494,16 +6507,54 @@ spec:
                             type: boolean
                           image:
                             default: ghcr.io/ahrtr/etcd-defrag:v0.16.0
-                            description: Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+                            description: Has no effect, because no Job runs.
                             type: string
                           rule:
                             default: dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024
-                            description: A member is defragmented if this expression is true for it.
+                            description: |-
+                              A member is defragmented if this expression is true for it. It may use `dbSize`, `dbSizeInUse`, `dbSizeFree`,
+                              `dbQuota` and `dbQuotaUsage`.
                             type: string
                           schedule:
                             default: 0 12 * * *
-                            description: When it runs, in cron notation. Default `0 12 * * *`.
+                            description: >-
+                              When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
+                              than an hour. Default `0 12 * * *`.
                             type: string
+                        type: object
+                      external:
+                        description: |-
+                          An etcd that exists, instead of one in pods. The other settings of etcd have no effect then. Cannot be added or
+                          removed later.
+                        properties:
+                          endpoints:
+                            description: >-
+                              URLs of its members, such as `https://etcd.example.com:2379`. When they change,
+                              at least one must stay.
+                            items:
+                              maxLength: 280
+                              type: string
+                            maxItems: 16
+                            minItems: 1
+                            type: array
+                            x-kubernetes-validations:
+                            - message: >-
+                                one of the endpoints must stay, because another etcd would not have the data;
+                                add the new ones first
+                              rule: self.exists(url, url in oldSelf)
+                          prefix:
+                            description: |-
+                              Prefix of all keys of this cluster, which no other cluster may use. Default `<namespace>/<name>`. Cannot be
+                              changed later. A new cluster takes over the keys that a deleted one has left there.
+                            maxLength: 256
+                            type: string
+                          secretName:
+                            description: |-
+                              Secret in the same namespace with the keys `ca.crt`, `tls.crt` and `tls.key`. Required with `https`. When it
+                              changes, the pods restart one at a time.
+                            type: string
+                        required:
+                        - endpoints
                         type: object
                       image:
                         default: quay.io/k0sproject/etcd:v3.7.1
@@ -6659,8 +6710,8 @@ spec:
                   type:
                     default: etcd
                     description: |-
-                      `etcd` (default): etcd in separate pods. `kine`: an SQL database, or sqlite on the data volume. `nats`: NATS
-                      in the control plane pods, not supported yet. Cannot be changed later.
+                      `etcd` (default): etcd in separate pods, or one that exists. `kine`: an SQL database, a NATS server, or sqlite on
+                      the data volume. `nats`: NATS in the control plane pods, whose number is then fixed. Cannot be changed later.
                     enum:
                     - etcd
                     - kine
@@ -6670,7 +6721,7 @@ spec:
               topologySpreadConstraints:
                 description: |-
                   Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
-                  if possible.
+                  if possible. One without a `labelSelector` counts the pods of the same StatefulSet.
                 items:
                   description: >-
                     TopologySpreadConstraint specifies how to spread matching pods among the given
@@ -6778,6 +6829,16 @@ spec:
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : 'etcd') != 'kine' || (has(self.storage) && has(self.storage.kine) && ((has(self.storage.kine.dataSourceSecretName) && self.storage.kine.dataSourceSecretName != '') || (has(self.storage.kine.dataSourceURL) && self.storage.kine.dataSourceURL != '' && self.storage.kine.dataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__'))) == (has(oldSelf.storage) && has(oldSelf.storage.kine) && ((has(oldSelf.storage.kine.dataSourceSecretName) && oldSelf.storage.kine.dataSourceSecretName != '') || (has(oldSelf.storage.kine.dataSourceURL) && oldSelf.storage.kine.dataSourceURL != '' && oldSelf.storage.kine.dataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')))"
             - message: replicas cannot be changed with storage nats; create a new cluster
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : 'etcd') != 'nats' || (has(self.replicas) ? self.replicas : 1) == (has(oldSelf.replicas) ? oldSelf.replicas : 1)"
+            - message: >-
+                an external etcd cannot be added or removed, and its prefix cannot be changed,
+                because the data is not migrated; create a new cluster
+              rule: "(has(self.storage) && has(self.storage.etcd) && has(self.storage.etcd.external) ? [self.storage.etcd.external.?prefix.orValue('')] : []) == (has(oldSelf.storage) && has(oldSelf.storage.etcd) && has(oldSelf.storage.etcd.external) ? [oldSelf.storage.etcd.external.?prefix.orValue('')] : [])"
+            - message: >-
+                kubeconfigRef cannot be added or removed, because the data is not moved; create
+                a new cluster
+              rule: >-
+                (has(self.remoteHostCluster) && has(self.remoteHostCluster.kubeconfigRef)) ==
+                (has(oldSelf.remoteHostCluster) && has(oldSelf.remoteHostCluster.kubeconfigRef))
             - message: >-
                 replicas must be 1 with storage kine and no data source, because each pod would
                 have its own database; set storage.kine.dataSourceSecretName
@@ -7020,7 +7081,9 @@ spec:
                     description: "Whether the PVCs are deleted together with this object. Default false: they stay."
                     type: boolean
                   defragJob:
-                    description: Defragments the members regularly. Not supported yet.
+                    description: >-
+                      Defragments the members regularly. The manager does that itself, one member at
+                      a time.
                     properties:
                       enabled:
                         default: false
@@ -7028,16 +7091,54 @@ spec:
                         type: boolean
                       image:
                         default: ghcr.io/ahrtr/etcd-defrag:v0.16.0
-                        description: Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+                        description: Has no effect, because no Job runs.
                         type: string
                       rule:
                         default: dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024
-                        description: A member is defragmented if this expression is true for it.
+                        description: |-
+                          A member is defragmented if this expression is true for it. It may use `dbSize`, `dbSizeInUse`, `dbSizeFree`,
+                          `dbQuota` and `dbQuotaUsage`.
                         type: string
                       schedule:
                         default: 0 12 * * *
-                        description: When it runs, in cron notation. Default `0 12 * * *`.
+                        description: >-
+                          When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
+                          than an hour. Default `0 12 * * *`.
                         type: string
+                    type: object
+                  external:
+                    description: |-
+                      An etcd that exists, instead of one in pods. The other settings of etcd have no effect then. Cannot be added or
+                      removed later.
+                    properties:
+                      endpoints:
+                        description: >-
+                          URLs of its members, such as `https://etcd.example.com:2379`. When they change,
+                          at least one must stay.
+                        items:
+                          maxLength: 280
+                          type: string
+                        maxItems: 16
+                        minItems: 1
+                        type: array
+                        x-kubernetes-validations:
+                        - message: >-
+                            one of the endpoints must stay, because another etcd would not have the data;
+                            add the new ones first
+                          rule: self.exists(url, url in oldSelf)
+                      prefix:
+                        description: |-
+                          Prefix of all keys of this cluster, which no other cluster may use. Default `<namespace>/<name>`. Cannot be
+                          changed later. A new cluster takes over the keys that a deleted one has left there.
+                        maxLength: 256
+                        type: string
+                      secretName:
+                        description: |-
+                          Secret in the same namespace with the keys `ca.crt`, `tls.crt` and `tls.key`. Required with `https`. When it
+                          changes, the pods restart one at a time.
+                        type: string
+                    required:
+                    - endpoints
                     type: object
                   image:
                     default: quay.io/k0sproject/etcd:v3.7.1
@@ -7278,7 +7379,9 @@ spec:
                 - konnectivityHost
                 type: object
               hibernate:
-                description: Scales all pods to zero and keeps the data. Default false. Not supported yet.
+                description: >-
+                  Scales all pods to zero. Data, address and CAs stay. Not possible with sqlite
+                  on an emptyDir. Default false.
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
@@ -8301,7 +8404,9 @@ spec:
                   type: object
                 type: array
               monitoring:
-                description: Collects metrics of the control plane in a sidecar. Not supported yet.
+                description: >-
+                  Collects metrics of API server, scheduler, controller manager and etcd in
+                  sidecars, and serves them on port 8090.
                 properties:
                   enabled:
                     description: Whether the sidecars run.
@@ -9207,10 +9312,13 @@ spec:
                   type: object
                 type: array
               networkPolicy:
-                description: NetworkPolicies for control plane and etcd pods. Not supported yet.
+                description: NetworkPolicies that limit who connects to control plane and etcd pods.
                 properties:
                   apiFrom:
-                    description: "Peers that may connect to the API. Default: all."
+                    description: |-
+                      Peers that may connect to the API and to konnectivity, besides the managers of k0smotron and Cluster API. Workers and an
+                      ingress controller must be among them. Node ports and many load balancers hide the address of the client, unless
+                      `service.externalTrafficPolicy` is `Local`; Cluster API then needs the addresses of its nodes here. Default: all.
                     items:
                       description: NetworkPolicyPeer describes a peer to allow traffic to/from.
                       properties:
@@ -9542,7 +9650,7 @@ spec:
                 - message: persistence.type hostPath requires an absolute path in persistence.hostPath
                   rule: "!has(self.type) || self.type != 'hostPath' || (has(self.hostPath) && self.hostPath.startsWith('/'))"
               podDisruptionBudget:
-                description: PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+                description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
@@ -9573,7 +9681,9 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
               remoteHostCluster:
-                description: Runs the pods in another cluster. Not supported yet.
+                description: >-
+                  Runs the pods in another cluster, in the namespace of the same name. It cannot
+                  be added or removed later.
                 properties: {}
                 type: object
               replicas:
@@ -9642,10 +9752,12 @@ spec:
                   surge:
                     description: |-
                       Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not supported yet.
+                      Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
-                    description: "When pods may be restarted for other reasons than repair. Default: always. Not supported yet."
+                    description: |-
+                      When pods may be restarted for other reasons than a repair, a new address, or certificates that expire within
+                      15 days. Default: always.
                     properties:
                       durationMinutes:
                         description: Minutes for which the window stays open.
@@ -9798,7 +9910,7 @@ spec:
               topologySpreadConstraints:
                 description: |-
                   Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
-                  if possible.
+                  if possible. One without a `labelSelector` counts the pods of the same StatefulSet.
                 items:
                   description: >-
                     TopologySpreadConstraint specifies how to spread matching pods among the given
@@ -9884,6 +9996,14 @@ spec:
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') != 'kine' || ((has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '' && self.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')) == ((has(oldSelf.kineDataSourceSecretName) && oldSelf.kineDataSourceSecretName != '') || (has(oldSelf.kineDataSourceURL) && oldSelf.kineDataSourceURL != '' && oldSelf.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__'))"
             - message: replicas cannot be changed with storage nats; create a new cluster
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') != 'nats' || (has(self.replicas) ? self.replicas : 1) == (has(oldSelf.replicas) ? oldSelf.replicas : 1)"
+            - message: >-
+                an external etcd cannot be added or removed, and its prefix cannot be changed,
+                because the data is not migrated; create a new cluster
+              rule: "(has(self.etcd) && has(self.etcd.external) ? [self.etcd.external.?prefix.orValue('')] : []) == (has(oldSelf.etcd) && has(oldSelf.etcd.external) ? [oldSelf.etcd.external.?prefix.orValue('')] : [])"
+            - message: >-
+                kubeconfigRef cannot be added or removed, because the data is not moved; create
+                a new cluster
+              rule: has(self.kubeconfigRef) == has(oldSelf.kubeconfigRef)
             - message: >-
                 replicas must be 1 with storage kine and no data source, because each pod would
                 have its own database; set kineDataSourceSecretName
@@ -10297,7 +10417,9 @@ spec:
                         - konnectivityHost
                         type: object
                       hibernate:
-                        description: Scales all pods to zero and keeps the data. Default false. Not supported yet.
+                        description: >-
+                          Scales all pods to zero. Data, address and CAs stay. Not possible with sqlite
+                          on an emptyDir. Default false.
                         type: boolean
                       image:
                         default: quay.io/k0sproject/k0s
@@ -11668,7 +11790,9 @@ spec:
                           type: object
                         type: array
                       monitoring:
-                        description: Collects metrics of the control plane in a sidecar. Not supported yet.
+                        description: >-
+                          Collects metrics of API server, scheduler, controller manager and etcd in
+                          sidecars, and serves them on port 8090.
                         properties:
                           enabled:
                             description: Whether the sidecars run.
@@ -12868,10 +12992,13 @@ spec:
                           type: object
                         type: array
                       networkPolicy:
-                        description: NetworkPolicies for control plane and etcd pods. Not supported yet.
+                        description: NetworkPolicies that limit who connects to control plane and etcd pods.
                         properties:
                           apiFrom:
-                            description: "Peers that may connect to the API. Default: all."
+                            description: |-
+                              Peers that may connect to the API and to konnectivity, besides the managers of k0smotron and Cluster API. Workers and an
+                              ingress controller must be among them. Node ports and many load balancers hide the address of the client, unless
+                              `service.externalTrafficPolicy` is `Local`; Cluster API then needs the addresses of its nodes here. Default: all.
                             items:
                               description: NetworkPolicyPeer describes a peer to allow traffic to/from.
                               properties:
@@ -13286,7 +13413,7 @@ spec:
                         - message: persistence.type hostPath requires an absolute path in persistence.hostPath
                           rule: "!has(self.type) || self.type != 'hostPath' || (has(self.hostPath) && self.hostPath.startsWith('/'))"
                       podDisruptionBudget:
-                        description: PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+                        description: PodDisruptionBudgets for control plane and etcd pods.
                         properties:
                           enabled:
                             description: "Whether they are created. Default: for each StatefulSet with more than one replica."
@@ -13317,7 +13444,9 @@ spec:
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
                       remoteHostCluster:
-                        description: Runs the pods in another cluster. Not supported yet.
+                        description: >-
+                          Runs the pods in another cluster, in the namespace of the same name. It cannot
+                          be added or removed later.
                         properties:
                           kubeconfigRef:
                             description: The Secret with the kubeconfig of that cluster.
@@ -13413,10 +13542,12 @@ spec:
                           surge:
                             description: |-
                               Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                              Not supported yet.
+                              Not possible with sqlite, NATS in the pods or a hostPath.
                             type: boolean
                           window:
-                            description: "When pods may be restarted for other reasons than repair. Default: always. Not supported yet."
+                            description: |-
+                              When pods may be restarted for other reasons than a repair, a new address, or certificates that expire within
+                              15 days. Default: always.
                             properties:
                               durationMinutes:
                                 description: Minutes for which the window stays open.
@@ -13546,7 +13677,9 @@ spec:
                                 description: "Whether the PVCs are deleted together with this object. Default false: they stay."
                                 type: boolean
                               defragJob:
-                                description: Defragments the members regularly. Not supported yet.
+                                description: >-
+                                  Defragments the members regularly. The manager does that itself, one member at
+                                  a time.
                                 properties:
                                   enabled:
                                     default: false
@@ -13554,16 +13687,49 @@ spec:
                                     type: boolean
                                   image:
                                     default: ghcr.io/ahrtr/etcd-defrag:v0.16.0
-                                    description: Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+                                    description: Has no effect, because no Job runs.
                                     type: string
                                   rule:
                                     default: dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024
-                                    description: A member is defragmented if this expression is true for it.
+                                    description: |-
+                                      A member is defragmented if this expression is true for it. It may use `dbSize`, `dbSizeInUse`, `dbSizeFree`,
+                                      `dbQuota` and `dbQuotaUsage`.
                                     type: string
                                   schedule:
                                     default: 0 12 * * *
-                                    description: When it runs, in cron notation. Default `0 12 * * *`.
+                                    description: >-
+                                      When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
+                                      than an hour. Default `0 12 * * *`.
                                     type: string
+                                type: object
+                              external:
+                                description: |-
+                                  An etcd that exists, instead of one in pods. The other settings of etcd have no effect then. Cannot be added or
+                                  removed later.
+                                properties:
+                                  endpoints:
+                                    description: >-
+                                      URLs of its members, such as `https://etcd.example.com:2379`. When they change,
+                                      at least one must stay.
+                                    items:
+                                      maxLength: 280
+                                      type: string
+                                    maxItems: 16
+                                    minItems: 1
+                                    type: array
+                                  prefix:
+                                    description: |-
+                                      Prefix of all keys of this cluster, which no other cluster may use. Default `<namespace>/<name>`. Cannot be
+                                      changed later. A new cluster takes over the keys that a deleted one has left there.
+                                    maxLength: 256
+                                    type: string
+                                  secretName:
+                                    description: |-
+                                      Secret in the same namespace with the keys `ca.crt`, `tls.crt` and `tls.key`. Required with `https`. When it
+                                      changes, the pods restart one at a time.
+                                    type: string
+                                required:
+                                - endpoints
                                 type: object
                               image:
                                 default: quay.io/k0sproject/etcd:v3.7.1
@@ -13719,8 +13885,8 @@ spec:
                           type:
                             default: etcd
                             description: |-
-                              `etcd` (default): etcd in separate pods. `kine`: an SQL database, or sqlite on the data volume. `nats`: NATS
-                              in the control plane pods, not supported yet. Cannot be changed later.
+                              `etcd` (default): etcd in separate pods, or one that exists. `kine`: an SQL database, a NATS server, or sqlite on
+                              the data volume. `nats`: NATS in the control plane pods, whose number is then fixed. Cannot be changed later.
                             enum:
                             - etcd
                             - kine
@@ -13730,7 +13896,7 @@ spec:
                       topologySpreadConstraints:
                         description: |-
                           Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
-                          if possible.
+                          if possible. One without a `labelSelector` counts the pods of the same StatefulSet.
                         items:
                           description: >-
                             TopologySpreadConstraint specifies how to spread matching pods among the given
@@ -13942,7 +14108,9 @@ spec:
                             description: "Whether the PVCs are deleted together with this object. Default false: they stay."
                             type: boolean
                           defragJob:
-                            description: Defragments the members regularly. Not supported yet.
+                            description: >-
+                              Defragments the members regularly. The manager does that itself, one member at
+                              a time.
                             properties:
                               enabled:
                                 default: false
@@ -13950,16 +14118,49 @@ spec:
                                 type: boolean
                               image:
                                 default: ghcr.io/ahrtr/etcd-defrag:v0.16.0
-                                description: Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+                                description: Has no effect, because no Job runs.
                                 type: string
                               rule:
                                 default: dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024
-                                description: A member is defragmented if this expression is true for it.
+                                description: |-
+                                  A member is defragmented if this expression is true for it. It may use `dbSize`, `dbSizeInUse`, `dbSizeFree`,
+                                  `dbQuota` and `dbQuotaUsage`.
                                 type: string
                               schedule:
                                 default: 0 12 * * *
-                                description: When it runs, in cron notation. Default `0 12 * * *`.
+                                description: >-
+                                  When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
+                                  than an hour. Default `0 12 * * *`.
                                 type: string
+                            type: object
+                          external:
+                            description: |-
+                              An etcd that exists, instead of one in pods. The other settings of etcd have no effect then. Cannot be added or
+                              removed later.
+                            properties:
+                              endpoints:
+                                description: >-
+                                  URLs of its members, such as `https://etcd.example.com:2379`. When they change,
+                                  at least one must stay.
+                                items:
+                                  maxLength: 280
+                                  type: string
+                                maxItems: 16
+                                minItems: 1
+                                type: array
+                              prefix:
+                                description: |-
+                                  Prefix of all keys of this cluster, which no other cluster may use. Default `<namespace>/<name>`. Cannot be
+                                  changed later. A new cluster takes over the keys that a deleted one has left there.
+                                maxLength: 256
+                                type: string
+                              secretName:
+                                description: |-
+                                  Secret in the same namespace with the keys `ca.crt`, `tls.crt` and `tls.key`. Required with `https`. When it
+                                  changes, the pods restart one at a time.
+                                type: string
+                            required:
+                            - endpoints
                             type: object
                           image:
                             default: quay.io/k0sproject/etcd:v3.7.1
@@ -14200,7 +14401,9 @@ spec:
                         - konnectivityHost
                         type: object
                       hibernate:
-                        description: Scales all pods to zero and keeps the data. Default false. Not supported yet.
+                        description: >-
+                          Scales all pods to zero. Data, address and CAs stay. Not possible with sqlite
+                          on an emptyDir. Default false.
                         type: boolean
                       image:
                         default: quay.io/k0sproject/k0s
@@ -15223,7 +15426,9 @@ spec:
                           type: object
                         type: array
                       monitoring:
-                        description: Collects metrics of the control plane in a sidecar. Not supported yet.
+                        description: >-
+                          Collects metrics of API server, scheduler, controller manager and etcd in
+                          sidecars, and serves them on port 8090.
                         properties:
                           enabled:
                             description: Whether the sidecars run.
@@ -16129,10 +16334,13 @@ spec:
                           type: object
                         type: array
                       networkPolicy:
-                        description: NetworkPolicies for control plane and etcd pods. Not supported yet.
+                        description: NetworkPolicies that limit who connects to control plane and etcd pods.
                         properties:
                           apiFrom:
-                            description: "Peers that may connect to the API. Default: all."
+                            description: |-
+                              Peers that may connect to the API and to konnectivity, besides the managers of k0smotron and Cluster API. Workers and an
+                              ingress controller must be among them. Node ports and many load balancers hide the address of the client, unless
+                              `service.externalTrafficPolicy` is `Local`; Cluster API then needs the addresses of its nodes here. Default: all.
                             items:
                               description: NetworkPolicyPeer describes a peer to allow traffic to/from.
                               properties:
@@ -16464,7 +16672,7 @@ spec:
                         - message: persistence.type hostPath requires an absolute path in persistence.hostPath
                           rule: "!has(self.type) || self.type != 'hostPath' || (has(self.hostPath) && self.hostPath.startsWith('/'))"
                       podDisruptionBudget:
-                        description: PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+                        description: PodDisruptionBudgets for control plane and etcd pods.
                         properties:
                           enabled:
                             description: "Whether they are created. Default: for each StatefulSet with more than one replica."
@@ -16495,7 +16703,9 @@ spec:
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
                       remoteHostCluster:
-                        description: Runs the pods in another cluster. Not supported yet.
+                        description: >-
+                          Runs the pods in another cluster, in the namespace of the same name. It cannot
+                          be added or removed later.
                         properties: {}
                         type: object
                       replicas:
@@ -16563,10 +16773,12 @@ spec:
                           surge:
                             description: |-
                               Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                              Not supported yet.
+                              Not possible with sqlite, NATS in the pods or a hostPath.
                             type: boolean
                           window:
-                            description: "When pods may be restarted for other reasons than repair. Default: always. Not supported yet."
+                            description: |-
+                              When pods may be restarted for other reasons than a repair, a new address, or certificates that expire within
+                              15 days. Default: always.
                             properties:
                               durationMinutes:
                                 description: Minutes for which the window stays open.
@@ -16719,7 +16931,7 @@ spec:
                       topologySpreadConstraints:
                         description: |-
                           Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
-                          if possible.
+                          if possible. One without a `labelSelector` counts the pods of the same StatefulSet.
                         items:
                           description: >-
                             TopologySpreadConstraint specifies how to spread matching pods among the given
@@ -17066,7 +17278,9 @@ spec:
                 - konnectivityHost
                 type: object
               hibernate:
-                description: Scales all pods to zero and keeps the data. Default false. Not supported yet.
+                description: >-
+                  Scales all pods to zero. Data, address and CAs stay. Not possible with sqlite
+                  on an emptyDir. Default false.
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
@@ -18437,7 +18651,9 @@ spec:
                   type: object
                 type: array
               monitoring:
-                description: Collects metrics of the control plane in a sidecar. Not supported yet.
+                description: >-
+                  Collects metrics of API server, scheduler, controller manager and etcd in
+                  sidecars, and serves them on port 8090.
                 properties:
                   enabled:
                     description: Whether the sidecars run.
@@ -19637,10 +19853,13 @@ spec:
                   type: object
                 type: array
               networkPolicy:
-                description: NetworkPolicies for control plane and etcd pods. Not supported yet.
+                description: NetworkPolicies that limit who connects to control plane and etcd pods.
                 properties:
                   apiFrom:
-                    description: "Peers that may connect to the API. Default: all."
+                    description: |-
+                      Peers that may connect to the API and to konnectivity, besides the managers of k0smotron and Cluster API. Workers and an
+                      ingress controller must be among them. Node ports and many load balancers hide the address of the client, unless
+                      `service.externalTrafficPolicy` is `Local`; Cluster API then needs the addresses of its nodes here. Default: all.
                     items:
                       description: NetworkPolicyPeer describes a peer to allow traffic to/from.
                       properties:
@@ -20055,7 +20274,7 @@ spec:
                 - message: persistence.type hostPath requires an absolute path in persistence.hostPath
                   rule: "!has(self.type) || self.type != 'hostPath' || (has(self.hostPath) && self.hostPath.startsWith('/'))"
               podDisruptionBudget:
-                description: PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+                description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
@@ -20086,7 +20305,9 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
               remoteHostCluster:
-                description: Runs the pods in another cluster. Not supported yet.
+                description: >-
+                  Runs the pods in another cluster, in the namespace of the same name. It cannot
+                  be added or removed later.
                 properties:
                   kubeconfigRef:
                     description: The Secret with the kubeconfig of that cluster.
@@ -20183,10 +20404,12 @@ spec:
                   surge:
                     description: |-
                       Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not supported yet.
+                      Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
-                    description: "When pods may be restarted for other reasons than repair. Default: always. Not supported yet."
+                    description: |-
+                      When pods may be restarted for other reasons than a repair, a new address, or certificates that expire within
+                      15 days. Default: always.
                     properties:
                       durationMinutes:
                         description: Minutes for which the window stays open.
@@ -20316,7 +20539,9 @@ spec:
                         description: "Whether the PVCs are deleted together with this object. Default false: they stay."
                         type: boolean
                       defragJob:
-                        description: Defragments the members regularly. Not supported yet.
+                        description: >-
+                          Defragments the members regularly. The manager does that itself, one member at
+                          a time.
                         properties:
                           enabled:
                             default: false
@@ -20324,16 +20549,54 @@ spec:
                             type: boolean
                           image:
                             default: ghcr.io/ahrtr/etcd-defrag:v0.16.0
-                            description: Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+                            description: Has no effect, because no Job runs.
                             type: string
                           rule:
                             default: dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024
-                            description: A member is defragmented if this expression is true for it.
+                            description: |-
+                              A member is defragmented if this expression is true for it. It may use `dbSize`, `dbSizeInUse`, `dbSizeFree`,
+                              `dbQuota` and `dbQuotaUsage`.
                             type: string
                           schedule:
                             default: 0 12 * * *
-                            description: When it runs, in cron notation. Default `0 12 * * *`.
+                            description: >-
+                              When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
+                              than an hour. Default `0 12 * * *`.
                             type: string
+                        type: object
+                      external:
+                        description: |-
+                          An etcd that exists, instead of one in pods. The other settings of etcd have no effect then. Cannot be added or
+                          removed later.
+                        properties:
+                          endpoints:
+                            description: >-
+                              URLs of its members, such as `https://etcd.example.com:2379`. When they change,
+                              at least one must stay.
+                            items:
+                              maxLength: 280
+                              type: string
+                            maxItems: 16
+                            minItems: 1
+                            type: array
+                            x-kubernetes-validations:
+                            - message: >-
+                                one of the endpoints must stay, because another etcd would not have the data;
+                                add the new ones first
+                              rule: self.exists(url, url in oldSelf)
+                          prefix:
+                            description: |-
+                              Prefix of all keys of this cluster, which no other cluster may use. Default `<namespace>/<name>`. Cannot be
+                              changed later. A new cluster takes over the keys that a deleted one has left there.
+                            maxLength: 256
+                            type: string
+                          secretName:
+                            description: |-
+                              Secret in the same namespace with the keys `ca.crt`, `tls.crt` and `tls.key`. Required with `https`. When it
+                              changes, the pods restart one at a time.
+                            type: string
+                        required:
+                        - endpoints
                         type: object
                       image:
                         default: quay.io/k0sproject/etcd:v3.7.1
@@ -20489,8 +20752,8 @@ spec:
                   type:
                     default: etcd
                     description: |-
-                      `etcd` (default): etcd in separate pods. `kine`: an SQL database, or sqlite on the data volume. `nats`: NATS
-                      in the control plane pods, not supported yet. Cannot be changed later.
+                      `etcd` (default): etcd in separate pods, or one that exists. `kine`: an SQL database, a NATS server, or sqlite on
+                      the data volume. `nats`: NATS in the control plane pods, whose number is then fixed. Cannot be changed later.
                     enum:
                     - etcd
                     - kine
@@ -20500,7 +20763,7 @@ spec:
               topologySpreadConstraints:
                 description: |-
                   Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
-                  if possible.
+                  if possible. One without a `labelSelector` counts the pods of the same StatefulSet.
                 items:
                   description: >-
                     TopologySpreadConstraint specifies how to spread matching pods among the given
@@ -20608,6 +20871,16 @@ spec:
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : 'etcd') != 'kine' || (has(self.storage) && has(self.storage.kine) && ((has(self.storage.kine.dataSourceSecretName) && self.storage.kine.dataSourceSecretName != '') || (has(self.storage.kine.dataSourceURL) && self.storage.kine.dataSourceURL != '' && self.storage.kine.dataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__'))) == (has(oldSelf.storage) && has(oldSelf.storage.kine) && ((has(oldSelf.storage.kine.dataSourceSecretName) && oldSelf.storage.kine.dataSourceSecretName != '') || (has(oldSelf.storage.kine.dataSourceURL) && oldSelf.storage.kine.dataSourceURL != '' && oldSelf.storage.kine.dataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')))"
             - message: replicas cannot be changed with storage nats; create a new cluster
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : 'etcd') != 'nats' || (has(self.replicas) ? self.replicas : 1) == (has(oldSelf.replicas) ? oldSelf.replicas : 1)"
+            - message: >-
+                an external etcd cannot be added or removed, and its prefix cannot be changed,
+                because the data is not migrated; create a new cluster
+              rule: "(has(self.storage) && has(self.storage.etcd) && has(self.storage.etcd.external) ? [self.storage.etcd.external.?prefix.orValue('')] : []) == (has(oldSelf.storage) && has(oldSelf.storage.etcd) && has(oldSelf.storage.etcd.external) ? [oldSelf.storage.etcd.external.?prefix.orValue('')] : [])"
+            - message: >-
+                kubeconfigRef cannot be added or removed, because the data is not moved; create
+                a new cluster
+              rule: >-
+                (has(self.remoteHostCluster) && has(self.remoteHostCluster.kubeconfigRef)) ==
+                (has(oldSelf.remoteHostCluster) && has(oldSelf.remoteHostCluster.kubeconfigRef))
             - message: >-
                 replicas must be 1 with storage kine and no data source, because each pod would
                 have its own database; set storage.kine.dataSourceSecretName
@@ -20741,6 +21014,12 @@ spec:
               etcd:
                 description: The etcd cluster, for storage `etcd`.
                 properties:
+                  lastDefragmentation:
+                    description: >-
+                      When the members were last checked by the rule of `defragJob`, and defragmented
+                      if necessary.
+                    format: date-time
+                    type: string
                   members:
                     description: The members.
                     items:
@@ -20781,6 +21060,9 @@ spec:
                 items:
                   type: string
                 type: array
+              highestVersion:
+                description: A higher version that has served during an upgrade which has not ended.
+                type: string
               observedGeneration:
                 description: The `metadata.generation` of the spec that this status is based on.
                 format: int64
@@ -20961,7 +21243,9 @@ spec:
                     description: "Whether the PVCs are deleted together with this object. Default false: they stay."
                     type: boolean
                   defragJob:
-                    description: Defragments the members regularly. Not supported yet.
+                    description: >-
+                      Defragments the members regularly. The manager does that itself, one member at
+                      a time.
                     properties:
                       enabled:
                         default: false
@@ -20969,16 +21253,54 @@ spec:
                         type: boolean
                       image:
                         default: ghcr.io/ahrtr/etcd-defrag:v0.16.0
-                        description: Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+                        description: Has no effect, because no Job runs.
                         type: string
                       rule:
                         default: dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024
-                        description: A member is defragmented if this expression is true for it.
+                        description: |-
+                          A member is defragmented if this expression is true for it. It may use `dbSize`, `dbSizeInUse`, `dbSizeFree`,
+                          `dbQuota` and `dbQuotaUsage`.
                         type: string
                       schedule:
                         default: 0 12 * * *
-                        description: When it runs, in cron notation. Default `0 12 * * *`.
+                        description: >-
+                          When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
+                          than an hour. Default `0 12 * * *`.
                         type: string
+                    type: object
+                  external:
+                    description: |-
+                      An etcd that exists, instead of one in pods. The other settings of etcd have no effect then. Cannot be added or
+                      removed later.
+                    properties:
+                      endpoints:
+                        description: >-
+                          URLs of its members, such as `https://etcd.example.com:2379`. When they change,
+                          at least one must stay.
+                        items:
+                          maxLength: 280
+                          type: string
+                        maxItems: 16
+                        minItems: 1
+                        type: array
+                        x-kubernetes-validations:
+                        - message: >-
+                            one of the endpoints must stay, because another etcd would not have the data;
+                            add the new ones first
+                          rule: self.exists(url, url in oldSelf)
+                      prefix:
+                        description: |-
+                          Prefix of all keys of this cluster, which no other cluster may use. Default `<namespace>/<name>`. Cannot be
+                          changed later. A new cluster takes over the keys that a deleted one has left there.
+                        maxLength: 256
+                        type: string
+                      secretName:
+                        description: |-
+                          Secret in the same namespace with the keys `ca.crt`, `tls.crt` and `tls.key`. Required with `https`. When it
+                          changes, the pods restart one at a time.
+                        type: string
+                    required:
+                    - endpoints
                     type: object
                   image:
                     default: quay.io/k0sproject/etcd:v3.7.1
@@ -21219,7 +21541,9 @@ spec:
                 - konnectivityHost
                 type: object
               hibernate:
-                description: Scales all pods to zero and keeps the data. Default false. Not supported yet.
+                description: >-
+                  Scales all pods to zero. Data, address and CAs stay. Not possible with sqlite
+                  on an emptyDir. Default false.
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
@@ -22242,7 +22566,9 @@ spec:
                   type: object
                 type: array
               monitoring:
-                description: Collects metrics of the control plane in a sidecar. Not supported yet.
+                description: >-
+                  Collects metrics of API server, scheduler, controller manager and etcd in
+                  sidecars, and serves them on port 8090.
                 properties:
                   enabled:
                     description: Whether the sidecars run.
@@ -23148,10 +23474,13 @@ spec:
                   type: object
                 type: array
               networkPolicy:
-                description: NetworkPolicies for control plane and etcd pods. Not supported yet.
+                description: NetworkPolicies that limit who connects to control plane and etcd pods.
                 properties:
                   apiFrom:
-                    description: "Peers that may connect to the API. Default: all."
+                    description: |-
+                      Peers that may connect to the API and to konnectivity, besides the managers of k0smotron and Cluster API. Workers and an
+                      ingress controller must be among them. Node ports and many load balancers hide the address of the client, unless
+                      `service.externalTrafficPolicy` is `Local`; Cluster API then needs the addresses of its nodes here. Default: all.
                     items:
                       description: NetworkPolicyPeer describes a peer to allow traffic to/from.
                       properties:
@@ -23483,7 +23812,7 @@ spec:
                 - message: persistence.type hostPath requires an absolute path in persistence.hostPath
                   rule: "!has(self.type) || self.type != 'hostPath' || (has(self.hostPath) && self.hostPath.startsWith('/'))"
               podDisruptionBudget:
-                description: PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+                description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
@@ -23514,7 +23843,9 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
               remoteHostCluster:
-                description: Runs the pods in another cluster. Not supported yet.
+                description: >-
+                  Runs the pods in another cluster, in the namespace of the same name. It cannot
+                  be added or removed later.
                 properties: {}
                 type: object
               replicas:
@@ -23583,10 +23914,12 @@ spec:
                   surge:
                     description: |-
                       Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not supported yet.
+                      Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
-                    description: "When pods may be restarted for other reasons than repair. Default: always. Not supported yet."
+                    description: |-
+                      When pods may be restarted for other reasons than a repair, a new address, or certificates that expire within
+                      15 days. Default: always.
                     properties:
                       durationMinutes:
                         description: Minutes for which the window stays open.
@@ -23739,7 +24072,7 @@ spec:
               topologySpreadConstraints:
                 description: |-
                   Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
-                  if possible.
+                  if possible. One without a `labelSelector` counts the pods of the same StatefulSet.
                 items:
                   description: >-
                     TopologySpreadConstraint specifies how to spread matching pods among the given
@@ -23825,6 +24158,14 @@ spec:
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') != 'kine' || ((has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '' && self.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')) == ((has(oldSelf.kineDataSourceSecretName) && oldSelf.kineDataSourceSecretName != '') || (has(oldSelf.kineDataSourceURL) && oldSelf.kineDataSourceURL != '' && oldSelf.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__'))"
             - message: replicas cannot be changed with storage nats; create a new cluster
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') != 'nats' || (has(self.replicas) ? self.replicas : 1) == (has(oldSelf.replicas) ? oldSelf.replicas : 1)"
+            - message: >-
+                an external etcd cannot be added or removed, and its prefix cannot be changed,
+                because the data is not migrated; create a new cluster
+              rule: "(has(self.etcd) && has(self.etcd.external) ? [self.etcd.external.?prefix.orValue('')] : []) == (has(oldSelf.etcd) && has(oldSelf.etcd.external) ? [oldSelf.etcd.external.?prefix.orValue('')] : [])"
+            - message: >-
+                kubeconfigRef cannot be added or removed, because the data is not moved; create
+                a new cluster
+              rule: has(self.kubeconfigRef) == has(oldSelf.kubeconfigRef)
             - message: >-
                 replicas must be 1 with storage kine and no data source, because each pod would
                 have its own database; set kineDataSourceSecretName
@@ -23940,6 +24281,12 @@ spec:
               etcd:
                 description: The etcd cluster, for storage `etcd`.
                 properties:
+                  lastDefragmentation:
+                    description: >-
+                      When the members were last checked by the rule of `defragJob`, and defragmented
+                      if necessary.
+                    format: date-time
+                    type: string
                   members:
                     description: The members.
                     items:
@@ -23980,6 +24327,9 @@ spec:
                 items:
                   type: string
                 type: array
+              highestVersion:
+                description: A higher version that has served during an upgrade which has not ended.
+                type: string
               observedGeneration:
                 description: The `metadata.generation` of the spec that this status is based on.
                 format: int64
@@ -24584,9 +24934,20 @@ rules:
   - patch
   - delete
 - apiGroups:
+  - policy
+  resources:
+  - poddisruptionbudgets
+  verbs:
+  - list
+  - watch
+  - create
+  - patch
+  - delete
+- apiGroups:
   - networking.k8s.io
   resources:
   - ingresses
+  - networkpolicies
   verbs:
   - get
   - list

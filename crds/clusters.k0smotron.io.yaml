@@ -251,7 +251,9 @@ spec:
                 - konnectivityHost
                 type: object
               hibernate:
-                description: Scales all pods to zero and keeps the data. Default false. Not supported yet.
+                description: >-
+                  Scales all pods to zero. Data, address and CAs stay. Not possible with sqlite
+                  on an emptyDir. Default false.
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
@@ -1622,7 +1624,9 @@ spec:
                   type: object
                 type: array
               monitoring:
-                description: Collects metrics of the control plane in a sidecar. Not supported yet.
+                description: >-
+                  Collects metrics of API server, scheduler, controller manager and etcd in
+                  sidecars, and serves them on port 8090.
                 properties:
                   enabled:
                     description: Whether the sidecars run.
@@ -2822,10 +2826,13 @@ spec:
                   type: object
                 type: array
               networkPolicy:
-                description: NetworkPolicies for control plane and etcd pods. Not supported yet.
+                description: NetworkPolicies that limit who connects to control plane and etcd pods.
                 properties:
                   apiFrom:
-                    description: "Peers that may connect to the API. Default: all."
+                    description: |-
+                      Peers that may connect to the API and to konnectivity, besides the managers of k0smotron and Cluster API. Workers and an
+                      ingress controller must be among them. Node ports and many load balancers hide the address of the client, unless
+                      `service.externalTrafficPolicy` is `Local`; Cluster API then needs the addresses of its nodes here. Default: all.
                     items:
                       description: NetworkPolicyPeer describes a peer to allow traffic to/from.
                       properties:
@@ -3240,7 +3247,7 @@ spec:
                 - message: persistence.type hostPath requires an absolute path in persistence.hostPath
                   rule: "!has(self.type) || self.type != 'hostPath' || (has(self.hostPath) && self.hostPath.startsWith('/'))"
               podDisruptionBudget:
-                description: PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+                description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
@@ -3271,7 +3278,9 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
               remoteHostCluster:
-                description: Runs the pods in another cluster. Not supported yet.
+                description: >-
+                  Runs the pods in another cluster, in the namespace of the same name. It cannot
+                  be added or removed later.
                 properties:
                   kubeconfigRef:
                     description: The Secret with the kubeconfig of that cluster.
@@ -3368,10 +3377,12 @@ spec:
                   surge:
                     description: |-
                       Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not supported yet.
+                      Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
-                    description: "When pods may be restarted for other reasons than repair. Default: always. Not supported yet."
+                    description: |-
+                      When pods may be restarted for other reasons than a repair, a new address, or certificates that expire within
+                      15 days. Default: always.
                     properties:
                       durationMinutes:
                         description: Minutes for which the window stays open.
@@ -3501,7 +3512,9 @@ spec:
                         description: "Whether the PVCs are deleted together with this object. Default false: they stay."
                         type: boolean
                       defragJob:
-                        description: Defragments the members regularly. Not supported yet.
+                        description: >-
+                          Defragments the members regularly. The manager does that itself, one member at
+                          a time.
                         properties:
                           enabled:
                             default: false
@@ -3509,16 +3522,54 @@ spec:
                             type: boolean
                           image:
                             default: ghcr.io/ahrtr/etcd-defrag:v0.16.0
-                            description: Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+                            description: Has no effect, because no Job runs.
                             type: string
                           rule:
                             default: dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024
-                            description: A member is defragmented if this expression is true for it.
+                            description: |-
+                              A member is defragmented if this expression is true for it. It may use `dbSize`, `dbSizeInUse`, `dbSizeFree`,
+                              `dbQuota` and `dbQuotaUsage`.
                             type: string
                           schedule:
                             default: 0 12 * * *
-                            description: When it runs, in cron notation. Default `0 12 * * *`.
+                            description: >-
+                              When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
+                              than an hour. Default `0 12 * * *`.
                             type: string
+                        type: object
+                      external:
+                        description: |-
+                          An etcd that exists, instead of one in pods. The other settings of etcd have no effect then. Cannot be added or
+                          removed later.
+                        properties:
+                          endpoints:
+                            description: >-
+                              URLs of its members, such as `https://etcd.example.com:2379`. When they change,
+                              at least one must stay.
+                            items:
+                              maxLength: 280
+                              type: string
+                            maxItems: 16
+                            minItems: 1
+                            type: array
+                            x-kubernetes-validations:
+                            - message: >-
+                                one of the endpoints must stay, because another etcd would not have the data;
+                                add the new ones first
+                              rule: self.exists(url, url in oldSelf)
+                          prefix:
+                            description: |-
+                              Prefix of all keys of this cluster, which no other cluster may use. Default `<namespace>/<name>`. Cannot be
+                              changed later. A new cluster takes over the keys that a deleted one has left there.
+                            maxLength: 256
+                            type: string
+                          secretName:
+                            description: |-
+                              Secret in the same namespace with the keys `ca.crt`, `tls.crt` and `tls.key`. Required with `https`. When it
+                              changes, the pods restart one at a time.
+                            type: string
+                        required:
+                        - endpoints
                         type: object
                       image:
                         default: quay.io/k0sproject/etcd:v3.7.1
@@ -3674,8 +3725,8 @@ spec:
                   type:
                     default: etcd
                     description: |-
-                      `etcd` (default): etcd in separate pods. `kine`: an SQL database, or sqlite on the data volume. `nats`: NATS
-                      in the control plane pods, not supported yet. Cannot be changed later.
+                      `etcd` (default): etcd in separate pods, or one that exists. `kine`: an SQL database, a NATS server, or sqlite on
+                      the data volume. `nats`: NATS in the control plane pods, whose number is then fixed. Cannot be changed later.
                     enum:
                     - etcd
                     - kine
@@ -3685,7 +3736,7 @@ spec:
               topologySpreadConstraints:
                 description: |-
                   Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
-                  if possible.
+                  if possible. One without a `labelSelector` counts the pods of the same StatefulSet.
                 items:
                   description: >-
                     TopologySpreadConstraint specifies how to spread matching pods among the given
@@ -3793,6 +3844,16 @@ spec:
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : 'etcd') != 'kine' || (has(self.storage) && has(self.storage.kine) && ((has(self.storage.kine.dataSourceSecretName) && self.storage.kine.dataSourceSecretName != '') || (has(self.storage.kine.dataSourceURL) && self.storage.kine.dataSourceURL != '' && self.storage.kine.dataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__'))) == (has(oldSelf.storage) && has(oldSelf.storage.kine) && ((has(oldSelf.storage.kine.dataSourceSecretName) && oldSelf.storage.kine.dataSourceSecretName != '') || (has(oldSelf.storage.kine.dataSourceURL) && oldSelf.storage.kine.dataSourceURL != '' && oldSelf.storage.kine.dataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')))"
             - message: replicas cannot be changed with storage nats; create a new cluster
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : 'etcd') != 'nats' || (has(self.replicas) ? self.replicas : 1) == (has(oldSelf.replicas) ? oldSelf.replicas : 1)"
+            - message: >-
+                an external etcd cannot be added or removed, and its prefix cannot be changed,
+                because the data is not migrated; create a new cluster
+              rule: "(has(self.storage) && has(self.storage.etcd) && has(self.storage.etcd.external) ? [self.storage.etcd.external.?prefix.orValue('')] : []) == (has(oldSelf.storage) && has(oldSelf.storage.etcd) && has(oldSelf.storage.etcd.external) ? [oldSelf.storage.etcd.external.?prefix.orValue('')] : [])"
+            - message: >-
+                kubeconfigRef cannot be added or removed, because the data is not moved; create
+                a new cluster
+              rule: >-
+                (has(self.remoteHostCluster) && has(self.remoteHostCluster.kubeconfigRef)) ==
+                (has(oldSelf.remoteHostCluster) && has(oldSelf.remoteHostCluster.kubeconfigRef))
             - message: >-
                 replicas must be 1 with storage kine and no data source, because each pod would
                 have its own database; set storage.kine.dataSourceSecretName
@@ -3926,6 +3987,12 @@ spec:
               etcd:
                 description: The etcd cluster, for storage `etcd`.
                 properties:
+                  lastDefragmentation:
+                    description: >-
+                      When the members were last checked by the rule of `defragJob`, and defragmented
+                      if necessary.
+                    format: date-time
+                    type: string
                   members:
                     description: The members.
                     items:
@@ -3966,6 +4033,9 @@ spec:
                 items:
                   type: string
                 type: array
+              highestVersion:
+                description: A higher version that has served during an upgrade which has not ended.
+                type: string
               observedGeneration:
                 description: The `metadata.generation` of the spec that this status is based on.
                 format: int64
@@ -4146,7 +4216,9 @@ spec:
                     description: "Whether the PVCs are deleted together with this object. Default false: they stay."
                     type: boolean
                   defragJob:
-                    description: Defragments the members regularly. Not supported yet.
+                    description: >-
+                      Defragments the members regularly. The manager does that itself, one member at
+                      a time.
                     properties:
                       enabled:
                         default: false
@@ -4154,16 +4226,54 @@ spec:
                         type: boolean
                       image:
                         default: ghcr.io/ahrtr/etcd-defrag:v0.16.0
-                        description: Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+                        description: Has no effect, because no Job runs.
                         type: string
                       rule:
                         default: dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024
-                        description: A member is defragmented if this expression is true for it.
+                        description: |-
+                          A member is defragmented if this expression is true for it. It may use `dbSize`, `dbSizeInUse`, `dbSizeFree`,
+                          `dbQuota` and `dbQuotaUsage`.
                         type: string
                       schedule:
                         default: 0 12 * * *
-                        description: When it runs, in cron notation. Default `0 12 * * *`.
+                        description: >-
+                          When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
+                          than an hour. Default `0 12 * * *`.
                         type: string
+                    type: object
+                  external:
+                    description: |-
+                      An etcd that exists, instead of one in pods. The other settings of etcd have no effect then. Cannot be added or
+                      removed later.
+                    properties:
+                      endpoints:
+                        description: >-
+                          URLs of its members, such as `https://etcd.example.com:2379`. When they change,
+                          at least one must stay.
+                        items:
+                          maxLength: 280
+                          type: string
+                        maxItems: 16
+                        minItems: 1
+                        type: array
+                        x-kubernetes-validations:
+                        - message: >-
+                            one of the endpoints must stay, because another etcd would not have the data;
+                            add the new ones first
+                          rule: self.exists(url, url in oldSelf)
+                      prefix:
+                        description: |-
+                          Prefix of all keys of this cluster, which no other cluster may use. Default `<namespace>/<name>`. Cannot be
+                          changed later. A new cluster takes over the keys that a deleted one has left there.
+                        maxLength: 256
+                        type: string
+                      secretName:
+                        description: |-
+                          Secret in the same namespace with the keys `ca.crt`, `tls.crt` and `tls.key`. Required with `https`. When it
+                          changes, the pods restart one at a time.
+                        type: string
+                    required:
+                    - endpoints
                     type: object
                   image:
                     default: quay.io/k0sproject/etcd:v3.7.1
@@ -4404,7 +4514,9 @@ spec:
                 - konnectivityHost
                 type: object
               hibernate:
-                description: Scales all pods to zero and keeps the data. Default false. Not supported yet.
+                description: >-
+                  Scales all pods to zero. Data, address and CAs stay. Not possible with sqlite
+                  on an emptyDir. Default false.
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
@@ -5427,7 +5539,9 @@ spec:
                   type: object
                 type: array
               monitoring:
-                description: Collects metrics of the control plane in a sidecar. Not supported yet.
+                description: >-
+                  Collects metrics of API server, scheduler, controller manager and etcd in
+                  sidecars, and serves them on port 8090.
                 properties:
                   enabled:
                     description: Whether the sidecars run.
@@ -6333,10 +6447,13 @@ spec:
                   type: object
                 type: array
               networkPolicy:
-                description: NetworkPolicies for control plane and etcd pods. Not supported yet.
+                description: NetworkPolicies that limit who connects to control plane and etcd pods.
                 properties:
                   apiFrom:
-                    description: "Peers that may connect to the API. Default: all."
+                    description: |-
+                      Peers that may connect to the API and to konnectivity, besides the managers of k0smotron and Cluster API. Workers and an
+                      ingress controller must be among them. Node ports and many load balancers hide the address of the client, unless
+                      `service.externalTrafficPolicy` is `Local`; Cluster API then needs the addresses of its nodes here. Default: all.
                     items:
                       description: NetworkPolicyPeer describes a peer to allow traffic to/from.
                       properties:
@@ -6668,7 +6785,7 @@ spec:
                 - message: persistence.type hostPath requires an absolute path in persistence.hostPath
                   rule: "!has(self.type) || self.type != 'hostPath' || (has(self.hostPath) && self.hostPath.startsWith('/'))"
               podDisruptionBudget:
-                description: PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+                description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
@@ -6699,7 +6816,9 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
               remoteHostCluster:
-                description: Runs the pods in another cluster. Not supported yet.
+                description: >-
+                  Runs the pods in another cluster, in the namespace of the same name. It cannot
+                  be added or removed later.
                 properties: {}
                 type: object
               replicas:
@@ -6768,10 +6887,12 @@ spec:
                   surge:
                     description: |-
                       Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not supported yet.
+                      Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
-                    description: "When pods may be restarted for other reasons than repair. Default: always. Not supported yet."
+                    description: |-
+                      When pods may be restarted for other reasons than a repair, a new address, or certificates that expire within
+                      15 days. Default: always.
                     properties:
                       durationMinutes:
                         description: Minutes for which the window stays open.
@@ -6924,7 +7045,7 @@ spec:
               topologySpreadConstraints:
                 description: |-
                   Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
-                  if possible.
+                  if possible. One without a `labelSelector` counts the pods of the same StatefulSet.
                 items:
                   description: >-
                     TopologySpreadConstraint specifies how to spread matching pods among the given
@@ -7010,6 +7131,14 @@ spec:
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') != 'kine' || ((has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '' && self.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')) == ((has(oldSelf.kineDataSourceSecretName) && oldSelf.kineDataSourceSecretName != '') || (has(oldSelf.kineDataSourceURL) && oldSelf.kineDataSourceURL != '' && oldSelf.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__'))"
             - message: replicas cannot be changed with storage nats; create a new cluster
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') != 'nats' || (has(self.replicas) ? self.replicas : 1) == (has(oldSelf.replicas) ? oldSelf.replicas : 1)"
+            - message: >-
+                an external etcd cannot be added or removed, and its prefix cannot be changed,
+                because the data is not migrated; create a new cluster
+              rule: "(has(self.etcd) && has(self.etcd.external) ? [self.etcd.external.?prefix.orValue('')] : []) == (has(oldSelf.etcd) && has(oldSelf.etcd.external) ? [oldSelf.etcd.external.?prefix.orValue('')] : [])"
+            - message: >-
+                kubeconfigRef cannot be added or removed, because the data is not moved; create
+                a new cluster
+              rule: has(self.kubeconfigRef) == has(oldSelf.kubeconfigRef)
             - message: >-
                 replicas must be 1 with storage kine and no data source, because each pod would
                 have its own database; set kineDataSourceSecretName
@@ -7125,6 +7254,12 @@ spec:
               etcd:
                 description: The etcd cluster, for storage `etcd`.
                 properties:
+                  lastDefragmentation:
+                    description: >-
+                      When the members were last checked by the rule of `defragJob`, and defragmented
+                      if necessary.
+                    format: date-time
+                    type: string
                   members:
                     description: The members.
                     items:
@@ -7165,6 +7300,9 @@ spec:
                 items:
                   type: string
                 type: array
+              highestVersion:
+                description: A higher version that has served during an upgrade which has not ended.
+                type: string
               observedGeneration:
                 description: The `metadata.generation` of the spec that this status is based on.
                 format: int64

@@ -265,7 +265,9 @@ spec:
                         - konnectivityHost
                         type: object
                       hibernate:
-                        description: Scales all pods to zero and keeps the data. Default false. Not supported yet.
+                        description: >-
+                          Scales all pods to zero. Data, address and CAs stay. Not possible with sqlite
+                          on an emptyDir. Default false.
                         type: boolean
                       image:
                         default: quay.io/k0sproject/k0s
@@ -1636,7 +1638,9 @@ spec:
                           type: object
                         type: array
                       monitoring:
-                        description: Collects metrics of the control plane in a sidecar. Not supported yet.
+                        description: >-
+                          Collects metrics of API server, scheduler, controller manager and etcd in
+                          sidecars, and serves them on port 8090.
                         properties:
                           enabled:
                             description: Whether the sidecars run.
@@ -2836,10 +2840,13 @@ spec:
                           type: object
                         type: array
                       networkPolicy:
-                        description: NetworkPolicies for control plane and etcd pods. Not supported yet.
+                        description: NetworkPolicies that limit who connects to control plane and etcd pods.
                         properties:
                           apiFrom:
-                            description: "Peers that may connect to the API. Default: all."
+                            description: |-
+                              Peers that may connect to the API and to konnectivity, besides the managers of k0smotron and Cluster API. Workers and an
+                              ingress controller must be among them. Node ports and many load balancers hide the address of the client, unless
+                              `service.externalTrafficPolicy` is `Local`; Cluster API then needs the addresses of its nodes here. Default: all.
                             items:
                               description: NetworkPolicyPeer describes a peer to allow traffic to/from.
                               properties:
@@ -3254,7 +3261,7 @@ spec:
                         - message: persistence.type hostPath requires an absolute path in persistence.hostPath
                           rule: "!has(self.type) || self.type != 'hostPath' || (has(self.hostPath) && self.hostPath.startsWith('/'))"
                       podDisruptionBudget:
-                        description: PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+                        description: PodDisruptionBudgets for control plane and etcd pods.
                         properties:
                           enabled:
                             description: "Whether they are created. Default: for each StatefulSet with more than one replica."
@@ -3285,7 +3292,9 @@ spec:
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
                       remoteHostCluster:
-                        description: Runs the pods in another cluster. Not supported yet.
+                        description: >-
+                          Runs the pods in another cluster, in the namespace of the same name. It cannot
+                          be added or removed later.
                         properties:
                           kubeconfigRef:
                             description: The Secret with the kubeconfig of that cluster.
@@ -3381,10 +3390,12 @@ spec:
                           surge:
                             description: |-
                               Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                              Not supported yet.
+                              Not possible with sqlite, NATS in the pods or a hostPath.
                             type: boolean
                           window:
-                            description: "When pods may be restarted for other reasons than repair. Default: always. Not supported yet."
+                            description: |-
+                              When pods may be restarted for other reasons than a repair, a new address, or certificates that expire within
+                              15 days. Default: always.
                             properties:
                               durationMinutes:
                                 description: Minutes for which the window stays open.
@@ -3514,7 +3525,9 @@ spec:
                                 description: "Whether the PVCs are deleted together with this object. Default false: they stay."
                                 type: boolean
                               defragJob:
-                                description: Defragments the members regularly. Not supported yet.
+                                description: >-
+                                  Defragments the members regularly. The manager does that itself, one member at
+                                  a time.
                                 properties:
                                   enabled:
                                     default: false
@@ -3522,16 +3535,49 @@ spec:
                                     type: boolean
                                   image:
                                     default: ghcr.io/ahrtr/etcd-defrag:v0.16.0
-                                    description: Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+                                    description: Has no effect, because no Job runs.
                                     type: string
                                   rule:
                                     default: dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024
-                                    description: A member is defragmented if this expression is true for it.
+                                    description: |-
+                                      A member is defragmented if this expression is true for it. It may use `dbSize`, `dbSizeInUse`, `dbSizeFree`,
+                                      `dbQuota` and `dbQuotaUsage`.
                                     type: string
                                   schedule:
                                     default: 0 12 * * *
-                                    description: When it runs, in cron notation. Default `0 12 * * *`.
+                                    description: >-
+                                      When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
+                                      than an hour. Default `0 12 * * *`.
                                     type: string
+                                type: object
+                              external:
+                                description: |-
+                                  An etcd that exists, instead of one in pods. The other settings of etcd have no effect then. Cannot be added or
+                                  removed later.
+                                properties:
+                                  endpoints:
+                                    description: >-
+                                      URLs of its members, such as `https://etcd.example.com:2379`. When they change,
+                                      at least one must stay.
+                                    items:
+                                      maxLength: 280
+                                      type: string
+                                    maxItems: 16
+                                    minItems: 1
+                                    type: array
+                                  prefix:
+                                    description: |-
+                                      Prefix of all keys of this cluster, which no other cluster may use. Default `<namespace>/<name>`. Cannot be
+                                      changed later. A new cluster takes over the keys that a deleted one has left there.
+                                    maxLength: 256
+                                    type: string
+                                  secretName:
+                                    description: |-
+                                      Secret in the same namespace with the keys `ca.crt`, `tls.crt` and `tls.key`. Required with `https`. When it
+                                      changes, the pods restart one at a time.
+                                    type: string
+                                required:
+                                - endpoints
                                 type: object
                               image:
                                 default: quay.io/k0sproject/etcd:v3.7.1
@@ -3687,8 +3733,8 @@ spec:
                           type:
                             default: etcd
                             description: |-
-                              `etcd` (default): etcd in separate pods. `kine`: an SQL database, or sqlite on the data volume. `nats`: NATS
-                              in the control plane pods, not supported yet. Cannot be changed later.
+                              `etcd` (default): etcd in separate pods, or one that exists. `kine`: an SQL database, a NATS server, or sqlite on
+                              the data volume. `nats`: NATS in the control plane pods, whose number is then fixed. Cannot be changed later.
                             enum:
                             - etcd
                             - kine
@@ -3698,7 +3744,7 @@ spec:
                       topologySpreadConstraints:
                         description: |-
                           Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
-                          if possible.
+                          if possible. One without a `labelSelector` counts the pods of the same StatefulSet.
                         items:
                           description: >-
                             TopologySpreadConstraint specifies how to spread matching pods among the given
@@ -3910,7 +3956,9 @@ spec:
                             description: "Whether the PVCs are deleted together with this object. Default false: they stay."
                             type: boolean
                           defragJob:
-                            description: Defragments the members regularly. Not supported yet.
+                            description: >-
+                              Defragments the members regularly. The manager does that itself, one member at
+                              a time.
                             properties:
                               enabled:
                                 default: false
@@ -3918,16 +3966,49 @@ spec:
                                 type: boolean
                               image:
                                 default: ghcr.io/ahrtr/etcd-defrag:v0.16.0
-                                description: Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+                                description: Has no effect, because no Job runs.
                                 type: string
                               rule:
                                 default: dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024
-                                description: A member is defragmented if this expression is true for it.
+                                description: |-
+                                  A member is defragmented if this expression is true for it. It may use `dbSize`, `dbSizeInUse`, `dbSizeFree`,
+                                  `dbQuota` and `dbQuotaUsage`.
                                 type: string
                               schedule:
                                 default: 0 12 * * *
-                                description: When it runs, in cron notation. Default `0 12 * * *`.
+                                description: >-
+                                  When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
+                                  than an hour. Default `0 12 * * *`.
                                 type: string
+                            type: object
+                          external:
+                            description: |-
+                              An etcd that exists, instead of one in pods. The other settings of etcd have no effect then. Cannot be added or
+                              removed later.
+                            properties:
+                              endpoints:
+                                description: >-
+                                  URLs of its members, such as `https://etcd.example.com:2379`. When they change,
+                                  at least one must stay.
+                                items:
+                                  maxLength: 280
+                                  type: string
+                                maxItems: 16
+                                minItems: 1
+                                type: array
+                              prefix:
+                                description: |-
+                                  Prefix of all keys of this cluster, which no other cluster may use. Default `<namespace>/<name>`. Cannot be
+                                  changed later. A new cluster takes over the keys that a deleted one has left there.
+                                maxLength: 256
+                                type: string
+                              secretName:
+                                description: |-
+                                  Secret in the same namespace with the keys `ca.crt`, `tls.crt` and `tls.key`. Required with `https`. When it
+                                  changes, the pods restart one at a time.
+                                type: string
+                            required:
+                            - endpoints
                             type: object
                           image:
                             default: quay.io/k0sproject/etcd:v3.7.1
@@ -4168,7 +4249,9 @@ spec:
                         - konnectivityHost
                         type: object
                       hibernate:
-                        description: Scales all pods to zero and keeps the data. Default false. Not supported yet.
+                        description: >-
+                          Scales all pods to zero. Data, address and CAs stay. Not possible with sqlite
+                          on an emptyDir. Default false.
                         type: boolean
                       image:
                         default: quay.io/k0sproject/k0s
@@ -5191,7 +5274,9 @@ spec:
                           type: object
                         type: array
                       monitoring:
-                        description: Collects metrics of the control plane in a sidecar. Not supported yet.
+                        description: >-
+                          Collects metrics of API server, scheduler, controller manager and etcd in
+                          sidecars, and serves them on port 8090.
                         properties:
                           enabled:
                             description: Whether the sidecars run.
@@ -6097,10 +6182,13 @@ spec:
                           type: object
                         type: array
                       networkPolicy:
-                        description: NetworkPolicies for control plane and etcd pods. Not supported yet.
+                        description: NetworkPolicies that limit who connects to control plane and etcd pods.
                         properties:
                           apiFrom:
-                            description: "Peers that may connect to the API. Default: all."
+                            description: |-
+                              Peers that may connect to the API and to konnectivity, besides the managers of k0smotron and Cluster API. Workers and an
+                              ingress controller must be among them. Node ports and many load balancers hide the address of the client, unless
+                              `service.externalTrafficPolicy` is `Local`; Cluster API then needs the addresses of its nodes here. Default: all.
                             items:
                               description: NetworkPolicyPeer describes a peer to allow traffic to/from.
                               properties:
@@ -6432,7 +6520,7 @@ spec:
                         - message: persistence.type hostPath requires an absolute path in persistence.hostPath
                           rule: "!has(self.type) || self.type != 'hostPath' || (has(self.hostPath) && self.hostPath.startsWith('/'))"
                       podDisruptionBudget:
-                        description: PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+                        description: PodDisruptionBudgets for control plane and etcd pods.
                         properties:
                           enabled:
                             description: "Whether they are created. Default: for each StatefulSet with more than one replica."
@@ -6463,7 +6551,9 @@ spec:
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
                       remoteHostCluster:
-                        description: Runs the pods in another cluster. Not supported yet.
+                        description: >-
+                          Runs the pods in another cluster, in the namespace of the same name. It cannot
+                          be added or removed later.
                         properties: {}
                         type: object
                       replicas:
@@ -6531,10 +6621,12 @@ spec:
                           surge:
                             description: |-
                               Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                              Not supported yet.
+                              Not possible with sqlite, NATS in the pods or a hostPath.
                             type: boolean
                           window:
-                            description: "When pods may be restarted for other reasons than repair. Default: always. Not supported yet."
+                            description: |-
+                              When pods may be restarted for other reasons than a repair, a new address, or certificates that expire within
+                              15 days. Default: always.
                             properties:
                               durationMinutes:
                                 description: Minutes for which the window stays open.
@@ -6687,7 +6779,7 @@ spec:
                       topologySpreadConstraints:
                         description: |-
                           Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
-                          if possible.
+                          if possible. One without a `labelSelector` counts the pods of the same StatefulSet.
                         items:
                           description: >-
                             TopologySpreadConstraint specifies how to spread matching pods among the given

@@ -101,6 +101,11 @@ spec:
       expression: >-
         (oldObject != null && oldObject.?spec == object.?spec) ||
         variables.hosts.all(host, host in variables.held || (variables.suffix != '' && host.endsWith(variables.suffix)))
+    # The manager keeps in memory what a hosting cluster sends, so a server of a tenant could exhaust it.
+    - message: tenants may use only hosting clusters whose kubeconfig is in the namespace k0smotron
+      expression: >-
+        (oldObject != null && oldObject.?spec.?remoteHostCluster == object.?spec.?remoteHostCluster) ||
+        object.?spec.?remoteHostCluster.?kubeconfigRef.?namespace.orValue('k0smotron') == 'k0smotron'
 ---
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding

@@ -5439,7 +5439,9 @@ spec:
                 - konnectivityHost
                 type: object
               hibernate:
-                description: Scales all pods to zero and keeps the data. Default false. Not supported yet.
+                description: >-
+                  Scales all pods to zero. Data, address and CAs stay. Not possible with sqlite
+                  on an emptyDir. Default false.
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
@@ -6810,7 +6812,9 @@ spec:
                   type: object
                 type: array
               monitoring:
-                description: Collects metrics of the control plane in a sidecar. Not supported yet.
+                description: >-
+                  Collects metrics of API server, scheduler, controller manager and etcd in
+                  sidecars, and serves them on port 8090.
                 properties:
                   enabled:
                     description: Whether the sidecars run.
@@ -8010,10 +8014,13 @@ spec:
                   type: object
                 type: array
               networkPolicy:
-                description: NetworkPolicies for control plane and etcd pods. Not supported yet.
+                description: NetworkPolicies that limit who connects to control plane and etcd pods.
                 properties:
                   apiFrom:
-                    description: "Peers that may connect to the API. Default: all."
+                    description: |-
+                      Peers that may connect to the API and to konnectivity, besides the managers of k0smotron and Cluster API. Workers and an
+                      ingress controller must be among them. Node ports and many load balancers hide the address of the client, unless
+                      `service.externalTrafficPolicy` is `Local`; Cluster API then needs the addresses of its nodes here. Default: all.
                     items:
                       description: NetworkPolicyPeer describes a peer to allow traffic to/from.
                       properties:
@@ -8428,7 +8435,7 @@ spec:
                 - message: persistence.type hostPath requires an absolute path in persistence.hostPath
                   rule: "!has(self.type) || self.type != 'hostPath' || (has(self.hostPath) && self.hostPath.startsWith('/'))"
               podDisruptionBudget:
-                description: PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+                description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
@@ -8459,7 +8466,9 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
               remoteHostCluster:
-                description: Runs the pods in another cluster. Not supported yet.
+                description: >-
+                  Runs the pods in another cluster, in the namespace of the same name. It cannot
+                  be added or removed later.
                 properties:
                   kubeconfigRef:
                     description: The Secret with the kubeconfig of that cluster.
@@ -8556,10 +8565,12 @@ spec:
                   surge:
                     description: |-
                       Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not supported yet.
+                      Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
-                    description: "When pods may be restarted for other reasons than repair. Default: always. Not supported yet."
+                    description: |-
+                      When pods may be restarted for other reasons than a repair, a new address, or certificates that expire within
+                      15 days. Default: always.
                     properties:
                       durationMinutes:
                         description: Minutes for which the window stays open.
@@ -8689,7 +8700,9 @@ spec:
                         description: "Whether the PVCs are deleted together with this object. Default false: they stay."
                         type: boolean
                       defragJob:
-                        description: Defragments the members regularly. Not supported yet.
+                        description: >-
+                          Defragments the members regularly. The manager does that itself, one member at
+                          a time.
                         properties:
                           enabled:
                             default: false
@@ -8697,16 +8710,54 @@ spec:
                             type: boolean
                           image:
                             default: ghcr.io/ahrtr/etcd-defrag:v0.16.0
-                            description: Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+                            description: Has no effect, because no Job runs.
                             type: string
                           rule:
                             default: dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024
-                            description: A member is defragmented if this expression is true for it.
+                            description: |-
+                              A member is defragmented if this expression is true for it. It may use `dbSize`, `dbSizeInUse`, `dbSizeFree`,
+                              `dbQuota` and `dbQuotaUsage`.
                             type: string
                           schedule:
                             default: 0 12 * * *
-                            description: When it runs, in cron notation. Default `0 12 * * *`.
+                            description: >-
+                              When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
+                              than an hour. Default `0 12 * * *`.
                             type: string
+                        type: object
+                      external:
+                        description: |-
+                          An etcd that exists, instead of one in pods. The other settings of etcd have no effect then. Cannot be added or
+                          removed later.
+                        properties:
+                          endpoints:
+                            description: >-
+                              URLs of its members, such as `https://etcd.example.com:2379`. When they change,
+                              at least one must stay.
+                            items:
+                              maxLength: 280
+                              type: string
+                            maxItems: 16
+                            minItems: 1
+                            type: array
+                            x-kubernetes-validations:
+                            - message: >-
+                                one of the endpoints must stay, because another etcd would not have the data;
+                                add the new ones first
+                              rule: self.exists(url, url in oldSelf)
+                          prefix:
+                            description: |-
+                              Prefix of all keys of this cluster, which no other cluster may use. Default `<namespace>/<name>`. Cannot be
+                              changed later. A new cluster takes over the keys that a deleted one has left there.
+                            maxLength: 256
+                            type: string
+                          secretName:
+                            description: |-
+                              Secret in the same namespace with the keys `ca.crt`, `tls.crt` and `tls.key`. Required with `https`. When it
+                              changes, the pods restart one at a time.
+                            type: string
+                        required:
+                        - endpoints
                         type: object
                       image:
                         default: quay.io/k0sproject/etcd:v3.7.1
@@ -8862,8 +8913,8 @@ spec:
                   type:
                     default: etcd
                     description: |-
-                      `etcd` (default): etcd in separate pods. `kine`: an SQL database, or sqlite on the data volume. `nats`: NATS
-                      in the control plane pods, not supported yet. Cannot be changed later.
+                      `etcd` (default): etcd in separate pods, or one that exists. `kine`: an SQL database, a NATS server, or sqlite on
+                      the data volume. `nats`: NATS in the control plane pods, whose number is then fixed. Cannot be changed later.
                     enum:
                     - etcd
                     - kine
@@ -8873,7 +8924,7 @@ spec:
               topologySpreadConstraints:
                 description: |-
                   Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
-                  if possible.
+                  if possible. One without a `labelSelector` counts the pods of the same StatefulSet.
                 items:
                   description: >-
                     TopologySpreadConstraint specifies how to spread matching pods among the given
@@ -8981,6 +9032,16 @@ spec:
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : 'etcd') != 'kine' || (has(self.storage) && has(self.storage.kine) && ((has(self.storage.kine.dataSourceSecretName) && self.storage.kine.dataSourceSecretName != '') || (has(self.storage.kine.dataSourceURL) && self.storage.kine.dataSourceURL != '' && self.storage.kine.dataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__'))) == (has(oldSelf.storage) && has(oldSelf.storage.kine) && ((has(oldSelf.storage.kine.dataSourceSecretName) && oldSelf.storage.kine.dataSourceSecretName != '') || (has(oldSelf.storage.kine.dataSourceURL) && oldSelf.storage.kine.dataSourceURL != '' && oldSelf.storage.kine.dataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')))"
             - message: replicas cannot be changed with storage nats; create a new cluster
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : 'etcd') != 'nats' || (has(self.replicas) ? self.replicas : 1) == (has(oldSelf.replicas) ? oldSelf.replicas : 1)"
+            - message: >-
+                an external etcd cannot be added or removed, and its prefix cannot be changed,
+                because the data is not migrated; create a new cluster
+              rule: "(has(self.storage) && has(self.storage.etcd) && has(self.storage.etcd.external) ? [self.storage.etcd.external.?prefix.orValue('')] : []) == (has(oldSelf.storage) && has(oldSelf.storage.etcd) && has(oldSelf.storage.etcd.external) ? [oldSelf.storage.etcd.external.?prefix.orValue('')] : [])"
+            - message: >-
+                kubeconfigRef cannot be added or removed, because the data is not moved; create
+                a new cluster
+              rule: >-
+                (has(self.remoteHostCluster) && has(self.remoteHostCluster.kubeconfigRef)) ==
+                (has(oldSelf.remoteHostCluster) && has(oldSelf.remoteHostCluster.kubeconfigRef))
             - message: >-
                 replicas must be 1 with storage kine and no data source, because each pod would
                 have its own database; set storage.kine.dataSourceSecretName
@@ -9223,7 +9284,9 @@ spec:
                     description: "Whether the PVCs are deleted together with this object. Default false: they stay."
                     type: boolean
                   defragJob:
-                    description: Defragments the members regularly. Not supported yet.
+                    description: >-
+                      Defragments the members regularly. The manager does that itself, one member at
+                      a time.
                     properties:
                       enabled:
                         default: false
@@ -9231,16 +9294,54 @@ spec:
                         type: boolean
                       image:
                         default: ghcr.io/ahrtr/etcd-defrag:v0.16.0
-                        description: Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+                        description: Has no effect, because no Job runs.
                         type: string
                       rule:
                         default: dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024
-                        description: A member is defragmented if this expression is true for it.
+                        description: |-
+                          A member is defragmented if this expression is true for it. It may use `dbSize`, `dbSizeInUse`, `dbSizeFree`,
+                          `dbQuota` and `dbQuotaUsage`.
                         type: string
                       schedule:
                         default: 0 12 * * *
-                        description: When it runs, in cron notation. Default `0 12 * * *`.
+                        description: >-
+                          When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
+                          than an hour. Default `0 12 * * *`.
                         type: string
+                    type: object
+                  external:
+                    description: |-
+                      An etcd that exists, instead of one in pods. The other settings of etcd have no effect then. Cannot be added or
+                      removed later.
+                    properties:
+                      endpoints:
+                        description: >-
+                          URLs of its members, such as `https://etcd.example.com:2379`. When they change,
+                          at least one must stay.
+                        items:
+                          maxLength: 280
+                          type: string
+                        maxItems: 16
+                        minItems: 1
+                        type: array
+                        x-kubernetes-validations:
+                        - message: >-
+                            one of the endpoints must stay, because another etcd would not have the data;
+                            add the new ones first
+                          rule: self.exists(url, url in oldSelf)
+                      prefix:
+                        description: |-
+                          Prefix of all keys of this cluster, which no other cluster may use. Default `<namespace>/<name>`. Cannot be
+                          changed later. A new cluster takes over the keys that a deleted one has left there.
+                        maxLength: 256
+                        type: string
+                      secretName:
+                        description: |-
+                          Secret in the same namespace with the keys `ca.crt`, `tls.crt` and `tls.key`. Required with `https`. When it
+                          changes, the pods restart one at a time.
+                        type: string
+                    required:
+                    - endpoints
                     type: object
                   image:
                     default: quay.io/k0sproject/etcd:v3.7.1
@@ -9481,7 +9582,9 @@ spec:
                 - konnectivityHost
                 type: object
               hibernate:
-                description: Scales all pods to zero and keeps the data. Default false. Not supported yet.
+                description: >-
+                  Scales all pods to zero. Data, address and CAs stay. Not possible with sqlite
+                  on an emptyDir. Default false.
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
@@ -10504,7 +10607,9 @@ spec:
                   type: object
                 type: array
               monitoring:
-                description: Collects metrics of the control plane in a sidecar. Not supported yet.
+                description: >-
+                  Collects metrics of API server, scheduler, controller manager and etcd in
+                  sidecars, and serves them on port 8090.
                 properties:
                   enabled:
                     description: Whether the sidecars run.
@@ -11410,10 +11515,13 @@ spec:
                   type: object
                 type: array
               networkPolicy:
-                description: NetworkPolicies for control plane and etcd pods. Not supported yet.
+                description: NetworkPolicies that limit who connects to control plane and etcd pods.
                 properties:
                   apiFrom:
-                    description: "Peers that may connect to the API. Default: all."
+                    description: |-
+                      Peers that may connect to the API and to konnectivity, besides the managers of k0smotron and Cluster API. Workers and an
+                      ingress controller must be among them. Node ports and many load balancers hide the address of the client, unless
+                      `service.externalTrafficPolicy` is `Local`; Cluster API then needs the addresses of its nodes here. Default: all.
                     items:
                       description: NetworkPolicyPeer describes a peer to allow traffic to/from.
                       properties:
@@ -11745,7 +11853,7 @@ spec:
                 - message: persistence.type hostPath requires an absolute path in persistence.hostPath
                   rule: "!has(self.type) || self.type != 'hostPath' || (has(self.hostPath) && self.hostPath.startsWith('/'))"
               podDisruptionBudget:
-                description: PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+                description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
@@ -11776,7 +11884,9 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
               remoteHostCluster:
-                description: Runs the pods in another cluster. Not supported yet.
+                description: >-
+                  Runs the pods in another cluster, in the namespace of the same name. It cannot
+                  be added or removed later.
                 properties: {}
                 type: object
               replicas:
@@ -11845,10 +11955,12 @@ spec:
                   surge:
                     description: |-
                       Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not supported yet.
+                      Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
-                    description: "When pods may be restarted for other reasons than repair. Default: always. Not supported yet."
+                    description: |-
+                      When pods may be restarted for other reasons than a repair, a new address, or certificates that expire within
+                      15 days. Default: always.
                     properties:
                       durationMinutes:
                         description: Minutes for which the window stays open.
@@ -12001,7 +12113,7 @@ spec:
               topologySpreadConstraints:
                 description: |-
                   Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
-                  if possible.
+                  if possible. One without a `labelSelector` counts the pods of the same StatefulSet.
                 items:
                   description: >-
                     TopologySpreadConstraint specifies how to spread matching pods among the given
@@ -12087,6 +12199,14 @@ spec:
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') != 'kine' || ((has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '' && self.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')) == ((has(oldSelf.kineDataSourceSecretName) && oldSelf.kineDataSourceSecretName != '') || (has(oldSelf.kineDataSourceURL) && oldSelf.kineDataSourceURL != '' && oldSelf.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__'))"
             - message: replicas cannot be changed with storage nats; create a new cluster
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') != 'nats' || (has(self.replicas) ? self.replicas : 1) == (has(oldSelf.replicas) ? oldSelf.replicas : 1)"
+            - message: >-
+                an external etcd cannot be added or removed, and its prefix cannot be changed,
+                because the data is not migrated; create a new cluster
+              rule: "(has(self.etcd) && has(self.etcd.external) ? [self.etcd.external.?prefix.orValue('')] : []) == (has(oldSelf.etcd) && has(oldSelf.etcd.external) ? [oldSelf.etcd.external.?prefix.orValue('')] : [])"
+            - message: >-
+                kubeconfigRef cannot be added or removed, because the data is not moved; create
+                a new cluster
+              rule: has(self.kubeconfigRef) == has(oldSelf.kubeconfigRef)
             - message: >-
                 replicas must be 1 with storage kine and no data source, because each pod would
                 have its own database; set kineDataSourceSecretName
@@ -12503,7 +12623,9 @@ spec:
                         - konnectivityHost
                         type: object
                       hibernate:
-                        description: Scales all pods to zero and keeps the data. Default false. Not supported yet.
+                        description: >-
+                          Scales all pods to zero. Data, address and CAs stay. Not possible with sqlite
+                          on an emptyDir. Default false.
                         type: boolean
                       image:
                         default: quay.io/k0sproject/k0s
@@ -13874,7 +13996,9 @@ spec:
                           type: object
                         type: array
                       monitoring:
-                        description: Collects metrics of the control plane in a sidecar. Not supported yet.
+                        description: >-
+                          Collects metrics of API server, scheduler, controller manager and etcd in
+                          sidecars, and serves them on port 8090.
                         properties:
                           enabled:
                             description: Whether the sidecars run.
@@ -15074,10 +15198,13 @@ spec:
                           type: object
                         type: array
                       networkPolicy:
-                        description: NetworkPolicies for control plane and etcd pods. Not supported yet.
+                        description: NetworkPolicies that limit who connects to control plane and etcd pods.
                         properties:
                           apiFrom:
-                            description: "Peers that may connect to the API. Default: all."
+                            description: |-
+                              Peers that may connect to the API and to konnectivity, besides the managers of k0smotron and Cluster API. Workers and an
+                              ingress controller must be among them. Node ports and many load balancers hide the address of the client, unless
+                              `service.externalTrafficPolicy` is `Local`; Cluster API then needs the addresses of its nodes here. Default: all.
                             items:
                               description: NetworkPolicyPeer describes a peer to allow traffic to/from.
                               properties:
@@ -15492,7 +15619,7 @@ spec:
                         - message: persistence.type hostPath requires an absolute path in persistence.hostPath
                           rule: "!has(self.type) || self.type != 'hostPath' || (has(self.hostPath) && self.hostPath.startsWith('/'))"
                       podDisruptionBudget:
-                        description: PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+                        description: PodDisruptionBudgets for control plane and etcd pods.
                         properties:
                           enabled:
                             description: "Whether they are created. Default: for each StatefulSet with more than one replica."
@@ -15523,7 +15650,9 @@ spec:
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
                       remoteHostCluster:
-                        description: Runs the pods in another cluster. Not supported yet.
+                        description: >-
+                          Runs the pods in another cluster, in the namespace of the same name. It cannot
+                          be added or removed later.
                         properties:
                           kubeconfigRef:
                             description: The Secret with the kubeconfig of that cluster.
@@ -15619,10 +15748,12 @@ spec:
                           surge:
                             description: |-
                               Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                              Not supported yet.
+                              Not possible with sqlite, NATS in the pods or a hostPath.
                             type: boolean
                           window:
-                            description: "When pods may be restarted for other reasons than repair. Default: always. Not supported yet."
+                            description: |-
+                              When pods may be restarted for other reasons than a repair, a new address, or certificates that expire within
+                              15 days. Default: always.
                             properties:
                               durationMinutes:
                                 description: Minutes for which the window stays open.
@@ -15752,7 +15883,9 @@ spec:
                                 description: "Whether the PVCs are deleted together with this object. Default false: they stay."
                                 type: boolean
                               defragJob:
-                                description: Defragments the members regularly. Not supported yet.
+                                description: >-
+                                  Defragments the members regularly. The manager does that itself, one member at
+                                  a time.
                                 properties:
                                   enabled:
                                     default: false
@@ -15760,16 +15893,49 @@ spec:
                                     type: boolean
                                   image:
                                     default: ghcr.io/ahrtr/etcd-defrag:v0.16.0
-                                    description: Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+                                    description: Has no effect, because no Job runs.
                                     type: string
                                   rule:
                                     default: dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024
-                                    description: A member is defragmented if this expression is true for it.
+                                    description: |-
+                                      A member is defragmented if this expression is true for it. It may use `dbSize`, `dbSizeInUse`, `dbSizeFree`,
+                                      `dbQuota` and `dbQuotaUsage`.
                                     type: string
                                   schedule:
                                     default: 0 12 * * *
-                                    description: When it runs, in cron notation. Default `0 12 * * *`.
+                                    description: >-
+                                      When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
+                                      than an hour. Default `0 12 * * *`.
                                     type: string
+                                type: object
+                              external:
+                                description: |-
+                                  An etcd that exists, instead of one in pods. The other settings of etcd have no effect then. Cannot be added or
+                                  removed later.
+                                properties:
+                                  endpoints:
+                                    description: >-
+                                      URLs of its members, such as `https://etcd.example.com:2379`. When they change,
+                                      at least one must stay.
+                                    items:
+                                      maxLength: 280
+                                      type: string
+                                    maxItems: 16
+                                    minItems: 1
+                                    type: array
+                                  prefix:
+                                    description: |-
+                                      Prefix of all keys of this cluster, which no other cluster may use. Default `<namespace>/<name>`. Cannot be
+                                      changed later. A new cluster takes over the keys that a deleted one has left there.
+                                    maxLength: 256
+                                    type: string
+                                  secretName:
+                                    description: |-
+                                      Secret in the same namespace with the keys `ca.crt`, `tls.crt` and `tls.key`. Required with `https`. When it
+                                      changes, the pods restart one at a time.
+                                    type: string
+                                required:
+                                - endpoints
                                 type: object
                               image:
                                 default: quay.io/k0sproject/etcd:v3.7.1
@@ -15925,8 +16091,8 @@ spec:
                           type:
                             default: etcd
                             description: |-
-                              `etcd` (default): etcd in separate pods. `kine`: an SQL database, or sqlite on the data volume. `nats`: NATS
-                              in the control plane pods, not supported yet. Cannot be changed later.
+                              `etcd` (default): etcd in separate pods, or one that exists. `kine`: an SQL database, a NATS server, or sqlite on
+                              the data volume. `nats`: NATS in the control plane pods, whose number is then fixed. Cannot be changed later.
                             enum:
                             - etcd
                             - kine
@@ -15936,7 +16102,7 @@ spec:
                       topologySpreadConstraints:
                         description: |-
                           Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
-                          if possible.
+                          if possible. One without a `labelSelector` counts the pods of the same StatefulSet.
                         items:
                           description: >-
                             TopologySpreadConstraint specifies how to spread matching pods among the given
@@ -16148,7 +16314,9 @@ spec:
                             description: "Whether the PVCs are deleted together with this object. Default false: they stay."
                             type: boolean
                           defragJob:
-                            description: Defragments the members regularly. Not supported yet.
+                            description: >-
+                              Defragments the members regularly. The manager does that itself, one member at
+                              a time.
                             properties:
                               enabled:
                                 default: false
@@ -16156,16 +16324,49 @@ spec:
                                 type: boolean
                               image:
                                 default: ghcr.io/ahrtr/etcd-defrag:v0.16.0
-                                description: Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+                                description: Has no effect, because no Job runs.
                                 type: string
                               rule:
                                 default: dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024
-                                description: A member is defragmented if this expression is true for it.
+                                description: |-
+                                  A member is defragmented if this expression is true for it. It may use `dbSize`, `dbSizeInUse`, `dbSizeFree`,
+                                  `dbQuota` and `dbQuotaUsage`.
                                 type: string
                               schedule:
                                 default: 0 12 * * *
-                                description: When it runs, in cron notation. Default `0 12 * * *`.
+                                description: >-
+                                  When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
+                                  than an hour. Default `0 12 * * *`.
                                 type: string
+                            type: object
+                          external:
+                            description: |-
+                              An etcd that exists, instead of one in pods. The other settings of etcd have no effect then. Cannot be added or
+                              removed later.
+                            properties:
+                              endpoints:
+                                description: >-
+                                  URLs of its members, such as `https://etcd.example.com:2379`. When they change,
+                                  at least one must stay.
+                                items:
+                                  maxLength: 280
+                                  type: string
+                                maxItems: 16
+                                minItems: 1
+                                type: array
+                              prefix:
+                                description: |-
+                                  Prefix of all keys of this cluster, which no other cluster may use. Default `<namespace>/<name>`. Cannot be
+                                  changed later. A new cluster takes over the keys that a deleted one has left there.
+                                maxLength: 256
+                                type: string
+                              secretName:
+                                description: |-
+                                  Secret in the same namespace with the keys `ca.crt`, `tls.crt` and `tls.key`. Required with `https`. When it
+                                  changes, the pods restart one at a time.
+                                type: string
+                            required:
+                            - endpoints
                             type: object
                           image:
                             default: quay.io/k0sproject/etcd:v3.7.1
@@ -16406,7 +16607,9 @@ spec:
                         - konnectivityHost
                         type: object
                       hibernate:
-                        description: Scales all pods to zero and keeps the data. Default false. Not supported yet.
+                        description: >-
+                          Scales all pods to zero. Data, address and CAs stay. Not possible with sqlite
+                          on an emptyDir. Default false.
                         type: boolean
                       image:
                         default: quay.io/k0sproject/k0s
@@ -17429,7 +17632,9 @@ spec:
                           type: object
                         type: array
                       monitoring:
-                        description: Collects metrics of the control plane in a sidecar. Not supported yet.
+                        description: >-
+                          Collects metrics of API server, scheduler, controller manager and etcd in
+                          sidecars, and serves them on port 8090.
                         properties:
                           enabled:
                             description: Whether the sidecars run.
@@ -18335,10 +18540,13 @@ spec:
                           type: object
                         type: array
                       networkPolicy:
-                        description: NetworkPolicies for control plane and etcd pods. Not supported yet.
+                        description: NetworkPolicies that limit who connects to control plane and etcd pods.
                         properties:
                           apiFrom:
-                            description: "Peers that may connect to the API. Default: all."
+                            description: |-
+                              Peers that may connect to the API and to konnectivity, besides the managers of k0smotron and Cluster API. Workers and an
+                              ingress controller must be among them. Node ports and many load balancers hide the address of the client, unless
+                              `service.externalTrafficPolicy` is `Local`; Cluster API then needs the addresses of its nodes here. Default: all.
                             items:
                               description: NetworkPolicyPeer describes a peer to allow traffic to/from.
                               properties:
@@ -18670,7 +18878,7 @@ spec:
                         - message: persistence.type hostPath requires an absolute path in persistence.hostPath
                           rule: "!has(self.type) || self.type != 'hostPath' || (has(self.hostPath) && self.hostPath.startsWith('/'))"
                       podDisruptionBudget:
-                        description: PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+                        description: PodDisruptionBudgets for control plane and etcd pods.
                         properties:
                           enabled:
                             description: "Whether they are created. Default: for each StatefulSet with more than one replica."
@@ -18701,7 +18909,9 @@ spec:
                             x-kubernetes-preserve-unknown-fields: true
                         type: object
                       remoteHostCluster:
-                        description: Runs the pods in another cluster. Not supported yet.
+                        description: >-
+                          Runs the pods in another cluster, in the namespace of the same name. It cannot
+                          be added or removed later.
                         properties: {}
                         type: object
                       replicas:
@@ -18769,10 +18979,12 @@ spec:
                           surge:
                             description: |-
                               Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                              Not supported yet.
+                              Not possible with sqlite, NATS in the pods or a hostPath.
                             type: boolean
                           window:
-                            description: "When pods may be restarted for other reasons than repair. Default: always. Not supported yet."
+                            description: |-
+                              When pods may be restarted for other reasons than a repair, a new address, or certificates that expire within
+                              15 days. Default: always.
                             properties:
                               durationMinutes:
                                 description: Minutes for which the window stays open.
@@ -18925,7 +19137,7 @@ spec:
                       topologySpreadConstraints:
                         description: |-
                           Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
-                          if possible.
+                          if possible. One without a `labelSelector` counts the pods of the same StatefulSet.
                         items:
                           description: >-
                             TopologySpreadConstraint specifies how to spread matching pods among the given
@@ -40810,7 +41022,9 @@ spec:
                 - konnectivityHost
                 type: object
               hibernate:
-                description: Scales all pods to zero and keeps the data. Default false. Not supported yet.
+                description: >-
+                  Scales all pods to zero. Data, address and CAs stay. Not possible with sqlite
+                  on an emptyDir. Default false.
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
@@ -42181,7 +42395,9 @@ spec:
                   type: object
                 type: array
               monitoring:
-                description: Collects metrics of the control plane in a sidecar. Not supported yet.
+                description: >-
+                  Collects metrics of API server, scheduler, controller manager and etcd in
+                  sidecars, and serves them on port 8090.
                 properties:
                   enabled:
                     description: Whether the sidecars run.
@@ -43381,10 +43597,13 @@ spec:
                   type: object
                 type: array
               networkPolicy:
-                description: NetworkPolicies for control plane and etcd pods. Not supported yet.
+                description: NetworkPolicies that limit who connects to control plane and etcd pods.
                 properties:
                   apiFrom:
-                    description: "Peers that may connect to the API. Default: all."
+                    description: |-
+                      Peers that may connect to the API and to konnectivity, besides the managers of k0smotron and Cluster API. Workers and an
+                      ingress controller must be among them. Node ports and many load balancers hide the address of the client, unless
+                      `service.externalTrafficPolicy` is `Local`; Cluster API then needs the addresses of its nodes here. Default: all.
                     items:
                       description: NetworkPolicyPeer describes a peer to allow traffic to/from.
                       properties:
@@ -43799,7 +44018,7 @@ spec:
                 - message: persistence.type hostPath requires an absolute path in persistence.hostPath
                   rule: "!has(self.type) || self.type != 'hostPath' || (has(self.hostPath) && self.hostPath.startsWith('/'))"
               podDisruptionBudget:
-                description: PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+                description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
@@ -43830,7 +44049,9 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
               remoteHostCluster:
-                description: Runs the pods in another cluster. Not supported yet.
+                description: >-
+                  Runs the pods in another cluster, in the namespace of the same name. It cannot
+                  be added or removed later.
                 properties:
                   kubeconfigRef:
                     description: The Secret with the kubeconfig of that cluster.
@@ -43927,10 +44148,12 @@ spec:
                   surge:
                     description: |-
                       Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not supported yet.
+                      Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
-                    description: "When pods may be restarted for other reasons than repair. Default: always. Not supported yet."
+                    description: |-
+                      When pods may be restarted for other reasons than a repair, a new address, or certificates that expire within
+                      15 days. Default: always.
                     properties:
                       durationMinutes:
                         description: Minutes for which the window stays open.
@@ -44060,7 +44283,9 @@ spec:
                         description: "Whether the PVCs are deleted together with this object. Default false: they stay."
                         type: boolean
                       defragJob:
-                        description: Defragments the members regularly. Not supported yet.
+                        description: >-
+                          Defragments the members regularly. The manager does that itself, one member at
+                          a time.
                         properties:
                           enabled:
                             default: false
@@ -44068,16 +44293,54 @@ spec:
                             type: boolean
                           image:
                             default: ghcr.io/ahrtr/etcd-defrag:v0.16.0
-                            description: Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+                            description: Has no effect, because no Job runs.
                             type: string
                           rule:
                             default: dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024
-                            description: A member is defragmented if this expression is true for it.
+                            description: |-
+                              A member is defragmented if this expression is true for it. It may use `dbSize`, `dbSizeInUse`, `dbSizeFree`,
+                              `dbQuota` and `dbQuotaUsage`.
                             type: string
                           schedule:
                             default: 0 12 * * *
-                            description: When it runs, in cron notation. Default `0 12 * * *`.
+                            description: >-
+                              When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
+                              than an hour. Default `0 12 * * *`.
                             type: string
+                        type: object
+                      external:
+                        description: |-
+                          An etcd that exists, instead of one in pods. The other settings of etcd have no effect then. Cannot be added or
+                          removed later.
+                        properties:
+                          endpoints:
+                            description: >-
+                              URLs of its members, such as `https://etcd.example.com:2379`. When they change,
+                              at least one must stay.
+                            items:
+                              maxLength: 280
+                              type: string
+                            maxItems: 16
+                            minItems: 1
+                            type: array
+                            x-kubernetes-validations:
+                            - message: >-
+                                one of the endpoints must stay, because another etcd would not have the data;
+                                add the new ones first
+                              rule: self.exists(url, url in oldSelf)
+                          prefix:
+                            description: |-
+                              Prefix of all keys of this cluster, which no other cluster may use. Default `<namespace>/<name>`. Cannot be
+                              changed later. A new cluster takes over the keys that a deleted one has left there.
+                            maxLength: 256
+                            type: string
+                          secretName:
+                            description: |-
+                              Secret in the same namespace with the keys `ca.crt`, `tls.crt` and `tls.key`. Required with `https`. When it
+                              changes, the pods restart one at a time.
+                            type: string
+                        required:
+                        - endpoints
                         type: object
                       image:
                         default: quay.io/k0sproject/etcd:v3.7.1
@@ -44233,8 +44496,8 @@ spec:
                   type:
                     default: etcd
                     description: |-
-                      `etcd` (default): etcd in separate pods. `kine`: an SQL database, or sqlite on the data volume. `nats`: NATS
-                      in the control plane pods, not supported yet. Cannot be changed later.
+                      `etcd` (default): etcd in separate pods, or one that exists. `kine`: an SQL database, a NATS server, or sqlite on
+                      the data volume. `nats`: NATS in the control plane pods, whose number is then fixed. Cannot be changed later.
                     enum:
                     - etcd
                     - kine
@@ -44244,7 +44507,7 @@ spec:
               topologySpreadConstraints:
                 description: |-
                   Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
-                  if possible.
+                  if possible. One without a `labelSelector` counts the pods of the same StatefulSet.
                 items:
                   description: >-
                     TopologySpreadConstraint specifies how to spread matching pods among the given
@@ -44352,6 +44615,16 @@ spec:
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : 'etcd') != 'kine' || (has(self.storage) && has(self.storage.kine) && ((has(self.storage.kine.dataSourceSecretName) && self.storage.kine.dataSourceSecretName != '') || (has(self.storage.kine.dataSourceURL) && self.storage.kine.dataSourceURL != '' && self.storage.kine.dataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__'))) == (has(oldSelf.storage) && has(oldSelf.storage.kine) && ((has(oldSelf.storage.kine.dataSourceSecretName) && oldSelf.storage.kine.dataSourceSecretName != '') || (has(oldSelf.storage.kine.dataSourceURL) && oldSelf.storage.kine.dataSourceURL != '' && oldSelf.storage.kine.dataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')))"
             - message: replicas cannot be changed with storage nats; create a new cluster
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : 'etcd') != 'nats' || (has(self.replicas) ? self.replicas : 1) == (has(oldSelf.replicas) ? oldSelf.replicas : 1)"
+            - message: >-
+                an external etcd cannot be added or removed, and its prefix cannot be changed,
+                because the data is not migrated; create a new cluster
+              rule: "(has(self.storage) && has(self.storage.etcd) && has(self.storage.etcd.external) ? [self.storage.etcd.external.?prefix.orValue('')] : []) == (has(oldSelf.storage) && has(oldSelf.storage.etcd) && has(oldSelf.storage.etcd.external) ? [oldSelf.storage.etcd.external.?prefix.orValue('')] : [])"
+            - message: >-
+                kubeconfigRef cannot be added or removed, because the data is not moved; create
+                a new cluster
+              rule: >-
+                (has(self.remoteHostCluster) && has(self.remoteHostCluster.kubeconfigRef)) ==
+                (has(oldSelf.remoteHostCluster) && has(oldSelf.remoteHostCluster.kubeconfigRef))
             - message: >-
                 replicas must be 1 with storage kine and no data source, because each pod would
                 have its own database; set storage.kine.dataSourceSecretName
@@ -44485,6 +44758,12 @@ spec:
               etcd:
                 description: The etcd cluster, for storage `etcd`.
                 properties:
+                  lastDefragmentation:
+                    description: >-
+                      When the members were last checked by the rule of `defragJob`, and defragmented
+                      if necessary.
+                    format: date-time
+                    type: string
                   members:
                     description: The members.
                     items:
@@ -44525,6 +44804,9 @@ spec:
                 items:
                   type: string
                 type: array
+              highestVersion:
+                description: A higher version that has served during an upgrade which has not ended.
+                type: string
               observedGeneration:
                 description: The `metadata.generation` of the spec that this status is based on.
                 format: int64
@@ -44705,7 +44987,9 @@ spec:
                     description: "Whether the PVCs are deleted together with this object. Default false: they stay."
                     type: boolean
                   defragJob:
-                    description: Defragments the members regularly. Not supported yet.
+                    description: >-
+                      Defragments the members regularly. The manager does that itself, one member at
+                      a time.
                     properties:
                       enabled:
                         default: false
@@ -44713,16 +44997,54 @@ spec:
                         type: boolean
                       image:
                         default: ghcr.io/ahrtr/etcd-defrag:v0.16.0
-                        description: Image of etcd-defrag. Default `ghcr.io/ahrtr/etcd-defrag:v0.16.0`.
+                        description: Has no effect, because no Job runs.
                         type: string
                       rule:
                         default: dbQuotaUsage > 0.8 || dbSize - dbSizeInUse > 200*1024*1024
-                        description: A member is defragmented if this expression is true for it.
+                        description: |-
+                          A member is defragmented if this expression is true for it. It may use `dbSize`, `dbSizeInUse`, `dbSizeFree`,
+                          `dbQuota` and `dbQuotaUsage`.
                         type: string
                       schedule:
                         default: 0 12 * * *
-                        description: When it runs, in cron notation. Default `0 12 * * *`.
+                        description: >-
+                          When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
+                          than an hour. Default `0 12 * * *`.
                         type: string
+                    type: object
+                  external:
+                    description: |-
+                      An etcd that exists, instead of one in pods. The other settings of etcd have no effect then. Cannot be added or
+                      removed later.
+                    properties:
+                      endpoints:
+                        description: >-
+                          URLs of its members, such as `https://etcd.example.com:2379`. When they change,
+                          at least one must stay.
+                        items:
+                          maxLength: 280
+                          type: string
+                        maxItems: 16
+                        minItems: 1
+                        type: array
+                        x-kubernetes-validations:
+                        - message: >-
+                            one of the endpoints must stay, because another etcd would not have the data;
+                            add the new ones first
+                          rule: self.exists(url, url in oldSelf)
+                      prefix:
+                        description: |-
+                          Prefix of all keys of this cluster, which no other cluster may use. Default `<namespace>/<name>`. Cannot be
+                          changed later. A new cluster takes over the keys that a deleted one has left there.
+                        maxLength: 256
+                        type: string
+                      secretName:
+                        description: |-
+                          Secret in the same namespace with the keys `ca.crt`, `tls.crt` and `tls.key`. Required with `https`. When it
+                          changes, the pods restart one at a time.
+                        type: string
+                    required:
+                    - endpoints
                     type: object
                   image:
                     default: quay.io/k0sproject/etcd:v3.7.1
@@ -44963,7 +45285,9 @@ spec:
                 - konnectivityHost
                 type: object
               hibernate:
-                description: Scales all pods to zero and keeps the data. Default false. Not supported yet.
+                description: >-
+                  Scales all pods to zero. Data, address and CAs stay. Not possible with sqlite
+                  on an emptyDir. Default false.
                 type: boolean
               image:
                 default: quay.io/k0sproject/k0s
@@ -45986,7 +46310,9 @@ spec:
                   type: object
                 type: array
               monitoring:
-                description: Collects metrics of the control plane in a sidecar. Not supported yet.
+                description: >-
+                  Collects metrics of API server, scheduler, controller manager and etcd in
+                  sidecars, and serves them on port 8090.
                 properties:
                   enabled:
                     description: Whether the sidecars run.
@@ -46892,10 +47218,13 @@ spec:
                   type: object
                 type: array
               networkPolicy:
-                description: NetworkPolicies for control plane and etcd pods. Not supported yet.
+                description: NetworkPolicies that limit who connects to control plane and etcd pods.
                 properties:
                   apiFrom:
-                    description: "Peers that may connect to the API. Default: all."
+                    description: |-
+                      Peers that may connect to the API and to konnectivity, besides the managers of k0smotron and Cluster API. Workers and an
+                      ingress controller must be among them. Node ports and many load balancers hide the address of the client, unless
+                      `service.externalTrafficPolicy` is `Local`; Cluster API then needs the addresses of its nodes here. Default: all.
                     items:
                       description: NetworkPolicyPeer describes a peer to allow traffic to/from.
                       properties:
@@ -47227,7 +47556,7 @@ spec:
                 - message: persistence.type hostPath requires an absolute path in persistence.hostPath
                   rule: "!has(self.type) || self.type != 'hostPath' || (has(self.hostPath) && self.hostPath.startsWith('/'))"
               podDisruptionBudget:
-                description: PodDisruptionBudgets for control plane and etcd pods. Not supported yet.
+                description: PodDisruptionBudgets for control plane and etcd pods.
                 properties:
                   enabled:
                     description: "Whether they are created. Default: for each StatefulSet with more than one replica."
@@ -47258,7 +47587,9 @@ spec:
                     x-kubernetes-preserve-unknown-fields: true
                 type: object
               remoteHostCluster:
-                description: Runs the pods in another cluster. Not supported yet.
+                description: >-
+                  Runs the pods in another cluster, in the namespace of the same name. It cannot
+                  be added or removed later.
                 properties: {}
                 type: object
               replicas:
@@ -47327,10 +47658,12 @@ spec:
                   surge:
                     description: |-
                       Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not supported yet.
+                      Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
-                    description: "When pods may be restarted for other reasons than repair. Default: always. Not supported yet."
+                    description: |-
+                      When pods may be restarted for other reasons than a repair, a new address, or certificates that expire within
+                      15 days. Default: always.
                     properties:
                       durationMinutes:
                         description: Minutes for which the window stays open.
@@ -47483,7 +47816,7 @@ spec:
               topologySpreadConstraints:
                 description: |-
                   Constraints for spreading control plane and etcd pods. Even without any, pods are spread over zones and nodes
-                  if possible.
+                  if possible. One without a `labelSelector` counts the pods of the same StatefulSet.
                 items:
                   description: >-
                     TopologySpreadConstraint specifies how to spread matching pods among the given
@@ -47569,6 +47902,14 @@ spec:
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') != 'kine' || ((has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '' && self.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__')) == ((has(oldSelf.kineDataSourceSecretName) && oldSelf.kineDataSourceSecretName != '') || (has(oldSelf.kineDataSourceURL) && oldSelf.kineDataSourceURL != '' && oldSelf.kineDataSourceURL != '__K0SMOTRON_KINE_DATASOURCE_URL_PLACEHOLDER__'))"
             - message: replicas cannot be changed with storage nats; create a new cluster
               rule: "(has(self.storage) && has(self.storage.type) ? self.storage.type : (has(self.kineDataSourceSecretName) && self.kineDataSourceSecretName != '') || (has(self.kineDataSourceURL) && self.kineDataSourceURL != '') ? 'kine' : 'etcd') != 'nats' || (has(self.replicas) ? self.replicas : 1) == (has(oldSelf.replicas) ? oldSelf.replicas : 1)"
+            - message: >-
+                an external etcd cannot be added or removed, and its prefix cannot be changed,
+                because the data is not migrated; create a new cluster
+              rule: "(has(self.etcd) && has(self.etcd.external) ? [self.etcd.external.?prefix.orValue('')] : []) == (has(oldSelf.etcd) && has(oldSelf.etcd.external) ? [oldSelf.etcd.external.?prefix.orValue('')] : [])"
+            - message: >-
+                kubeconfigRef cannot be added or removed, because the data is not moved; create
+                a new cluster
+              rule: has(self.kubeconfigRef) == has(oldSelf.kubeconfigRef)
             - message: >-
                 replicas must be 1 with storage kine and no data source, because each pod would
                 have its own database; set kineDataSourceSecretName
@@ -47684,6 +48025,12 @@ spec:
               etcd:
                 description: The etcd cluster, for storage `etcd`.
                 properties:
+                  lastDefragmentation:
+                    description: >-
+                      When the members were last checked by the rule of `defragJob`, and defragmented
+                      if necessary.
+                    format: date-time
+                    type: string
                   members:
                     description: The members.
                     items:
@@ -47724,6 +48071,9 @@ spec:
                 items:
                   type: string
                 type: array
+              highestVersion:
+                description: A higher version that has served during an upgrade which has not ended.
+                type: string
               observedGeneration:
                 description: The `metadata.generation` of the spec that this status is based on.
                 format: int64
@@ -48397,9 +48747,20 @@ rules:
   - patch
   - delete
 - apiGroups:
+  - policy
+  resources:
+  - poddisruptionbudgets
+  verbs:
+  - list
+  - watch
+  - create
+  - patch
+  - delete
+- apiGroups:
   - networking.k8s.io
   resources:
   - ingresses
+  - networkpolicies
   verbs:
   - get
   - list

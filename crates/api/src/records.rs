@@ -13,6 +13,9 @@ pub const ALLOW_DOWNGRADE: &str = "k0smotron.io/allow-downgrade";
 pub const CLUSTER_ID: &str = "k0sproject.io/cluster-id";
 /// A label on what is generated for a `k0smotron.io` Cluster: its uid.
 pub const CLUSTER_UID: &str = "k0smotron.io/cluster-uid";
+/// The key in the kubeconfig Secret of a control plane in another cluster whose value is the certificate of its CA. The
+/// Secret of the CA is in that cluster, to which only one manager has access.
+pub const KUBECONFIG_CA_KEY: &str = "ca.crt";
 /// The key in the ConfigMap [`init_lock`] whose value is the name of the Machine.
 pub const INIT_LOCK_KEY: &str = "machine";
 

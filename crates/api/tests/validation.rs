@@ -243,20 +243,6 @@ fn h_3_errors_of_storage_and_schedules_name_their_field() {
 
 #[test]
 fn a_field_without_effect_is_refused_unless_it_asks_for_what_happens_anyway() {
-    each::<HostedControlPlaneSpec>(&[
-        (
-            json!({"remoteHostCluster": {"kubeconfigRef": {"name": "n", "namespace": "ns"}}}),
-            "spec.remoteHostCluster.kubeconfigRef: has no effect in this release yet; remove it: the pods run in this \
-             cluster",
-        ),
-        (json!({"remoteHostCluster": {}}), ""),
-        (
-            json!({"hibernate": false, "monitoring": {"enabled": false}, "rollout": {"surge": false},
-                "networkPolicy": {"enabled": false}, "podDisruptionBudget": {"enabled": false},
-                "storage": {"etcd": {"defragJob": {"enabled": false}}}}),
-            "",
-        ),
-    ]);
     each::<JoinTokenRequestSpec>(&[
         (json!({"clusterName": "c", "expiry": "1h"}), ""),
         (

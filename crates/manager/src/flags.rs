@@ -164,6 +164,9 @@ pub struct Flags {
     /// need not be.
     #[arg(long, env = "K0SMOTRON_CROSS_NAMESPACE_GRANTS", default_value = "required", value_parser = ["required", "off"])]
     pub cross_namespace_grants: String,
+    /// Allow `proxy-url` in the kubeconfigs of hosting clusters.
+    #[arg(long, env = "K0SMOTRON_ALLOW_HOSTING_PROXY", default_value = "false", num_args = 0..=1, default_missing_value = "true", require_equals = true, action = ArgAction::Set)]
+    pub allow_hosting_proxy: bool,
     /// Combine the commands of bootstrap data into one script, which stops at a failure and can be run again.
     #[arg(long, env = "K0SMOTRON_BOOTSTRAP_SCRIPT", default_value = "true", num_args = 0..=1, default_missing_value = "true", require_equals = true, action = ArgAction::Set)]
     pub bootstrap_script: bool,

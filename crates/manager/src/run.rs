@@ -190,6 +190,7 @@ async fn start(context: &Context, flags: &Flags, core_present: &Gauge) {
 fn start_hosted(context: &Context, flags: &Flags, workloads: &WorkloadClusters) -> usize {
     use k0smotron_control_plane::{cluster, join_token_request};
     let concurrency = usize::from(flags.concurrency);
+    let cross_namespace_grants = flags.cross_namespace_grants == "required";
     let operator = cluster::Operator {
         cluster_domain: flags.cluster_domain.clone(),
         image_registry: Some(flags.image_registry.clone()).filter(|registry| !registry.is_empty()),
@@ -200,11 +201,12 @@ fn start_hosted(context: &Context, flags: &Flags, workloads: &WorkloadClusters) 
             .filter(|name| !name.is_empty())
             .cloned()
             .collect(),
+        cross_namespace_grants,
+        allow_hosting_proxy: flags.allow_hosting_proxy,
         ..cluster::Operator::default()
     };
     let options = cluster::Options { operator, workloads: workloads.clone(), concurrency };
     context.spawn(cluster::run(context.of_one_controller(), options));
-    let cross_namespace_grants = flags.cross_namespace_grants == "required";
     let options =
         join_token_request::Options { workloads: workloads.clone(), concurrency, cross_namespace_grants };
     context.spawn(join_token_request::run(context.of_one_controller(), options));

@@ -15,11 +15,11 @@ use serde_json::Value;
 use tokio::sync::{broadcast, watch};
 use tokio_util::sync::CancellationToken;
 
-use crate::clock;
 use crate::entry::{Change, Entry, Key, Unreadable};
 use crate::field_manager::FieldManager;
 use crate::owned::{Digest, Part};
 use crate::stored::Stored;
+use crate::{Missing, clock, without_permit};
 use entries::Entries;
 
 /// Which objects a cache contains.
@@ -156,6 +156,16 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
     pub(crate) fn keys(&self) -> Vec<Key> {
         let unreadable = self.0.unreadable.read().unwrap_or_else(PoisonError::into_inner);
         self.read().by_key().keys().chain(unreadable.keys()).cloned().collect()
+    }
+
+    /// Waits at most so long for the first list, for a cache that its controller has not waited for.
+    pub async fn filled(&self, patience: Duration) -> Result<(), Missing> {
+        let mut listed = self.listed();
+        if *listed.borrow() != Listed::Yes {
+            let filled = async { listed.wait_for(|listed| *listed == Listed::Yes).await.is_ok() };
+            let _ = without_permit(tokio::time::timeout(patience, filled)).await;
+        }
+        Missing::unless_listed(self).map_or(Ok(()), Err)
     }
 
     /// Every change from now on.

@@ -147,6 +147,8 @@ impl<C: Controller> Driver<C> {
         effect: &Effect<C::Action>,
         writer: &Writer,
     ) -> anyhow::Result<bool> {
+        let elsewhere = C::place(observed, effect).map(|context| writer.to(context));
+        let writer = elsewhere.as_ref().unwrap_or(writer);
         match effect {
             Effect::Apply(object) => writer.apply(object).await,
             Effect::ApplyAs(manager, object) => writer.apply_as(*manager, object).await,

@@ -132,7 +132,15 @@ impl Context {
         Self(self.0.clone(), Arc::new(Mutex::new(needs)))
     }
 
-    /// The client of the management cluster.
+    /// A context with caches of its own for these namespaces of another cluster. It stops with this one, or earlier.
+    #[must_use]
+    pub fn of_another_cluster(&self, client: Client, namespaces: Vec<String>) -> Self {
+        let Inner { metrics, stop, shutdown_grace, fence, .. } = &*self.0;
+        let scope = Scope { namespaces, watch_filter: None };
+        Self::fenced(client, scope, metrics.clone(), stop.child_token(), *shutdown_grace, fence.clone())
+    }
+
+    /// The client of the cluster.
     pub fn client(&self) -> &Client {
         &self.0.client
     }
@@ -353,6 +361,14 @@ pub struct Missing {
 }
 
 impl Missing {
+    pub(crate) fn unless_listed(cache: &dyn AnyCache) -> Option<Self> {
+        match &*cache.listed().borrow() {
+            Listed::Yes => None,
+            Listed::No(why) => Some(Self::of(cache.resource(), why.clone())),
+            Listed::Refused(why) => Some(Self::of(cache.resource(), Some(why.clone()))),
+        }
+    }
+
     pub(crate) fn of(resource: &ApiResource, why: Option<String>) -> Self {
         let ApiResource { group, plural, .. } = resource;
         let resource = if group.is_empty() { plural.clone() } else { format!("{plural}.{group}") };
@@ -369,12 +385,7 @@ impl fmt::Display for Missing {
 
 fn missing(needs: &Needs) -> Vec<Missing> {
     let caches = lock(needs);
-    let missing = caches.iter().filter_map(|cache| match &*cache.listed().borrow() {
-        Listed::Yes => None,
-        Listed::No(why) => Some(Missing::of(cache.resource(), why.clone())),
-        Listed::Refused(why) => Some(Missing::of(cache.resource(), Some(why.clone()))),
-    });
-    let mut missing: Vec<_> = missing.collect();
+    let mut missing: Vec<_> = caches.iter().filter_map(|cache| Missing::unless_listed(&**cache)).collect();
     missing.sort();
     missing.dedup();
     missing

@@ -11,6 +11,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use crate::cache::{AnyCache as _, Cache};
+use crate::context::Context;
 use crate::effect::{Condition, Effect, Plan};
 use crate::entry::{Entry, Key};
 use crate::field_manager::FieldManager;
@@ -91,6 +92,11 @@ pub trait Controller: Send + Sync + 'static {
         action: &Self::Action,
     ) -> impl Future<Output = anyhow::Result<bool>> + Send;
 
+    /// The cluster that an effect writes to, if that is not the management cluster.
+    fn place<'a>(_observed: &'a Self::Observed, _effect: &Effect<Self::Action>) -> Option<&'a Context> {
+        None
+    }
+
     /// The condition that explains why the API server refuses an effect, if the controller knows the reason, such as a
     /// node port that is taken. The reconcile is then repeated every few seconds, because the cause is not watched.
     fn refused(
@@ -141,6 +147,15 @@ pub struct Reconcile<K> {
 }
 
 impl<K> Reconcile<K> {
+    /// The same reconcile, with writes that go to the cluster of this context.
+    #[must_use]
+    pub fn in_cluster(&self, context: &Context) -> Self
+    where
+        K: Clone,
+    {
+        Self { writer: Arc::new(self.writer.to(context)), ..self.clone() }
+    }
+
     /// Applies an object; `true` if that changed something.
     pub async fn apply(&self, object: &kube::api::DynamicObject) -> anyhow::Result<bool> {
         self.writer.apply(object).await

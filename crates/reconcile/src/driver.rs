@@ -134,7 +134,7 @@ pub async fn run<C: Controller>(
             (permit, key, due) = next => {
                 // The semaphore is never closed, so there is no error.
                 if let Ok(permit) = permit {
-                    reconciles.spawn(driver.clone().process(key, due, permits.clone(), permit));
+                    reconciles.spawn(driver.clone().process(key, due, permit));
                 }
             }
         }
@@ -200,20 +200,14 @@ impl<C: Controller> Driver<C> {
 
     /// Reconciles one object, in a task of its own, so that a panic ends only this reconcile. The permit is then free
     /// for others, but the next reconcile of this object begins only when the caches show what was written.
-    async fn process(
-        self: Arc<Self>,
-        key: Key,
-        due: Due,
-        permits: Arc<Semaphore>,
-        permit: OwnedSemaphorePermit,
-    ) {
+    async fn process(self: Arc<Self>, key: Key, due: Due, permit: OwnedSemaphorePermit) {
         let metrics = self.context.metrics();
         let started = metrics.reconcile_started(C::NAME, &key, due.since);
         let span = tracing::info_span!("reconcile", controller = C::NAME, controllerKind = %self.resource.kind,
             namespace = key.namespace, name = key.name, reconcileID = format!("{:016x}", clock::seed()));
         let task = AbortOnDropHandle::new(tokio::spawn({
             let (driver, key) = (self.clone(), key.clone());
-            with_permit(permits, permit, async move { driver.reconcile(&key, due).await }).instrument(span)
+            with_permit(permit, async move { driver.reconcile(&key, due).await }).instrument(span)
         }));
         let (outcome, expected) = if let Ok(done) = task.await {
             done

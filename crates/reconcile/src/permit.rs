@@ -13,7 +13,6 @@ tokio::task_local! {
 }
 
 struct Permit {
-    permits: Arc<Semaphore>,
     held: Mutex<Option<OwnedSemaphorePermit>>,
 }
 
@@ -24,19 +23,29 @@ impl Permit {
 }
 
 /// Does work with its permit, which is returned at the end.
-pub async fn with_permit<T>(
-    permits: Arc<Semaphore>,
-    permit: OwnedSemaphorePermit,
-    work: impl Future<Output = T>,
-) -> T {
-    PERMIT.scope(Permit { permits, held: Mutex::new(Some(permit)) }, work).await
+pub async fn with_permit<T>(permit: OwnedSemaphorePermit, work: impl Future<Output = T>) -> T {
+    PERMIT.scope(Permit { held: Mutex::new(Some(permit)) }, work).await
+}
+
+/// Returns the permit of this work, and does the rest of it with one of these. That is for work with many requests to
+/// another cluster, which then holds up only other work with that cluster.
+pub async fn change_permit(permits: &Arc<Semaphore>) {
+    let is_other = |held: &mut OwnedSemaphorePermit| !Arc::ptr_eq(held.semaphore(), permits);
+    let release = |permit: &Permit| {
+        permit.held.lock().unwrap_or_else(PoisonError::into_inner).take_if(is_other).is_some()
+    };
+    if PERMIT.try_with(release).unwrap_or_default()
+        && let Ok(other) = permits.clone().acquire_owned().await
+    {
+        PERMIT.with(|permit| permit.exchange(Some(other)));
+    }
 }
 
 /// Waits for an answer from outside of the management cluster. In work that has a permit, such as a reconcile, others
 /// work in the meantime, and this one waits for a permit again before it goes on. Elsewhere this only waits for the
 /// answer.
 pub async fn without_permit<T>(answer: impl Future<Output = T>) -> T {
-    let released = PERMIT.try_with(|permit| permit.exchange(None).map(|_| permit.permits.clone()));
+    let released = PERMIT.try_with(|permit| permit.exchange(None).map(|held| held.semaphore().clone()));
     let answer = answer.await;
     if let Ok(Some(permits)) = released
         // The semaphore is never closed, so there is no error.
@@ -56,7 +65,7 @@ mod tests {
 
     async fn reconcile(permits: &Arc<Semaphore>, work: impl Future<Output = ()>) {
         let permit = permits.clone().acquire_owned().await.unwrap();
-        with_permit(permits.clone(), permit, work).await;
+        with_permit(permit, work).await;
     }
 
     #[tokio::test]

@@ -11,10 +11,18 @@ use crate::optional::OptionalKind;
 use crate::referred::{Changed, Referred};
 
 /// The objects that must be reconciled.
-pub(crate) enum Triggered {
+#[derive(Debug)]
+pub enum Triggered {
+    /// Those with these keys.
     These(Vec<Key>),
     /// Changes were missed.
     All,
+}
+
+impl From<Key> for Triggered {
+    fn from(key: Key) -> Self {
+        Self::These(vec![key])
+    }
 }
 
 type Sender = mpsc::UnboundedSender<Triggered>;
@@ -47,19 +55,19 @@ impl Triggers {
         self
     }
 
-    /// The same for a kind that may not be installed. When it comes or goes, the objects that `concerned` returns are
-    /// triggered.
+    /// [`Triggers::by`] for a kind that may not be installed. When it comes or goes, the objects that `concerned` returns
+    /// are triggered.
     #[must_use]
     pub fn optional<F: Clone + Send + Sync + 'static>(
         mut self,
         optional: &OptionalKind<F>,
+        keys: fn(&Change<F>) -> Vec<Key>,
         concerned: impl Fn() -> Vec<Key> + Send + Sync + 'static,
     ) -> Self {
         let changes = optional.changes.clone();
-        self.0.push(Box::new(move |context, group, kind, sender| {
-            let (group, kind) = (group.to_owned(), kind.to_owned());
+        self.0.push(Box::new(move |context, _, _, sender| {
             pass_on(context, changes.subscribe(), sender, move |changed| match changed {
-                Changed::Object(change) => Triggered::These(owner(change, &group, &kind)),
+                Changed::Object(change) => Triggered::These(keys(change)),
                 Changed::Anything => Triggered::These(concerned()),
             });
         }));
@@ -133,12 +141,15 @@ impl Triggers {
     /// Whoever sends a key triggers that object, for example a workload cluster that answers again, or a task that has
     /// ended.
     #[must_use]
-    pub fn signal(mut self, mut keys: mpsc::UnboundedReceiver<Key>) -> Self {
+    pub fn signal<T: Into<Triggered> + Send + 'static>(
+        mut self,
+        mut keys: mpsc::UnboundedReceiver<T>,
+    ) -> Self {
         self.0.push(Box::new(move |context, _, _, sender| {
             let stop = context.stop().clone();
             context.spawn(async move {
                 while let Some(key) = until(&stop, keys.recv()).await.flatten() {
-                    if sender.send(Triggered::These(vec![key])).is_err() {
+                    if sender.send(key.into()).is_err() {
                         return;
                     }
                 }
@@ -153,10 +164,15 @@ impl Triggers {
         context: &Context,
     ) -> mpsc::UnboundedReceiver<Triggered> {
         let (sender, receiver) = mpsc::unbounded_channel();
+        self.send_to::<K>(context, &sender);
+        receiver
+    }
+
+    /// The same for watches that begin while the controller runs. It gets the receiver as a [`Triggers::signal`].
+    pub fn send_to<K: Resource<DynamicType = ()>>(self, context: &Context, sender: &Sender) {
         for start in self.0 {
             start(context, &K::group(&()), &K::kind(&()), sender.clone());
         }
-        receiver
     }
 }
 

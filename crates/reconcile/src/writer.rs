@@ -71,14 +71,15 @@ pub(crate) async fn shown(all: Vec<Expected>) {
     }
 }
 
-/// The writes of one reconcile.
+/// The writes of one reconcile. Clones share what they record.
+#[derive(Clone)]
 pub(crate) struct Writer {
     context: Context,
     controller: &'static str,
     manager: FieldManager,
-    expected: Mutex<Vec<Expected>>,
-    applied: Mutex<Applied>,
-    restored: Mutex<Vec<String>>,
+    expected: Arc<Mutex<Vec<Expected>>>,
+    applied: Arc<Mutex<Applied>>,
+    restored: Arc<Mutex<Vec<String>>>,
 }
 
 /// What the writes of former reconciles have shown.
@@ -125,10 +126,15 @@ impl Writer {
             context,
             controller,
             manager,
-            expected: Mutex::default(),
-            applied: Mutex::new(applied),
-            restored: Mutex::default(),
+            expected: Arc::default(),
+            applied: Arc::new(Mutex::new(applied)),
+            restored: Arc::default(),
         }
+    }
+
+    /// The writer of the same reconcile for the cluster of this context.
+    pub(crate) fn to(&self, context: &Context) -> Self {
+        Self { context: context.clone(), ..self.clone() }
     }
 
     /// The objects that were restored after somebody else had edited or deleted them, as `Kind name`.

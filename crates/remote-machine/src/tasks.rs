@@ -188,8 +188,8 @@ impl Tasks {
         tokio::spawn(async move {
             let whole = async {
                 // The permits are never closed, so there is no error.
-                let permit = permits.clone().acquire_owned().await.ok()?;
-                Some(with_permit(permits, permit, future).await)
+                let permit = permits.acquire_owned().await.ok()?;
+                Some(with_permit(permit, future).await)
             };
             // If it is cancelled, the future is dropped, which closes the connection.
             if let Some(Some(result)) = cancel.run_until_cancelled(whole).await {

@@ -264,7 +264,7 @@ async fn r10_the_time_limit_of_a_clean_up_does_not_include_waiting_for_work_on_o
         tokio::time::sleep(limit + Duration::from_secs(1)).await;
     };
     // The others come first, so they get the permit as soon as the clean-up returns it.
-    let clean_up = with_permit(permits.clone(), permit, clean_up(&access, &job));
+    let clean_up = with_permit(permit, clean_up(&access, &job));
     let ((), cleaned) = tokio::join!(others, clean_up);
     assert!(matches!(cleaned, Ok(CleanedUp::NotOurs { .. })), "{cleaned:?}");
 }

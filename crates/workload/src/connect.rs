@@ -19,7 +19,7 @@ pub(crate) const PATIENCE: Duration = Duration::from_secs(10);
 const SERVER_NAME: &str = "kubernetes.default.svc";
 
 /// After so long without any data a connection counts as lost. A watch without events is restarted earlier than that.
-const SILENCE: Duration = Duration::from_secs(30);
+pub(crate) const SILENCE: Duration = Duration::from_secs(30);
 
 /// A client for one workload cluster. It only writes while this process is the leader (P-7).
 pub(crate) async fn client(kubeconfig: &[u8], way: &Way, fence: &Fence) -> Result<Client, KubeconfigError> {
@@ -31,8 +31,17 @@ pub(crate) async fn client(kubeconfig: &[u8], way: &Way, fence: &Fence) -> Resul
         config.tls_server_name = Some(SERVER_NAME.to_owned());
         config.proxy_url = None;
     }
+    bounded(config, SILENCE, fence)
+}
+
+/// A client with limits for the time to connect, the time without data and the size of answers.
+pub(crate) fn bounded(
+    mut config: Config,
+    silence: Duration,
+    fence: &Fence,
+) -> Result<Client, KubeconfigError> {
     config.connect_timeout = Some(PATIENCE);
-    config.read_timeout = Some(SILENCE);
+    config.read_timeout = Some(silence);
     config.reset_reader_on_write = true;
     let builder = ClientBuilder::try_from(config);
     let builder = builder

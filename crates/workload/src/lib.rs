@@ -1,4 +1,4 @@
-//! Access to workload clusters, and their [`keys`].
+//! Access to workload clusters, to their [`keys`], and to other clusters that host their control planes.
 //!
 //! Promises: two workload clusters never share a client, a TLS identity or an answer. Every request ends within ten
 //! seconds, and the size of its answer is limited. A workload cluster that does not answer does not hold up the others,
@@ -14,6 +14,7 @@ mod connect;
 mod controllers;
 mod follow;
 mod handshake;
+mod hosting;
 mod join_api;
 pub mod keys;
 mod kubeconfig;
@@ -35,6 +36,7 @@ pub use cluster::{Applied, WorkloadCluster};
 pub use clusters::WorkloadClusters;
 pub use controllers::MOST_TARGETS;
 pub use handshake::{Handshake, handshake};
+pub use hosting::{HostingAccess, ProbeFailure};
 pub use join_api::first_join_api;
 pub use kubeconfig::KubeconfigError;
 pub use node_ports::{node_port_holder, taken_node_port};

@@ -3,7 +3,7 @@
 //! One watch of metadata covers them all. It starts with the first reference, and keeps nothing but the clusters that
 //! must be reconciled when a Secret changes.
 
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -22,10 +22,17 @@ pub struct References(Arc<Inner>);
 #[derive(Debug)]
 struct Inner {
     context: Context,
-    /// The clusters that refer to a Secret.
-    clusters: Mutex<HashMap<Key, HashSet<Key>>>,
+    index: Mutex<Index>,
     changed: mpsc::UnboundedSender<Key>,
     watching: AtomicBool,
+}
+
+#[derive(Debug, Default)]
+struct Index {
+    /// The Secrets that a cluster refers to.
+    secrets: HashMap<Key, Vec<Key>>,
+    /// The same as pairs of Secret and cluster.
+    pairs: BTreeSet<(Key, Key)>,
 }
 
 impl References {
@@ -34,7 +41,7 @@ impl References {
         let (changed, receiver) = mpsc::unbounded_channel();
         let inner = Inner {
             context: context.clone(),
-            clusters: Mutex::default(),
+            index: Mutex::default(),
             changed,
             watching: AtomicBool::new(false),
         };
@@ -43,18 +50,24 @@ impl References {
 
     /// Sets all Secrets that a cluster refers to.
     pub fn follow(&self, cluster: &Key, secrets: Vec<String>) {
-        let any = !secrets.is_empty();
-        {
-            let mut by_secret = self.0.clusters.lock().unwrap_or_else(PoisonError::into_inner);
-            by_secret.values_mut().for_each(|clusters| {
-                clusters.remove(cluster);
-            });
-            for secret in secrets {
-                by_secret.entry(Key::new(&*cluster.namespace, secret)).or_default().insert(cluster.clone());
-            }
-            by_secret.retain(|_, clusters| !clusters.is_empty());
+        self.follow_anywhere(
+            cluster,
+            secrets.into_iter().map(|name| Key::new(&*cluster.namespace, name)).collect(),
+        );
+    }
+
+    /// The same for Secrets in any namespace.
+    pub fn follow_anywhere(&self, cluster: &Key, secrets: Vec<Key>) {
+        let mut index = self.0.index.lock().unwrap_or_else(PoisonError::into_inner);
+        for secret in index.secrets.remove(cluster).unwrap_or_default() {
+            index.pairs.remove(&(secret, cluster.clone()));
         }
-        if any && !self.0.watching.swap(true, Ordering::SeqCst) {
+        if secrets.is_empty() {
+            return;
+        }
+        index.pairs.extend(secrets.iter().map(|secret| (secret.clone(), cluster.clone())));
+        index.secrets.insert(cluster.clone(), secrets);
+        if !self.0.watching.swap(true, Ordering::SeqCst) {
             self.0.context.spawn(self.clone().watch());
         }
     }
@@ -90,16 +103,17 @@ impl References {
     }
 
     fn changed(&self, secret: &Key) {
-        let clusters = self.0.clusters.lock().unwrap_or_else(PoisonError::into_inner);
-        for cluster in clusters.get(secret).into_iter().flatten() {
+        let index = self.0.index.lock().unwrap_or_else(PoisonError::into_inner);
+        let pairs = index.pairs.range((secret.clone(), Key::new("", ""))..);
+        for (_, cluster) in pairs.take_while(|(one, _)| one == secret) {
             // The receiver lives as long as the controller.
             let _ = self.0.changed.send(cluster.clone());
         }
     }
 
     fn all_changed(&self) {
-        let clusters = self.0.clusters.lock().unwrap_or_else(PoisonError::into_inner);
-        for cluster in clusters.values().flatten().collect::<HashSet<_>>() {
+        let index = self.0.index.lock().unwrap_or_else(PoisonError::into_inner);
+        for cluster in index.secrets.keys() {
             let _ = self.0.changed.send(cluster.clone());
         }
     }

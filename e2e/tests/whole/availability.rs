@@ -31,6 +31,7 @@ pub async fn clusters_hibernate_surge_and_scale(run: &TestRun) -> Result<()> {
         }
     })?;
     let kubeconfig = demo.ready(&run.bed.cluster, &run.progress).await?;
+    template::pods_logs_exec_and_services_work_through_the_hosted_control_plane(run, &demo).await?;
     template::the_pods_of_k0s_are_ready_and_names_resolve(run, &demo).await?;
     let before = identity(&kubeconfig).await?;
     hibernates_and_wakes(run, &kubeconfig).await?;

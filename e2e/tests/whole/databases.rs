@@ -1,4 +1,4 @@
-//! Clusters on MariaDB, on NATS and on a shared etcd. It belongs to the long run, because it starts eight control planes.
+//! Clusters on MariaDB, on NATS and on a shared etcd. It belongs to the long run, because it starts six control planes.
 
 use anyhow::{Result, ensure};
 use e2e::writer::Writer;

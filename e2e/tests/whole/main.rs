@@ -9,6 +9,7 @@ mod availability;
 mod databases;
 mod dual_stack;
 mod etcd;
+mod hosting;
 mod hosts;
 mod joining;
 mod machines;
@@ -134,6 +135,7 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
             databases::NAME,
             availability::NAME,
             observed::NAME,
+            hosting::NAME,
         ];
         for name in machines::LONG.into_iter().chain(sites::LONG).chain(others) {
             long_scenarios(run, &[name]).await?;
@@ -207,6 +209,8 @@ async fn long_scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
             Box::pin(availability::clusters_hibernate_surge_and_scale(run)).await
         } else if *name == observed::NAME {
             Box::pin(observed::metrics_are_found_and_strangers_are_kept_out(run)).await
+        } else if *name == hosting::NAME {
+            Box::pin(hosting::a_control_plane_runs_in_another_cluster(run)).await
         } else if *name == dual_stack::NAME {
             Box::pin(dual_stack::a_service_is_reached_by_both_families(run)).await
         } else if *name == workers_in_pods::NAME {

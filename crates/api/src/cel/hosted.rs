@@ -17,6 +17,9 @@ const SOURCE: &str = "(has(S.storage) && has(S.storage.kine) && \
 /// The prefix in an external etcd of a spec called `S`, as a list that is empty if it has no external etcd.
 const EXTERNAL: &str = "(has(S.storage) && has(S.storage.etcd) && has(S.storage.etcd.external) ? \
      [S.storage.etcd.external.?prefix.orValue('')] : [])";
+/// Whether the pods of a spec called `S` run in another cluster.
+const REMOTE: &str = "(has(S.remoteHostCluster) && has(S.remoteHostCluster.kubeconfigRef))";
+const REMOTE_IN_V1BETA1: &str = "has(S.kubeconfigRef)";
 const EXTERNAL_IN_V1BETA1: &str =
     "(has(S.etcd) && has(S.etcd.external) ? [S.etcd.external.?prefix.orValue('')] : [])";
 const TYPE_IN_V1BETA1: &str = "(has(S.storage) && has(S.storage.type) ? S.storage.type : \
@@ -38,9 +41,12 @@ fn of(expression: &str, spec: &str) -> String {
 pub(crate) fn hosted_rule_in_v1beta1(rule: &str) -> String {
     let mut rule = rule.to_owned();
     for spec in ["self", "oldSelf", "oldSelf.value()"] {
-        for (new, old) in
-            [(TYPE, TYPE_IN_V1BETA1), (SOURCE, SOURCE_IN_V1BETA1), (EXTERNAL, EXTERNAL_IN_V1BETA1)]
-        {
+        for (new, old) in [
+            (TYPE, TYPE_IN_V1BETA1),
+            (SOURCE, SOURCE_IN_V1BETA1),
+            (EXTERNAL, EXTERNAL_IN_V1BETA1),
+            (REMOTE, REMOTE_IN_V1BETA1),
+        ] {
             rule = rule.replace(&of(new, spec), &of(old, spec));
         }
     }
@@ -70,6 +76,11 @@ pub(crate) fn hosted_spec(schema: &mut Schema) {
         &format!("{} == {}", of(EXTERNAL, "self"), of(EXTERNAL, "oldSelf")),
         "an external etcd cannot be added or removed, and its prefix cannot be changed, because the data is not \
          migrated; create a new cluster",
+    );
+    rule(
+        schema,
+        &format!("{} == {}", of(REMOTE, "self"), of(REMOTE, "oldSelf")),
+        "kubeconfigRef cannot be added or removed, because the data is not moved; create a new cluster",
     );
     rule_unless(
         schema,
@@ -160,4 +171,13 @@ pub(crate) fn persistence(schema: &mut Schema) {
 
 pub(crate) fn etcd(schema: &mut Schema) {
     field_rule(schema, "replicas", "self in [1, 3, 5, 7]", "storage.etcd.replicas must be 1, 3, 5 or 7");
+}
+
+pub(crate) fn external_etcd(schema: &mut Schema) {
+    field_rule(
+        schema,
+        "endpoints",
+        "self.exists(url, url in oldSelf)",
+        "one of the endpoints must stay, because another etcd would not have the data; add the new ones first",
+    );
 }

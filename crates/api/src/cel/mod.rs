@@ -15,7 +15,7 @@ mod token;
 
 pub(crate) use control_plane::{control_plane_spec, deletion_timeouts, machine_naming, machine_template};
 pub(crate) use host::{config_version, file, host_spec, ignition_in_v1beta1, provisioner, tunneling};
-pub(crate) use hosted::{etcd, hosted_rule_in_v1beta1, hosted_spec, persistence, service};
+pub(crate) use hosted::{etcd, external_etcd, hosted_rule_in_v1beta1, hosted_spec, persistence, service};
 pub(crate) use remote_machine::{
     pooled_host, pooled_remote_machine_spec, provision_job, remote_machine_spec,
 };

@@ -168,6 +168,24 @@ impl HostedControlPlaneSpec {
         self.backend() == Backend::Sqlite && self.persistence_type() == PersistenceType::EmptyDir
     }
 
+    /// The Secret with the kubeconfig of the cluster in which the pods run, unless that is the management cluster.
+    pub fn hosting_kubeconfig(&self) -> Option<&crate::hosted::KubeconfigRef> {
+        self.remote_host_cluster.as_ref()?.kubeconfig_ref.as_ref()
+    }
+
+    /// What hibernation would do to the data, unless that is safe.
+    pub fn loss_by_hibernation(&self) -> Option<&'static str> {
+        match (self.backend(), self.persistence_type()) {
+            (Backend::Sqlite, PersistenceType::EmptyDir) => {
+                Some("would delete the data, which is in sqlite on an emptyDir")
+            }
+            (Backend::Sqlite, PersistenceType::HostPath(_)) => {
+                Some("could wake the cluster on another node, without its data in sqlite on a hostPath")
+            }
+            _ => None,
+        }
+    }
+
     /// Whether the cluster should have no pods.
     pub fn hibernates(&self) -> bool {
         self.hibernate == Some(true)

@@ -99,7 +99,7 @@ pub struct NetworkPolicy {
     pub enabled: Option<bool>,
     /// Peers that may connect to the API and to konnectivity, besides the managers of k0smotron and Cluster API. Workers and an
     /// ingress controller must be among them. Node ports and many load balancers hide the address of the client, unless
-    /// `service.externalTrafficPolicy` is `Local`. Default: all.
+    /// `service.externalTrafficPolicy` is `Local`; Cluster API then needs the addresses of its nodes here. Default: all.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub api_from: Option<Vec<NetworkPolicyPeer>>,
 }

@@ -36,7 +36,7 @@ pub struct HostedControlPlaneSpec {
     /// Host name or IP address at which workers and users reach the API. If empty, it is determined from the Service.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub external_address: Option<String>,
-    /// Runs the pods in another cluster. Not supported yet.
+    /// Runs the pods in another cluster, in the namespace of the same name. It cannot be added or removed later.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub remote_host_cluster: Option<RemoteHostCluster>,
     /// The Service in front of the control plane pods. Default: type `ClusterIP` with the ports 30443 and 30132.

@@ -89,16 +89,17 @@ pub struct EtcdStorage {
 /// An etcd that somebody else runs. The data stays there when this object is deleted.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
+#[schemars(transform = cel::external_etcd)]
 pub struct ExternalEtcd {
     /// URLs of its members, such as `https://etcd.example.com:2379`. When they change, at least one must stay.
-    #[schemars(length(min = 1, max = 16))]
+    #[schemars(length(min = 1, max = 16), inner(length(max = 280)))]
     pub endpoints: Vec<String>,
     /// Secret in the same namespace with the keys `ca.crt`, `tls.crt` and `tls.key`. Required with `https`. When it
     /// changes, the pods restart one at a time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub secret_name: Option<String>,
     /// Prefix of all keys of this cluster, which no other cluster may use. Default `<namespace>/<name>`. Cannot be
-    /// changed later.
+    /// changed later. A new cluster takes over the keys that a deleted one has left there.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(length(max = 256))]
     pub prefix: Option<String>,

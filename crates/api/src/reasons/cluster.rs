@@ -1,4 +1,4 @@
-//! The kind `Cluster` of `k0smotron.io`.
+//! The kind `Cluster` of `k0smotron.io`. The file is long, because it is one table.
 
 reasons! {
     "Cluster"
@@ -292,6 +292,41 @@ reasons! {
         }
     }
 
+    condition hosting_cluster_reachable "HostingClusterReachable" {
+        tells: "Whether the cluster of spec.remoteHostCluster can be used; if not, Reconciled repeats the reason.",
+
+        REACHABLE "Reachable" {
+            meaning: "The hosting cluster answers.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        KUBECONFIG_MISSING "KubeconfigMissing" {
+            meaning: "The Secret with the kubeconfig of the hosting cluster does not exist.",
+            next: "Running pods stay as they are.",
+            remedy: "Create the Secret.",
+        }
+        KUBECONFIG_NOT_GRANTED "KubeconfigNotGranted" {
+            meaning: "The Secret is in another namespace, and does not exist or does not allow this use.",
+            next: "Running pods stay as they are.",
+            remedy: "Ask its owner to run the command in the message.",
+        }
+        KUBECONFIG_REFUSED "KubeconfigRefused" {
+            meaning: "The kubeconfig cannot be read, or contains commands, files or other settings that are not allowed.",
+            next: "Running pods stay as they are.",
+            remedy: "Use a kubeconfig with embedded credentials.",
+        }
+        UNREACHABLE "Unreachable" {
+            meaning: "The hosting cluster does not answer, or does not accept the credentials.",
+            next: "Running pods stay as they are, and the controller keeps trying.",
+            remedy: "Check the network, and whether the credentials have expired.",
+        }
+        FORBIDDEN "Forbidden" {
+            meaning: "The user of the kubeconfig lacks a right in the hosting cluster.",
+            next: "Running pods stay as they are, and the controller keeps trying.",
+            remedy: "Grant the right that the message names.",
+        }
+    }
+
     condition deleting "Deleting" {
         tells: "Whether the cluster is being deleted.",
 
@@ -299,6 +334,11 @@ reasons! {
             meaning: "The cluster is not being deleted.",
             next: "There is nothing to do.",
             remedy: "",
+        }
+        WAITING_FOR_HOSTING_CLUSTER "WaitingForHostingCluster" {
+            meaning: "The cluster is being deleted, but its hosting cluster cannot be used.",
+            next: "After 15 minutes the deletion ends, and leaves the objects there.",
+            remedy: "To end it at once, set the annotation k0smotron.io/abandon-hosting-cluster to true.",
         }
         WAITING_FOR_PODS "WaitingForPods" {
             meaning: "The cluster is being deleted; the message names the current step.",
@@ -324,6 +364,16 @@ reasons! {
             meaning: "A patch or a pod template cannot be applied, or the API server refuses the result.",
             next: "Until it is corrected, the controller follows the last valid spec, if there is one.",
             remedy: "Correct or remove what the message names.",
+        }
+        ROOT_OWNER_LOST "RootOwnerLost" {
+            meaning: "The hosting cluster lacks the ConfigMap that owns the objects of this control plane.",
+            next: "Nothing is created, because the control plane may still run in another cluster.",
+            remedy: "Restore the former kubeconfig of the hosting cluster.",
+        }
+        CLAIMING "ClaimingHostingCluster" {
+            meaning: "The ConfigMap that owns the objects in the hosting cluster is being created or taken over.",
+            next: "The other objects follow.",
+            remedy: "",
         }
         HOST_TAKEN "HostTaken" {
             meaning: "A host name in spec.ingress or spec.gateway belongs to another cluster.",
@@ -483,6 +533,11 @@ reasons! {
             meaning: "The annotation k0smotron.io/delete-after is on an object that k0smotron does not delete.",
             next: "The cluster is not deleted.",
             remedy: "Remove the annotation, and do what the message says.",
+        }
+        HOSTING_CLUSTER_ABANDONED "HostingClusterAbandoned" {
+            meaning: "The cluster is deleted, but its pods, keys and PVCs may remain in the hosting cluster.",
+            next: "Nothing else happens.",
+            remedy: "Delete the ConfigMap that the message names there, and then the PVCs.",
         }
         VOLUMES_KEPT "VolumesKept" {
             meaning: "The cluster is deleted, but its PVCs stay, as the spec asks for.",

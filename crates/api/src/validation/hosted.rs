@@ -9,10 +9,13 @@ use serde_json::Value;
 use crate::{
     Image,
     defaults::{Backend, METRICS_PORT, NATS_PORT, PROMETHEUS_PORT, PersistenceType},
-    hosted::{HostedControlPlaneSpec, PortAllocation, ServiceSpec, ServiceType, former_service_annotations},
+    hosted::{
+        HostedControlPlaneSpec, KubeconfigRef, PortAllocation, ServiceSpec, ServiceType,
+        former_service_annotations,
+    },
 };
 
-use super::{not_yet, patches, routing, storage, text};
+use super::{patches, routing, storage, text};
 
 /// Where the control plane pod mounts its own volumes. The API server would reject a pod that has a second volume at
 /// the same path.
@@ -62,7 +65,7 @@ impl Validate for HostedControlPlaneSpec {
         config(self, &mut errors);
         errors.extend(patches::errors(self));
         errors.extend(storage::errors(self));
-        errors.extend(not_yet::hosted(self));
+        errors.extend(self.hosting_kubeconfig().into_iter().flat_map(KubeconfigRef::errors));
         errors
     }
 
@@ -101,6 +104,18 @@ impl Validate for HostedControlPlaneSpec {
 
 fn network<'a>(spec: &'a HostedControlPlaneSpec, part: &str) -> Option<&'a Value> {
     spec.k0s_config.as_ref()?.get("spec")?.get("network")?.get(part)
+}
+
+impl KubeconfigRef {
+    /// Its names that no Secret can have.
+    pub fn errors(&self) -> Vec<ValidationError> {
+        let fields = [("name", &*self.name), ("namespace", &self.namespace)].into_iter();
+        let error = |(field, value)| {
+            let path = format!("spec.remoteHostCluster.kubeconfigRef.{field}");
+            ValidationError::new(path, value, format!("must be the {field} of a Secret"))
+        };
+        fields.filter(|(_, value)| !text::is_name(value)).map(error).collect()
+    }
 }
 
 fn size(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {

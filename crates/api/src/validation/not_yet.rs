@@ -9,7 +9,6 @@ use cluster_api::ValidationError;
 use crate::{
     control_plane::K0sControlPlaneSpec,
     defaults::HostSpec,
-    hosted::HostedControlPlaneSpec,
     join_token_request::{JoinRole, JoinTokenRequestSpec},
     remote_machine::RemoteMachineSpec,
     worker_config::{Platform, ProvisionerType},
@@ -22,16 +21,6 @@ fn refuse<const N: usize>(fields: [(bool, &str, &str); N]) -> Vec<ValidationErro
         ValidationError::new(path, "", format!("has no effect in this release yet; {instead}")).tolerated()
     })
     .collect()
-}
-
-/// Fields of a hosted control plane.
-pub(super) fn hosted(spec: &HostedControlPlaneSpec) -> Vec<ValidationError> {
-    let HostedControlPlaneSpec { remote_host_cluster, .. } = spec;
-    refuse([(
-        remote_host_cluster.as_ref().is_some_and(|remote| remote.kubeconfig_ref.is_some()),
-        "spec.remoteHostCluster.kubeconfigRef",
-        "remove it: the pods run in this cluster",
-    )])
 }
 
 /// Fields of a K0sControlPlane.

@@ -27,9 +27,8 @@ pub(super) fn errors(spec: &HostedControlPlaneSpec) -> Vec<ValidationError> {
     {
         error("spec.rollout.window.schedule", &window.schedule, &why);
     }
-    if spec.hibernates() && spec.loses_data_with_its_pod() {
-        let remedy = "would delete the data, which is in sqlite on an emptyDir; remove it";
-        error("spec.hibernate", "true", remedy);
+    if let Some(why) = spec.loss_by_hibernation().filter(|_| spec.hibernates()) {
+        error("spec.hibernate", "true", &format!("{why}; remove it"));
     }
     let on_a_node = matches!(spec.persistence_type(), PersistenceType::HostPath(_));
     if spec.surges() && (on_a_node || matches!(backend, Backend::Sqlite | Backend::Nats)) {

@@ -5,9 +5,7 @@ use std::collections::BTreeMap;
 use anyhow::{Context as _, bail};
 use bootstrap_data::{NodeSetup, from_json, to_json};
 use cluster_api::ValidationError;
-use cluster_api::names::{
-    LABEL_CLUSTER_NAME, SECRET_KEY_CERTIFICATE, SECRET_KEY_FORMAT, SECRET_KEY_VALUE, SECRET_TYPE, ca_secret,
-};
+use cluster_api::names::{LABEL_CLUSTER_NAME, SECRET_KEY_FORMAT, SECRET_KEY_VALUE, SECRET_TYPE};
 use jiff::Timestamp;
 use k0s::{BootstrapToken, JoinToken, bootstrap_secret};
 use k8s_openapi::ByteString;
@@ -84,9 +82,9 @@ pub fn tolerated(what: &str, done: anyhow::Result<bool>) -> bool {
 impl Hosts {
     /// The certificate of the CA of a Cluster.
     pub async fn ca(&self, cluster: &Key) -> anyhow::Result<Vec<u8>> {
-        let name = ca_secret(&cluster.name, "ca");
+        let (name, key) = self.place_of_ca(&cluster.namespace, &cluster.name);
         let secret = content::secret(&self.client, &Key::new(&*cluster.namespace, &*name)).await?;
-        let ca = secret.as_ref().and_then(|data| data.get(SECRET_KEY_CERTIFICATE));
+        let ca = secret.as_ref().and_then(|data| data.get(key));
         Ok(ca.with_context(|| format!("Secret {name} has no certificate any more"))?.expose().to_vec())
     }
 

@@ -2,6 +2,7 @@
 
 use api::ConfigStatus;
 use api::reasons::cluster::control_plane_functional::HIBERNATED;
+use api::records::KUBECONFIG_CA_KEY;
 use cluster_api::names::{
     ANNOTATION_CONTROL_PLANE_HOOK, SECRET_KEY_CERTIFICATE, SECRET_KEY_VALUE, ca_secret,
 };
@@ -270,7 +271,18 @@ impl Hosts {
 
     /// Whether the certificate of the CA of a Cluster exists, which is a part of each join token.
     pub async fn has_ca<K>(&self, reconcile: &Reconcile<K>, cluster: &str) -> anyhow::Result<bool> {
-        let found = self.key_secret(reconcile, &ca_secret(cluster, "ca")).await?;
-        Ok(found.is_some_and(|secret| secret.digests.contains_key(SECRET_KEY_CERTIFICATE)))
+        let (name, key) = self.place_of_ca(&reconcile.key.namespace, cluster);
+        Ok(self.key_secret(reconcile, &name).await?.is_some_and(|secret| secret.digests.contains_key(key)))
+    }
+
+    /// The Secret and the key with that certificate.
+    pub fn place_of_ca(&self, namespace: &str, cluster: &str) -> (String, &'static str) {
+        let kubeconfig = Key::new(namespace, format!("{cluster}-kubeconfig"));
+        match self.secrets.get(&kubeconfig) {
+            Some(secret) if secret.fact.digests.contains_key(KUBECONFIG_CA_KEY) => {
+                (kubeconfig.name, KUBECONFIG_CA_KEY)
+            }
+            _ => (ca_secret(cluster, "ca"), SECRET_KEY_CERTIFICATE),
+        }
     }
 }

@@ -79,7 +79,9 @@ impl Hosted {
         reconcile: &Reconcile<HostedCluster>,
     ) -> anyhow::Result<Option<HostedControlPlaneSpec>> {
         let name = Names::new(&reconcile.key.name).accepted_spec();
-        Ok(self.read_secret(&reconcile.key.namespace, &name).await?.as_ref().and_then(read))
+        let record =
+            reconcile::read_secret(self.management.context.client(), &reconcile.key.namespace, &name).await?;
+        Ok(record.as_ref().and_then(read))
     }
 }
 

@@ -98,7 +98,9 @@ pub(super) async fn act(
             hosted.connect(&situation, pod).await?.defragment().await.map(|()| true)
         }
         Action::Disarm(pod) => hosted.connect(&situation, pod).await?.disarm().await,
-        Action::RecordSpec => reconcile.apply(&accepted::record(&situation.wanted)).await,
+        Action::RecordSpec => {
+            reconcile.in_cluster(&hosted.management.context).apply(&accepted::record(&situation.wanted)).await
+        }
         Action::WriteKubeconfig => hosted.write_kubeconfig(reconcile, &situation).await,
         Action::PushConfig(config) => hosted.push_config(reconcile, &situation.wanted, config).await,
         Action::AddLearner(pod) => {
@@ -230,9 +232,8 @@ impl Hosted {
         };
         let ca = wanted.certificate_secret(CertificateType::Ca);
         let (text, ca) = keys::issue_kubeconfig(self.context.client(), reconcile, &ca, &kubeconfig).await?;
-        let issued_for = kubeconfig_issued_for(wanted, &server, &ca);
-        let secret = secrets::kubeconfig(wanted, &wanted.names.secret("kubeconfig"), &text, &issued_for);
-        write_secret(reconcile, situation.seen, secret).await
+        let secret = secrets::kubeconfig(wanted, &text, &kubeconfig_issued_for(wanted, &server, &ca))?;
+        write_secret(&reconcile.in_cluster(&self.management.context), situation.seen, secret).await
     }
 
     /// A connection to the member of etcd in this pod.

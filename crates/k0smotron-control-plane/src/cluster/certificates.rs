@@ -10,8 +10,9 @@ use sha2::{Digest, Sha256};
 use workload::keys::{CaState, ISSUED_FOR, KubeconfigState, check_ca, check_expiry, issued};
 
 use super::facts::{SecretFact, Seen};
-use super::labels::CLUSTER_UID;
-use super::objects::worker_proxy;
+use super::labels::{CLUSTER_UID, Origin};
+use super::objects::{nats, worker_proxy};
+use super::observe::Observed;
 use super::wanted::Wanted;
 
 /// A certificate that the manager issues for etcd.
@@ -108,6 +109,8 @@ pub struct Certificates {
     pub proxy_due: bool,
     /// So must the one for the sidecars for metrics.
     pub metrics_due: bool,
+    /// The Secret for the replicas of NATS, if it must be generated.
+    pub nats_due: Option<String>,
     /// The first problem. Pods get no new template until it is solved.
     pub problem: Option<Problem>,
     /// A problem concerns something that pods mount, so a new pod would not work.
@@ -214,6 +217,30 @@ impl Certificates {
         self.problem.get_or_insert(Problem { reason, message });
     }
 
+    /// Replicas of NATS that run would not trust a new certificate.
+    pub fn check_nats(&mut self, seen: &Observed) {
+        let Some(name) = nats::secret_name(&seen.spec, &seen.origin.name) else { return };
+        match seen.secret(&name) {
+            None if seen.pods.is_empty() => self.nats_due = Some(name),
+            None => self.report(
+                reasons::CA_LOST,
+                format!("Secret {name} is gone; restore it, or hibernate and wake the cluster for a new one"),
+            ),
+            Some(found) => _ = self.is_ours(&seen.origin, found),
+        }
+    }
+
+    fn is_ours(&mut self, origin: &Origin, found: &Seen<SecretFact>) -> bool {
+        let is_ours = origin.controls(found) || found.labels.contains_key(CLUSTER_UID);
+        if !is_ours {
+            self.report(
+                reasons::NOT_OURS,
+                format!("somebody else has created Secret {}; delete or rename it", found.name),
+            );
+        }
+        is_ours
+    }
+
     /// Whether a certificate that users cannot bring themselves must be issued.
     fn is_due(
         &mut self,
@@ -223,11 +250,7 @@ impl Certificates {
         now: Timestamp,
     ) -> bool {
         let Some(found) = found else { return true };
-        if !wanted.origin.controls(&found) && !found.labels.contains_key(CLUSTER_UID) {
-            self.report(
-                reasons::NOT_OURS,
-                format!("somebody else has created Secret {}; delete or rename it", found.name),
-            );
+        if !self.is_ours(&wanted.origin, &found) {
             return false;
         }
         let later = renewal(&found, Some(issued_for)).filter(|at| *at > now);
@@ -264,11 +287,7 @@ impl Certificates {
                 // Names can collide: Secret `a-apiserver-etcd-client` is needed by the clusters `a` and `a-apiserver`.
                 // Those that a spec names may be shared.
                 // The controller of another kind, such as an ExternalSecret, brings the certificate of a user.
-                Some(found)
-                    if !own
-                        && found.cluster.is_some()
-                        && found.controller.as_ref().is_some_and(|uid| *uid != wanted.origin.uid) =>
-                {
+                Some(found) if !own && found.cluster.is_some() && !wanted.origin.controls(&found) => {
                     let whose = found.controller_name.unwrap_or_default();
                     let message = format!("Secret {name} belongs to {whose}; rename this cluster");
                     self.report(reasons::NOT_OURS, message);
@@ -323,9 +342,7 @@ pub fn check_kubeconfig(
     now: Timestamp,
 ) -> KubeconfigState {
     let Some(found) = found else { return KubeconfigState::Due };
-    if found.labels.get(CLUSTER_UID) != Some(&wanted.origin.uid)
-        && found.controller.as_ref() != Some(&wanted.origin.uid)
-    {
+    if found.labels.get(CLUSTER_UID) != Some(&wanted.origin.uid) && !wanted.origin.controls(found) {
         return KubeconfigState::NotOurs;
     }
     let metadata = wanted.spec.kubeconfig_secret_metadata.clone().unwrap_or_default();

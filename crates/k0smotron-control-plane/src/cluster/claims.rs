@@ -3,7 +3,7 @@
 use super::facts::{ClaimFact, Seen};
 use super::labels::CLUSTER_UID;
 use super::objects::nats;
-use super::observe::Observed;
+use super::observe::{Observed, count};
 use super::wanted::Wanted;
 
 /// The PVCs of one StatefulSet that come from the claim template of this name.
@@ -63,6 +63,16 @@ pub fn former_claims<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a str
         );
     }
     names
+}
+
+/// The number of PVCs that NATS has left, if a new cluster would use them with another number of replicas. NATS deletes
+/// streams that its cluster does not know.
+pub fn other_size_of_nats(seen: &Observed, wanted: &Wanted<'_>) -> Option<i32> {
+    let claims = claims_of(seen, nats::CLAIM, &wanted.names.control_plane());
+    let former =
+        count(claims.filter(|claim| claim.labels.get(CLUSTER_UID) != Some(&seen.origin.uid)).count());
+    (wanted.runs_nats() && !seen.has_run() && ![0, wanted.spec.effective_replicas()].contains(&former))
+        .then_some(former)
 }
 
 /// PVCs that must get the label by which a later cluster of this name knows that they are not its own. They get it when

@@ -29,7 +29,8 @@
 //! Rules 6, 8 and 9 wait while a CA or a certificate is missing or wrong, because a new pod could not start, or would
 //! start with a CA that nobody trusts (H-9).
 //!
-//! [`deletion`] is rule 1, [`super::validation::errors`] finds what rule 2 speaks of, and [`decide`] has the others.
+//! [`deletion`] is rule 1, [`super::validation::errors`] finds what rule 2 speaks of, and [`decide`] has the others. If the
+//! pods run in another cluster, the rules in `plan/hosting.rs` come first.
 
 use api::hosted::DynamicConfigStatus;
 use api::reasons::cluster::{
@@ -40,7 +41,7 @@ use jiff::{SignedDuration, Timestamp};
 use k0s::quorum;
 use workload::keys::KubeconfigState;
 
-use super::claims::former_claims;
+use super::claims::{former_claims, other_size_of_nats};
 use super::defragment::{self, Defragment};
 use super::exposure::Exposure;
 use super::facts::{Seen, SetFact, pod_problem};
@@ -224,7 +225,11 @@ fn refuse(situation: &Situation<'_>) -> Option<Step> {
         );
         return Some(Step::Refuse(reconciled::VOLUMES_OF_FORMER_CLUSTER, message));
     }
-    None
+    let replicas = other_size_of_nats(seen, &situation.wanted)?;
+    let message = format!(
+        "the PVCs of NATS can be reused only with spec.replicas: {replicas}; create the cluster again with that, or delete them"
+    );
+    Some(Step::Refuse(reconciled::VOLUMES_OF_FORMER_CLUSTER, message))
 }
 
 /// Rule 7, without the steps that only wait.

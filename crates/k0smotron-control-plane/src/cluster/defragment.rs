@@ -23,8 +23,8 @@ const LATEST: SignedDuration = SignedDuration::from_hours(1);
 /// With less free space than this in its database, a member is not worth the pause.
 const LEAST_GAIN: u64 = 1 << 20;
 
-/// Room for the write-ahead log beside both copies of the database.
-const LOG: u64 = 256 << 20;
+/// Room for the write-ahead log beside both copies of the database. etcd keeps six files of 64 MB.
+const LOG: u64 = 448 << 20;
 
 /// The quota of etcd, unless its arguments have one.
 const DEFAULT_QUOTA: u64 = 2 << 30;

@@ -52,7 +52,7 @@ impl Hosted {
         let outcome = if empty && first {
             Ok(())
         } else {
-            match self.workloads.of(&reconcile.key, true).await? {
+            match self.management.workloads.of(&reconcile.key, true).await? {
                 Reach::No(why) => Err((false, why)),
                 Reach::Yes(workload) => match workload.apply_cluster_config(part).await {
                     Reach::Yes(Applied::Done) => Ok(()),

@@ -2,20 +2,25 @@
 //! library.
 
 mod answers;
+mod forward;
 
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
-use kube::Client;
+use k8s_openapi::api::core::v1::Pod;
 use kube::client::ClientBuilder;
 use kube::config::{AuthInfo, KubeConfigOptions, Kubeconfig, NamedAuthInfo, NamedCluster, NamedContext};
+use kube::{Api, Client};
 use reconcile::{Fence, without_permit};
 use serde_json::{Value, json};
 
 use super::exposure::host_and_port;
 use answers::{decimal_id, error_message};
+use forward::Forward;
 
 pub use answers::{Database, Member, MemberList};
+
+const PORT: u16 = 2379;
 
 /// The time limit of a request. A change of the members may have to wait for the election of a leader.
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -35,6 +40,8 @@ pub struct Identity {
     pub key: pki::SecretBytes,
     /// It closes when this process loses its Lease, because it must not change members then (P-7).
     pub fence: Fence,
+    /// The pods in a hosting cluster, which are reached through its API server.
+    pub remote: Option<Api<Pod>>,
 }
 
 /// A pod of etcd that can be connected to.
@@ -49,7 +56,10 @@ pub struct Target {
 }
 
 /// A connection to one member.
-pub struct Connection(Client);
+pub struct Connection {
+    client: Client,
+    _forward: Option<Forward>,
+}
 
 impl Connection {
     /// Connects to a pod. Its certificate must be valid for `<pod>.<domain>`, because the address may belong to a pod
@@ -60,8 +70,14 @@ impl Connection {
             use base64::Engine as _;
             base64::engine::general_purpose::STANDARD.encode(bytes)
         };
+        let forward = match &identity.remote {
+            Some(pods) => Some(without_permit(Forward::open(pods.clone(), target.pod.clone())).await?),
+            None => None,
+        };
+        let address =
+            forward.as_ref().map_or_else(|| host_and_port(&target.ip, PORT), |it| it.address.to_string());
         let cluster = kube::config::Cluster {
-            server: Some(format!("https://{}", host_and_port(&target.ip, 2379))),
+            server: Some(format!("https://{address}")),
             certificate_authority_data: Some(encode(&identity.ca)),
             tls_server_name: Some(format!("{}.{domain}", target.pod)),
             ..kube::config::Cluster::default()
@@ -94,7 +110,7 @@ impl Connection {
         let config = kube::Config::from_custom_kubeconfig(file, &KubeConfigOptions::default())
             .await
             .context("cannot use the certificates of the etcd client")?;
-        Self::with(config, &identity.fence)
+        Ok(Self { _forward: forward, ..Self::with(config, &identity.fence)? })
     }
 
     fn with(mut config: kube::Config, fence: &Fence) -> anyhow::Result<Self> {
@@ -104,7 +120,7 @@ impl Connection {
         config.write_timeout = Some(TIMEOUT);
         let client =
             ClientBuilder::try_from(config).context("cannot use the certificates of the etcd client")?;
-        Ok(Self(client.with_layer(fence).build()))
+        Ok(Self { client: client.with_layer(fence).build(), _forward: None })
     }
 
     async fn call(&self, path: &str, body: &Value) -> anyhow::Result<Value> {
@@ -116,7 +132,7 @@ impl Connection {
             .header("content-type", "application/json")
             .body(body.to_string().into_bytes())
             .context("cannot build a request to etcd")?;
-        let answer = tokio::time::timeout(limit, self.0.request_text(request));
+        let answer = tokio::time::timeout(limit, self.client.request_text(request));
         match without_permit(answer).await {
             Err(_) => bail!("etcd did not answer {path} within {} s", limit.as_secs()),
             Ok(Err(kube::Error::Api(status))) => {

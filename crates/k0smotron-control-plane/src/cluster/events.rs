@@ -73,12 +73,17 @@ pub fn of_pruned<'a, Action: 'a>(
     })
 }
 
+/// The first event of a cluster.
+pub fn created() -> Event {
+    Event::normal(event::CREATED, "the objects of the control plane are being created")
+}
+
 /// Events about what changes in this reconcile.
 pub fn of_changes(situation: &Situation<'_>, conditions: &[Condition]) -> Vec<Event> {
     let seen = situation.seen;
     let mut events = Vec::new();
     if !seen.has_finalizer {
-        events.push(Event::normal(event::CREATED, "the objects of the control plane are being created"));
+        events.push(created());
     }
     if let (Some(known), Some(endpoint)) = (&seen.status.external_address, situation.endpoint())
         && *known != endpoint.host

@@ -45,6 +45,13 @@ pub enum Exposure {
     Waiting(Reason, String),
 }
 
+/// Whether the endpoint is the address of a node.
+pub fn needs_nodes(spec: &api::HostedControlPlaneSpec) -> bool {
+    spec.service_type() == ServiceType::NodePort
+        && spec.pinned_address().is_none()
+        && spec.routing().is_none()
+}
+
 /// The endpoint, and when it must be determined again because its node may be away for too long then.
 pub fn exposure(
     wanted: &Wanted<'_>,

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::labels::OURS;
-use super::names::ordinal;
+use super::names::{of_root_owner, ordinal};
 
 pub use pods::{PodFact, config_secret, pod, pod_problem};
 pub use workload::{SecretFact, data_digest};
@@ -51,7 +51,20 @@ impl SetFact {
 
     /// Image of the first container.
     pub fn image(&self) -> Option<String> {
-        Some(self.template().pointer("/spec/containers/0/image")?.as_str()?.to_owned())
+        // Each reconcile asks several times, so the rest of the template is skipped.
+        #[derive(Deserialize)]
+        struct Template {
+            spec: Pod,
+        }
+        #[derive(Deserialize)]
+        struct Pod {
+            containers: Vec<Container>,
+        }
+        #[derive(Deserialize)]
+        struct Container {
+            image: Option<String>,
+        }
+        serde_json::from_str::<Template>(&self.template).ok()?.spec.containers.into_iter().next()?.image
     }
 }
 
@@ -287,8 +300,11 @@ impl<F: Clone> Seen<F> {
     }
 }
 
-/// The name of an owner that is a `k0smotron.io` Cluster.
+/// The name of the `k0smotron.io` Cluster that an owner is or stands for.
 pub fn hosted_cluster(owner: &OwnerReference) -> Option<String> {
+    if owner.kind == "ConfigMap" {
+        return of_root_owner(&owner.name);
+    }
     let ours = owner.kind == "Cluster" && owner.api_version.starts_with(OURS);
     ours.then(|| owner.name.clone())
 }

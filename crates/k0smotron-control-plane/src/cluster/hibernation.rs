@@ -5,6 +5,7 @@
 
 use k0s::quorum;
 
+use super::facts::{PodFact, Seen};
 use super::membership::Membership;
 use super::observe::{Observed, Source};
 
@@ -12,14 +13,11 @@ use super::observe::{Observed, Source};
 pub fn obstacle(seen: &Observed) -> Option<&'static str> {
     match seen.source {
         _ if !seen.spec.hibernates() => None,
-        _ if seen.spec.loses_data_with_its_pod() => {
-            Some("would delete the data, which is in sqlite on an emptyDir")
-        }
         Source::InPod(_) => {
             Some("would delete the data, because the data source is sqlite, or NATS without noEmbed")
         }
         Source::Missing(_) if !is_stopped(seen) => Some("waits until it is known where the data is"),
-        _ => None,
+        _ => seen.spec.loss_by_hibernation(),
     }
 }
 
@@ -31,6 +29,12 @@ pub fn applies(seen: &Observed) -> bool {
 /// Whether the StatefulSet of the control plane has been scaled to zero.
 pub fn is_stopped(seen: &Observed) -> bool {
     seen.control_plane.as_ref().is_some_and(|set| set.fact.replicas == 0)
+}
+
+/// Pods that must be deleted, because a StatefulSet does not shrink while two of its pods are not Ready.
+pub fn stuck_pods(seen: &Observed) -> impl Iterator<Item = &Seen<PodFact>> {
+    let stops = applies(seen) && is_stopped(seen);
+    seen.pods.iter().filter(move |pod| stops && !pod.deleting && pod.fact.ready_since.is_none())
 }
 
 /// Whether etcd should have no pods. API servers need it until they have ended.

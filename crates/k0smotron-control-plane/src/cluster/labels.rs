@@ -4,10 +4,12 @@ use std::collections::BTreeMap;
 
 pub use api::records::CLUSTER_UID;
 use cluster_api::names::LABEL_CLUSTER_NAME;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use kube::api::DynamicObject;
-use serde_json::{Map, Value, json};
+use serde_json::Value;
 
 use super::facts::Seen;
+use super::names::Names;
 
 /// The prefix of all labels and annotations of k0smotron.
 pub const OURS: &str = "k0smotron.io/";
@@ -79,6 +81,9 @@ pub struct Origin {
     /// Its annotations.
     #[serde(default)]
     pub annotations: BTreeMap<String, String>,
+    /// The uid of the ConfigMap that owns its objects in a hosting cluster (H-50).
+    #[serde(default)]
+    pub root_owner: Option<String>,
 }
 
 impl Origin {
@@ -142,19 +147,31 @@ impl Origin {
 
     /// Whether the cluster is the controller of an object.
     pub fn controls<F>(&self, object: &Seen<F>) -> bool {
-        object.controller.as_ref() == Some(&self.uid)
+        object.controller.as_ref().is_some_and(|uid| self.is(uid))
     }
 
-    /// The owner reference that makes the cluster the controller of an object (H-7).
-    pub fn owner(&self) -> Value {
-        json!({
-            "apiVersion": "k0smotron.io/v1beta2",
-            "kind": "Cluster",
-            "name": self.name,
-            "uid": self.uid,
-            "controller": true,
-            "blockOwnerDeletion": true,
-        })
+    /// Whether this is the uid of the cluster or of its root owner.
+    pub fn is(&self, uid: &str) -> bool {
+        uid == self.uid || self.root_owner.as_deref() == Some(uid)
+    }
+
+    /// The owner reference that makes the cluster the controller of the object of this name (H-7).
+    fn owner(&self, object: &str) -> OwnerReference {
+        let names = Names::new(&self.name);
+        let root = self.root_owner.as_ref().filter(|_| !names.is_in_management_cluster(object));
+        let (api_version, kind, name) = match root {
+            Some(_) => ("v1", "ConfigMap", names.root_owner()),
+            None => ("k0smotron.io/v1beta2", "Cluster", self.name.clone()),
+        };
+        OwnerReference {
+            api_version: api_version.to_owned(),
+            kind: kind.to_owned(),
+            name,
+            uid: root.unwrap_or(&self.uid).clone(),
+            controller: Some(true),
+            // In a hosting cluster it would need another right, and nothing waits for the root owner.
+            block_owner_deletion: root.is_none().then_some(true),
+        }
     }
 
     /// A generated object: metadata, and the members of `body` beside it.
@@ -176,7 +193,6 @@ impl Origin {
     }
 
     /// A generated object with these labels and annotations.
-    #[allow(clippy::needless_pass_by_value)] // callers build them for this object
     pub fn object_with(
         &self,
         (api_version, kind): (&str, &str),
@@ -185,37 +201,36 @@ impl Origin {
         annotations: BTreeMap<String, String>,
         body: Value,
     ) -> DynamicObject {
-        let mut metadata = json!({
-            "name": name,
-            "namespace": self.namespace,
-            "labels": labels,
-            "ownerReferences": [self.owner()],
-        });
-        if !annotations.is_empty() {
-            metadata["annotations"] = json!(annotations);
-        }
-        let mut data = match clean(body) {
-            Value::Object(members) => members,
-            _ => Map::new(),
+        let metadata = ObjectMeta {
+            name: Some(name.to_owned()),
+            namespace: Some(self.namespace.clone()),
+            labels: Some(labels),
+            annotations: Some(annotations).filter(|all| !all.is_empty()),
+            owner_references: Some(vec![self.owner(name)]),
+            ..ObjectMeta::default()
         };
-        data.retain(|_, value| !value.is_null());
         DynamicObject {
             types: Some(kube::api::TypeMeta { api_version: api_version.to_owned(), kind: kind.to_owned() }),
-            metadata: serde_json::from_value(metadata).unwrap_or_default(),
-            data: Value::Object(data),
+            metadata,
+            data: clean(body),
         }
     }
 }
 
 /// A value without null members. An apply leaves a field to others only if it is absent.
-pub fn clean(value: Value) -> Value {
-    match value {
-        Value::Object(members) => Value::Object(
-            members.into_iter().filter(|(_, v)| !v.is_null()).map(|(k, v)| (k, clean(v))).collect(),
-        ),
-        Value::Array(items) => Value::Array(items.into_iter().map(clean).collect()),
-        scalar => scalar,
+pub fn clean(mut value: Value) -> Value {
+    fn in_place(value: &mut Value) {
+        match value {
+            Value::Object(members) => members.retain(|_, member| {
+                in_place(member);
+                !member.is_null()
+            }),
+            Value::Array(items) => items.iter_mut().for_each(in_place),
+            _ => {}
+        }
     }
+    in_place(&mut value);
+    value
 }
 
 #[cfg(test)]

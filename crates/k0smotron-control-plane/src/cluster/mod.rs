@@ -20,6 +20,8 @@ pub mod exposure;
 pub mod facts;
 pub mod growth;
 mod hibernation;
+mod hosted;
+pub mod hosting;
 pub mod inputs;
 pub mod labels;
 pub mod membership;
@@ -27,6 +29,7 @@ pub mod names;
 pub mod objects;
 pub mod observe;
 pub mod plan;
+mod prefixes;
 mod preview;
 pub mod quantity;
 pub mod record;
@@ -50,27 +53,23 @@ mod window;
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use api::hosted::{DynamicConfigStatus, HostedClusterStatus, ServiceType};
+use api::hosted::{DynamicConfigStatus, HostedClusterStatus};
 use api::reasons::cluster::{control_plane_exposed, reconciled};
 use api::{HostedCluster, JoinTokenRequest};
 use jiff::Timestamp;
-use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::{ConfigMap, Node, PersistentVolumeClaim, Pod, Service};
-use k8s_openapi::api::networking::v1::{Ingress, NetworkPolicy};
-use k8s_openapi::api::policy::v1::PodDisruptionBudget;
-use kube::api::ApiResource;
 use reconcile::{
-    Cache, Change, Condition, Context, Controller, Effect, Entry, FieldManager, Key, OptionalKind, Plan,
-    Reconcile, Triggers,
+    Cache, Change, Condition, Context, Controller, Effect, FieldManager, Key, Plan, Reads, Reconcile,
+    Triggers,
 };
+use tokio::sync::mpsc;
 use workload::{PushFailure, References, WorkloadClusters};
 
 use act::Action;
-use budgets::BudgetFact;
-use facts::{ClaimFact, ConfigMapFact, NodeFact, PodFact, SecretFact, ServiceFact, SetFact};
-use labels::WATCHED;
+use facts::SecretFact;
+use hosted::Hosted;
+use hosting::{Hosting, HostingClusters, Problem};
 use observe::Observed;
-use routing::{Attempt, RouteFact, TLS_ROUTE};
+use routing::{Attempt, TLS_ROUTE};
 use trial::Trial;
 
 pub use wanted::Operator;
@@ -88,28 +87,46 @@ pub struct Options {
 
 /// Runs the controller until the context stops.
 pub async fn run(context: Context, options: Options) {
-    let concurrency = options.concurrency;
+    let Options { operator, workloads, concurrency } = options;
     let primary: Cache<HostedCluster> = context.primary();
-    let (controller, triggers) = Hosted::new(&context, options, &primary);
+    let (references, changed_references) = References::new(&context);
+    let (kubeconfigs, changed_kubeconfigs) = References::new(&context);
+    let management = Arc::new(Management {
+        context: context.clone(),
+        operator,
+        clusters: primary.clone(),
+        secrets: workload::secrets(&context),
+        requests: context.typed(""),
+        workloads,
+        references,
+        memory: Mutex::default(),
+    });
+    context.metrics().collect(expiry::Expiry(management.secrets.clone(), primary.clone()));
+    let (wake, woken) = mpsc::unbounded_channel();
+    let controller = Clusters {
+        here: Arc::new(Hosted::here(&management, wake.clone())),
+        elsewhere: HostingClusters::new(management, kubeconfigs, wake, concurrency),
+    };
+    let triggers = Triggers::new()
+        .by(&primary, rivals(primary.clone()))
+        .signal(woken)
+        .signal(changed_references)
+        .signal(changed_kubeconfigs);
     reconcile::run(context, Arc::new(controller), primary, triggers, concurrency).await;
 }
 
-/// The controller: its caches, and what it remembers of each cluster.
-pub struct Hosted {
+/// The controller.
+struct Clusters {
+    here: Arc<Hosted>,
+    elsewhere: HostingClusters,
+}
+
+/// What belongs to the management cluster or to this process, wherever pods run.
+struct Management {
     context: Context,
     operator: Operator,
     clusters: Cache<HostedCluster>,
-    services: Cache<ServiceFact>,
-    ingresses: Cache<RouteFact>,
-    tls_routes: OptionalKind<RouteFact>,
-    config_maps: Cache<ConfigMapFact>,
     secrets: Cache<SecretFact>,
-    sets: Cache<SetFact>,
-    budgets: Cache<BudgetFact>,
-    policies: Cache<()>,
-    pods: Cache<PodFact>,
-    claims: Cache<ClaimFact>,
-    nodes: Cache<NodeFact>,
     requests: Cache<JoinTokenRequest>,
     workloads: WorkloadClusters,
     references: References,
@@ -142,107 +159,21 @@ struct Memory {
     nodes_unknown_since: Option<Timestamp>,
 }
 
-impl Hosted {
-    /// Starts the watches, and says which clusters are reconciled when something changes.
-    fn new(context: &Context, options: Options, primary: &Cache<HostedCluster>) -> (Self, Triggers) {
-        fn kind<K: kube::Resource<DynamicType = ()>>() -> ApiResource {
-            ApiResource::erase::<K>(&())
-        }
-        let (references, changed_references) = References::new(context);
-        let controller = Self {
-            services: context.cache(kind::<Service>(), WATCHED, facts::service),
-            clusters: primary.clone(),
-            ingresses: context.cache(kind::<Ingress>(), WATCHED, routing::route),
-            tls_routes: OptionalKind::watch(context, TLS_ROUTE, WATCHED, routing::route),
-            config_maps: context.cache(kind::<ConfigMap>(), WATCHED, facts::config_map),
-            secrets: workload::secrets(context),
-            sets: context.cache(kind::<StatefulSet>(), WATCHED, facts::set),
-            // Also those of users, because a pod with two budgets cannot be evicted.
-            budgets: context.cache(kind::<PodDisruptionBudget>(), "", budgets::fact),
-            policies: context.cache(kind::<NetworkPolicy>(), WATCHED, reconcile::nothing),
-            pods: context.cache(kind::<Pod>(), WATCHED, facts::pod),
-            claims: context.cache(kind::<PersistentVolumeClaim>(), WATCHED, facts::claim),
-            nodes: context.cluster_cache(kind::<Node>(), "", facts::node),
-            requests: context.typed(""),
-            workloads: options.workloads,
-            references,
-            memory: Mutex::default(),
-            context: context.clone(),
-            operator: options.operator,
-        };
-        context.metrics().collect(expiry::Expiry(controller.secrets.clone()));
-        let exposed_on_nodes = {
-            let primary = primary.clone();
-            move |change: &Change<NodeFact>| {
-                if !change.differs(|node| node.fact.clone()) {
-                    return Vec::new();
-                }
-                let all = primary.all();
-                let on_nodes =
-                    all.iter().filter(|entry| entry.fact.spec.service_type() == ServiceType::NodePort);
-                on_nodes.map(|entry| entry.key()).collect()
-            }
-        };
-        let routed = {
-            let primary = primary.clone();
-            move || {
-                let all = primary.all();
-                let has_routes = |cluster: &HostedCluster| {
-                    cluster.spec.gateway.is_some()
-                        || cluster.status.as_ref().is_some_and(|it| it.routing.is_some())
-                };
-                all.iter().filter(|entry| has_routes(&entry.fact)).map(|entry| entry.key()).collect()
-            }
-        };
-        let rivals = {
-            let primary = primary.clone();
-            move |change: &Change<HostedCluster>| {
-                let [before, after] =
-                    [&change.before, &change.after].map(|it| it.as_ref().map(|it| &it.fact));
-                let hosts = routing::changed_hosts(before, after);
-                let all = if hosts.is_empty() { Vec::new() } else { primary.all() };
-                let others = all.iter().filter(|entry| routing::wants_any(&entry.fact, &hosts));
-                others.map(|entry| entry.key()).filter(|key| *key != change.key).collect()
-            }
-        };
-        let triggers = Triggers::new()
-            .owned(&controller.services)
-            .owned(&controller.ingresses)
-            .optional(&controller.tls_routes, routed)
-            .by(primary, rivals)
-            .owned(&controller.config_maps)
-            .owned(&controller.sets)
-            .owned(&controller.policies)
-            .by(&controller.budgets, budgets::concerned(primary.clone()))
-            .by(&controller.secrets, |change| labelled(change, "cluster.x-k8s.io/cluster-name"))
-            .by(&controller.pods, |change| labelled(change, "cluster"))
-            .by(&controller.claims, |change| labelled(change, "cluster"))
-            .by(&controller.nodes, exposed_on_nodes)
-            .signal(changed_references);
-        (controller, triggers)
-    }
-
-    fn remember<T>(&self, key: &Key, with: impl FnOnce(&mut Memory) -> T) -> T {
-        let mut memory = self.memory.lock().unwrap_or_else(PoisonError::into_inner);
-        with(memory.entry(key.clone()).or_default())
+/// The other clusters that want a host name which a cluster has taken or given up.
+fn rivals(clusters: Cache<HostedCluster>) -> impl Fn(&Change<HostedCluster>) -> Vec<Key> {
+    move |change| {
+        let [before, after] = [&change.before, &change.after].map(|it| it.as_ref().map(|it| &it.fact));
+        let hosts = routing::changed_hosts(before, after);
+        let all = if hosts.is_empty() { Vec::new() } else { clusters.all() };
+        let others = all.iter().filter(|entry| routing::wants_any(&entry.fact, &hosts));
+        others.map(|entry| entry.key()).filter(|key| *key != change.key).collect()
     }
 }
 
-/// The cluster that a label of a changed object names. A change of what no decision uses does not count.
-fn labelled<F: PartialEq + Clone>(change: &Change<F>, label: &str) -> Vec<Key> {
-    let facts = |entry: &Entry<F>| {
-        (entry.fact.clone(), entry.labels().clone(), entry.annotations().clone(), entry.deleting())
-    };
-    if !change.differs(facts) {
-        return Vec::new();
-    }
-    let name = change.entry().and_then(|entry| entry.label(label));
-    name.map(|name| Key::new(&*change.key.namespace, name)).into_iter().collect()
-}
-
-impl Controller for Hosted {
+impl Controller for Clusters {
     type Kind = HostedCluster;
-    type Observed = Observed;
+    /// The observation, and where it was made.
+    type Observed = (Observed, Arc<Hosted>);
     type Status = HostedClusterStatus;
     type Action = Action;
 
@@ -251,28 +182,58 @@ impl Controller for Hosted {
     const FINALIZER: Option<&'static str> = Some("k0smotron.io/finalizer");
     const FAILURE_CONDITION: Option<&'static str> = Some(reconciled::TYPE);
 
-    async fn observe(&self, reconcile: &Reconcile<HostedCluster>) -> anyhow::Result<Observed> {
-        Box::pin(observe::observe(self, reconcile)).await
+    async fn observe(&self, reconcile: &Reconcile<HostedCluster>) -> anyhow::Result<Self::Observed> {
+        let mut seen = observe::itself(&self.here, reconcile);
+        let hosted = match self.elsewhere.of(reconcile).await? {
+            Ok(hosted) => hosted.unwrap_or_else(|| self.here.clone()),
+            Err(hosting) => {
+                seen.hosting = hosting;
+                return Ok((seen, self.here.clone()));
+            }
+        };
+        let is_remote_deletion = seen.deleting && hosted.remote.is_some();
+        let seen =
+            match Box::pin(observe::observe(&hosted, &reconcile.in_cluster(&hosted.context), seen)).await {
+                // It must end even if the hosting cluster answers only some requests (H-57).
+                Err(error) if is_remote_deletion && reconcile.reads == Reads::Cached => {
+                    let hosting = Hosting::Unusable(Problem::Unreachable, format!("{error:#}"));
+                    Observed { hosting, ..observe::itself(&self.here, reconcile) }
+                }
+                seen => seen?,
+            };
+        Ok((seen, hosted))
     }
 
-    fn plan(&self, observed: &Observed) -> Plan<HostedClusterStatus, Action> {
+    fn plan(&self, (observed, _): &Self::Observed) -> Plan<HostedClusterStatus, Action> {
         plan::plan(observed)
     }
 
     async fn act(
         &self,
         reconcile: &Reconcile<HostedCluster>,
-        observed: &Observed,
+        (observed, hosted): &Self::Observed,
         action: &Action,
     ) -> anyhow::Result<bool> {
-        act::act(self, reconcile, observed, action).await
+        act::act(hosted, &reconcile.in_cluster(&hosted.context), observed, action).await
+    }
+
+    fn place<'a>((_, hosted): &'a Self::Observed, effect: &Effect<Action>) -> Option<&'a Context> {
+        match effect {
+            Effect::AddFinalizer | Effect::RemoveFinalizer => None,
+            Effect::Delete { what, .. } | Effect::Patch { what, .. }
+                if what.resource.group == "k0smotron.io" =>
+            {
+                None
+            }
+            _ => Some(&hosted.context),
+        }
     }
 
     /// An object that the API server finds invalid means an error in the spec. A taken node port has a condition of its
     /// own, because users need not change the spec if the port becomes free again.
     async fn refused(
         &self,
-        observed: &Observed,
+        (observed, hosted): &Self::Observed,
         effect: &Effect<Action>,
         error: &kube::Error,
     ) -> Option<Condition> {
@@ -285,7 +246,7 @@ impl Controller for Hosted {
         if !trial::is_refusal(status) || !from_spec {
             return None;
         }
-        let refusal = self.remember_refusal(observed, status, sources).await.refusal?;
+        let refusal = hosted.remember_refusal(observed, status, sources).await.refusal?;
         if refusal.path == "spec.service" {
             let (type_, reason) = (control_plane_exposed::TYPE, control_plane_exposed::NODE_PORT_TAKEN);
             return Some(Condition::new(type_, false, reason, refusal.remedy));
@@ -294,7 +255,9 @@ impl Controller for Hosted {
     }
 
     fn forget(&self, key: &Key) {
-        self.memory.lock().unwrap_or_else(PoisonError::into_inner).remove(key);
-        self.references.forget(key);
+        let management = &self.here.management;
+        management.memory.lock().unwrap_or_else(PoisonError::into_inner).remove(key);
+        management.references.forget(key);
+        self.elsewhere.forget(key);
     }
 }

@@ -36,6 +36,13 @@ pub fn replaced(set: &str) -> String {
     format!("{set}-replaced")
 }
 
+const ROOT_OWNER: &str = "-root-owner";
+
+/// The cluster whose root owner has this name.
+pub fn of_root_owner(name: &str) -> Option<String> {
+    name.strip_suffix(ROOT_OWNER).map(str::to_owned)
+}
+
 /// The names of everything that belongs to one cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Names {
@@ -46,6 +53,17 @@ impl Names {
     /// The names for the cluster of this name.
     pub fn new(cluster: &str) -> Self {
         Self { cluster: cluster.to_owned() }
+    }
+
+    /// The ConfigMap that owns everything in a hosting cluster.
+    pub fn root_owner(&self) -> String {
+        format!("{}{ROOT_OWNER}", self.cluster)
+    }
+
+    /// Whether the Secret of this name is in the management cluster, wherever the pods run. The last valid spec is,
+    /// because it decides which Secrets are read there.
+    pub fn is_in_management_cluster(&self, secret: &str) -> bool {
+        secret == self.secret("kubeconfig") || secret == self.accepted_spec()
     }
 
     /// The StatefulSet of the control plane.

@@ -15,11 +15,12 @@ mod secrets;
 mod workload_cluster;
 
 use std::sync::Arc;
+use std::time::Duration;
 
-use api::hosted::{DynamicConfigStatus, HostedClusterStatus, HostedControlPlaneSpec, ServiceType};
+use api::hosted::{DynamicConfigStatus, HostedClusterStatus, HostedControlPlaneSpec};
 use api::{HostedCluster, JoinTokenRequest};
 use cluster_api::ValidationError;
-use cluster_api::names::FINALIZER_ORPHAN;
+use cluster_api::names::{FINALIZER_ORPHAN, LABEL_CLUSTER_NAME};
 use jiff::Timestamp;
 use kube::api::DynamicObject;
 use kube::{Resource as _, ResourceExt as _};
@@ -30,13 +31,17 @@ use workload::{PushFailure, Reach};
 use super::budgets::{self, BudgetFact};
 use super::etcd::{Database, MemberList};
 use super::facts::{ClaimFact, ConfigMapFact, NodeFact, PodFact, SecretFact, Seen, ServiceFact, SetFact};
+use super::hosting::{Hosting, Problem};
 use super::labels::{CLUSTER_UID, Origin};
 use super::names::Names;
 use super::routing::Routes;
 use super::wanted::Operator;
-use super::{Hosted, claims, replacement};
+use super::{Clusters, Hosted, accepted, claims, exposure, replacement};
 
 pub(super) use members::targets;
+
+/// How long a reconcile waits for the nodes of a hosting cluster when they are first needed.
+const FIRST_LIST: Duration = Duration::from_secs(10);
 
 /// Every fact of a reconcile.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -54,6 +59,10 @@ pub struct Observed {
     pub created: Option<Timestamp>,
     /// It is being deleted.
     pub deleting: bool,
+    /// Since when.
+    pub deleted: Option<Timestamp>,
+    /// The cluster in which its pods run.
+    pub hosting: Hosting,
     /// It has our finalizer.
     pub has_finalizer: bool,
     /// Its other finalizers.
@@ -90,7 +99,7 @@ pub struct Observed {
     pub budgets: Vec<Seen<BudgetFact>>,
     /// Its NetworkPolicies.
     pub policies: Vec<Seen<()>>,
-    /// Nodes of the management cluster, if the Service has type NodePort.
+    /// The nodes, if the endpoint is the address of one of them.
     pub nodes: Vec<Seen<NodeFact>>,
     /// Join token requests for this cluster, if it is being deleted.
     pub requests: Vec<Request>,
@@ -201,6 +210,19 @@ impl Observed {
         self.other_finalizers.iter().any(|one| one == FINALIZER_ORPHAN)
             || self.control_plane.iter().chain(&self.etcd).any(|set| is_orphaned(set, &self.origin.uid))
             || replacement::confirmed_record(self).is_some_and(|record| is_orphaned(record, &self.origin.uid))
+            || self.orphans_elsewhere()
+    }
+
+    /// Garbage collection does not reach into a hosting cluster, so only the Secrets in the management cluster show it.
+    /// After a move their label has the former uid.
+    fn orphans_elsewhere(&self) -> bool {
+        self.hosting != Hosting::Here
+            && match accepted::record_of(self) {
+                Some(record) => record.controller.is_none(),
+                None => self
+                    .secret(&Names::new(&self.origin.name).secret("kubeconfig"))
+                    .is_some_and(|it| is_orphaned(it, &self.origin.uid)),
+            }
     }
 
     /// Whether pods may have run. None can have before there was a StatefulSet. That may be missing too, for example
@@ -245,26 +267,30 @@ pub fn count(number: usize) -> i32 {
 pub(super) async fn observe(
     hosted: &Hosted,
     reconcile: &Reconcile<HostedCluster>,
+    mut seen: Observed,
 ) -> anyhow::Result<Observed> {
-    let mut seen = read_objects(hosted, reconcile).await?;
+    read_objects(hosted, reconcile, &mut seen).await?;
+    if hosted.remote.is_some() {
+        hosted.read_hosting(reconcile, &mut seen).await?;
+    }
     former::set_aside(&mut seen);
     if seen.deleting {
         // A StatefulSet of somebody else must not be deleted.
         let uid = &seen.origin.uid;
-        let ours = |set: &Seen<_>| set.controller.as_ref() == Some(uid) || is_orphaned(set, uid);
+        let ours = |set: &Seen<_>| seen.origin.controls(set) || is_orphaned(set, uid);
         seen.control_plane = seen.control_plane.take().filter(|set| ours(set));
         seen.etcd = seen.etcd.take().filter(|set| ours(set));
-        seen.requests = requests_for(hosted, &seen.origin.uid);
         return Ok(seen);
     }
-    if !seen.former.is_empty() {
+    if !seen.former.is_empty() || (hosted.remote.is_some() && seen.origin.root_owner.is_none()) {
         return Ok(seen);
     }
     let names = Names::new(&seen.origin.name);
     hosted.read_replaced_sets(&mut seen, &names).await?;
     hosted.read_routes(reconcile, &mut seen).await?;
+    hosted.check_prefix(&reconcile.object, &mut seen);
     hosted.replace_invalid_spec(&mut seen, reconcile).await?;
-    read_nodes(hosted, &mut seen);
+    read_nodes(hosted, &mut seen).await;
     hosted.read_secrets(reconcile, &mut seen, &names).await?;
     hosted.read_foreign_objects(reconcile, &mut seen, &names).await?;
     hosted.try_growths(&mut seen, reconcile).await?;
@@ -276,12 +302,12 @@ pub(super) async fn observe(
     hosted.try_routes(reconcile, &mut seen).await?;
     hosted.find_forbidden_hosts(&reconcile.object, &mut seen);
     // The type of the Service may be another one now.
-    read_nodes(hosted, &mut seen);
+    read_nodes(hosted, &mut seen).await;
     Ok(seen)
 }
 
-/// The object itself, and the objects that the caches know as its own.
-async fn read_objects(hosted: &Hosted, reconcile: &Reconcile<HostedCluster>) -> anyhow::Result<Observed> {
+/// What is known of a cluster without a look at its generated objects.
+pub(super) fn itself(hosted: &Hosted, reconcile: &Reconcile<HostedCluster>) -> Observed {
     let object = &reconcile.object;
     let origin = Origin {
         name: object.name_any(),
@@ -289,50 +315,80 @@ async fn read_objects(hosted: &Hosted, reconcile: &Reconcile<HostedCluster>) -> 
         uid: object.uid().unwrap_or_default(),
         labels: object.labels().clone(),
         annotations: object.annotations().clone(),
+        root_owner: None,
     };
-    let names = Names::new(&origin.name);
-    let ours = [("app", "k0smotron"), ("cluster", &*origin.name)];
-    let finalizer = <Hosted as Controller>::FINALIZER.unwrap_or_default();
+    let finalizer = Clusters::FINALIZER.unwrap_or_default();
     let (our_finalizer, other_finalizers): (Vec<_>, Vec<_>) =
         object.finalizers().iter().cloned().partition(|one| one == finalizer);
-    let mut seen = Observed {
+    let deleted = object.meta().deletion_timestamp.as_ref().map(|time| time.0);
+    let mut spec = object.spec.clone();
+    // Its errors are among those of the reconcile.
+    spec.add_former_service(&origin.annotations);
+    let (pushed, push_failed) =
+        hosted.remember(&reconcile.key, |memory| (memory.pushed.clone(), memory.push_failed.clone()));
+    Observed {
         now: reconcile.now,
-        operator: hosted.operator.clone(),
+        operator: hosted.management.operator.clone(),
         generation: object.meta().generation,
         created: object.creation_timestamp().map(|time| time.0),
-        deleting: object.meta().deletion_timestamp.is_some(),
+        deleting: deleted.is_some(),
+        deleted,
         has_finalizer: !our_finalizer.is_empty(),
         other_finalizers,
-        spec: object.spec.clone(),
+        spec,
         errors: reconcile.errors.clone(),
         status: object.status.clone().unwrap_or_default(),
-        services: all(reconcile.list_here(&hosted.services, &ours).await?),
-        secrets: all(reconcile
-            .list_here(&hosted.secrets, &[("cluster.x-k8s.io/cluster-name", &origin.name)])
-            .await?),
-        config_maps: all(reconcile.list_here(&hosted.config_maps, &ours).await?),
-        claims: all(reconcile.list_here(&hosted.claims, &ours).await?),
-        // No disruptive step depends on them.
-        policies: all(hosted.policies.list(&origin.namespace, &ours)),
+        requests: deleted.map(|_| requests_for(hosted, &origin.uid)).unwrap_or_default(),
+        pushed,
+        push_failed,
+        origin,
         ..Observed::default()
-    };
-    // Its errors are among those of the reconcile.
-    seen.spec.add_former_service(&origin.annotations);
+    }
+}
+
+/// The objects that the caches know as its own.
+async fn read_objects(
+    hosted: &Hosted,
+    reconcile: &Reconcile<HostedCluster>,
+    seen: &mut Observed,
+) -> anyhow::Result<()> {
+    let (name, names) = (&*reconcile.key.name, Names::new(&reconcile.key.name));
+    let (ours, of_secrets) = ([("app", "k0smotron"), ("cluster", name)], [(LABEL_CLUSTER_NAME, name)]);
+    seen.services = all(reconcile.list_here(&hosted.services, &ours).await?);
+    seen.secrets = all(reconcile.list_here(&hosted.secrets, &of_secrets).await?);
+    if hosted.remote.is_some() {
+        let here = all(reconcile.list_here(&hosted.management.secrets, &of_secrets).await?);
+        seen.secrets.retain(|secret| !names.is_in_management_cluster(&secret.name));
+        seen.secrets.extend(here.into_iter().filter(|secret| names.is_in_management_cluster(&secret.name)));
+    }
+    seen.config_maps = all(reconcile.list_here(&hosted.config_maps, &ours).await?);
+    seen.claims = all(reconcile.list_here(&hosted.claims, &ours).await?);
+    // No disruptive step depends on them.
+    seen.policies = all(hosted.policies.list(&reconcile.key.namespace, &ours));
     let pods = all(reconcile.list_here(&hosted.pods, &ours).await?);
     let is_etcd = |pod: &Seen<_>| pod.labels.get("component").is_some_and(|component| component == "etcd");
     (seen.etcd_pods, seen.pods) = pods.into_iter().partition(is_etcd);
     let set = |name: String| async move { reconcile.get_here(&hosted.sets, &name).await };
     seen.control_plane = set(names.control_plane()).await?.map(|entry| Seen::of(&entry));
     seen.etcd = set(names.etcd()).await?.map(|entry| Seen::of(&entry));
-    let memory = hosted.remember(&reconcile.key, |memory| memory.clone());
-    (seen.pushed, seen.push_failed) = (memory.pushed, memory.push_failed);
-    seen.origin = origin;
-    Ok(seen)
+    Ok(())
 }
 
-fn read_nodes(hosted: &Hosted, seen: &mut Observed) {
-    if seen.nodes.is_empty() && seen.spec.service_type() == ServiceType::NodePort {
-        seen.nodes = hosted.nodes.all().iter().map(|entry| Seen::of(entry)).collect();
+/// With a part of the nodes, the one whose address is in use could seem to be gone.
+async fn read_nodes(hosted: &Hosted, seen: &mut Observed) {
+    if !seen.nodes.is_empty()
+        || !exposure::needs_nodes(&seen.spec)
+        || matches!(seen.hosting, Hosting::Unusable(..))
+    {
+        return;
+    }
+    match hosted.nodes().filled(FIRST_LIST).await {
+        Ok(()) => seen.nodes = all(hosted.nodes().all()),
+        Err(missing) => {
+            let message =
+                format!("{missing}; allow that in the hosting cluster, or set spec.externalAddress");
+            seen.hosting = Hosting::Unusable(Problem::Forbidden, message);
+        }
     }
 }
 
@@ -347,7 +403,7 @@ fn requests_for(hosted: &Hosted, uid: &str) -> Vec<Request> {
         name: entry.name().to_owned(),
         uid: entry.uid().to_owned(),
     };
-    hosted.requests.all().iter().filter(belongs).map(request).collect()
+    hosted.management.requests.all().iter().filter(belongs).map(request).collect()
 }
 
 fn all<F: Clone>(entries: Vec<Arc<Entry<F>>>) -> Vec<Seen<F>> {

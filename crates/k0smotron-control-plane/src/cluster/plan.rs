@@ -1,5 +1,6 @@
 //! What follows from the decided step: effects, status, events, and when to look again.
 
+mod hosting;
 mod objects;
 mod prune;
 mod prune_routes;
@@ -42,6 +43,9 @@ const SOON: Next = Next::In(Duration::from_secs(1));
 
 /// The plan for an observation.
 pub fn plan(seen: &Observed) -> ClusterPlan {
+    if let Some(plan) = hosting::plan(seen) {
+        return plan;
+    }
     if seen.deleting {
         return delete(seen, &decide::deletion(seen));
     }
@@ -280,7 +284,7 @@ fn reject(seen: &Observed, errors: &[ValidationError]) -> ClusterPlan {
     (plan.status, plan.conditions) = status::of_rejected(seen, errors);
     plan.events = events::of_conditions(&plan.conditions);
     plan.effects = prune_routes::give_way(seen);
-    plan.next = seen.routes.retry.map_or(Next::OnChange, |at| until(seen, at));
+    plan.next = seen.routes.retry.or(seen.retry).map_or(Next::OnChange, |at| until(seen, at));
     plan
 }
 
@@ -300,7 +304,11 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
                 .map(|claim| remove::<PersistentVolumeClaim>(seen, &claim.name, &claim.uid));
             let pods =
                 replacement::pods_without_set(seen).map(|pod| remove::<Pod>(seen, &pod.name, &pod.uid));
-            let effects = pods.chain(claims).chain([Effect::RemoveFinalizer]).collect();
+            let effects = pods
+                .chain(claims)
+                .chain(hosting::remove_root_owner(seen))
+                .chain([Effect::RemoveFinalizer])
+                .collect();
             ("removing the finalizer; garbage collection deletes the rest".to_owned(), effects)
         }
         Deletion::Orphan => {

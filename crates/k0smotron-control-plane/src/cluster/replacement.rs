@@ -98,7 +98,7 @@ pub fn effects<Action>(
 
 /// The Secret with the record of the StatefulSet of this name.
 pub fn record_of<'a>(seen: &'a Observed, set: &str) -> Option<&'a Seen<SecretFact>> {
-    let ours = |record: &&Seen<SecretFact>| record.controller.as_ref() == Some(&seen.origin.uid);
+    let ours = |record: &&Seen<SecretFact>| seen.origin.controls(record);
     seen.secret(&names::replaced(set)).filter(ours).filter(|record| !record.deleting)
 }
 

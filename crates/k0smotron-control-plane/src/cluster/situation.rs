@@ -75,7 +75,8 @@ impl<'a> Situation<'a> {
         let former_addresses = former_addresses(seen, &exposure);
         let trusted = seen.control_plane.as_ref().and_then(|set| set.annotation(TRUSTED_CAS));
         let secret = |name: &str| seen.secret(name).cloned();
-        let certificates = certificates::check(&wanted, &secret, seen.has_run(), trusted, seen.now);
+        let mut certificates = certificates::check(&wanted, &secret, seen.has_run(), trusted, seen.now);
+        certificates.check_nats(seen);
         let blocked = upgrade::blocked(seen, &wanted, image.as_deref(), etcd_image.as_deref());
         let mut growths = growth::of(seen, &wanted);
         // A quota may have been enough for some of the volumes.
@@ -162,8 +163,8 @@ impl<'a> Situation<'a> {
         let held_back = self.blocked.is_some()
             || self.certificates.problem.is_some()
             || source_missing
-// Otherwise one version could follow another that has never run.
-|| hibernation::applies(self.seen)
+            // Otherwise one version could follow another that has never run.
+            || hibernation::applies(self.seen)
             // The pods mount the Secrets of all CAs, so none can start before those exist.
             || self.certificates.digest.is_none();
         self.templates_held_back = held_back;
@@ -183,7 +184,7 @@ impl<'a> Situation<'a> {
                     body: customise::template(&self.wanted, customise::CONTROL_PLANE, body)?,
                     held_back,
                 };
-                template::choose(live, candidate)
+                template::choose(live, candidate).map(|template| template.still_moving(live, &self.seen.pods))
             }
             None => live.map(Template::of),
         };
@@ -271,7 +272,8 @@ impl<'a> Situation<'a> {
             last: None,
             parallel: self.wanted.runs_nats(),
             deadline: self.deadline(),
-            closed_until: window::closed_until(self.wanted.spec, self.seen.now),
+            closed_until: window::closed_until(self.wanted.spec, self.seen.now)
+                .filter(|_| !surge::has_begun(self)),
             now: self.seen.now,
         })
     }

@@ -75,6 +75,14 @@ pub fn of_deleted(seen: &Observed, message: &str) -> StatusAndConditions {
     (Some(with_counts(seen)), conditions::of_deleted(seen, message))
 }
 
+/// Status and conditions of a cluster whose pods cannot be observed.
+pub fn of_unobserved(seen: &Observed, mut conditions: Vec<Condition>) -> StatusAndConditions {
+    conditions.extend(conditions::hosting(seen));
+    conditions.extend(conditions::last_observed(seen));
+    let deprecated = Some(deprecated(seen, &conditions));
+    (Some(HostedClusterStatus { conditions: Vec::new(), deprecated, ..seen.status.clone() }), conditions)
+}
+
 /// The last status with the current number of replicas. The driver adds the conditions.
 fn with_counts(seen: &Observed) -> HostedClusterStatus {
     let selector = seen.origin.control_plane_selector();

@@ -15,6 +15,15 @@ pub fn must_begin(situation: &Situation<'_>) -> bool {
     is_possible(situation) && situation.replicas == 1
 }
 
+/// Whether the second pod serves with the new revision. The first one then follows, even if the window has closed.
+pub fn has_begun(situation: &Situation<'_>) -> bool {
+    let seen = situation.seen;
+    let set = seen.control_plane.as_ref().filter(|set| is_possible(situation) && set.fact.replicas == 2);
+    let (Some(set), [first, second]) = (set, &seen.pods[..]) else { return false };
+    [first, second].map(|pod| pod.fact.revision == set.fact.update_revision) == [false, true]
+        && second.fact.ready_since.is_some()
+}
+
 /// Whether there is a second replica that is still needed, because the first one is about to restart or not back yet.
 pub fn goes_on(situation: &Situation<'_>) -> bool {
     let seen = situation.seen;

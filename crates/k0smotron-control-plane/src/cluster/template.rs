@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use k0s::digest;
 use serde_json::Value;
 
-use super::facts::{Seen, SetFact};
+use super::facts::{PodFact, Seen, SetFact};
 
 /// Annotation: digest of what the template was built from, see [`super::inputs`].
 pub const INPUTS: &str = "k0smotron.io/template-inputs";
@@ -48,6 +48,18 @@ impl Template {
         let mut annotations = live.annotations.clone();
         annotations.remove(reconcile::STORED_FORM);
         Self { body: live.fact.template(), annotations, is_new: false }
+    }
+
+    /// Keeps [`MOVED`] through another change, while some of these pods may still have the former address.
+    #[must_use]
+    pub fn still_moving(mut self, live: Option<&Seen<SetFact>>, pods: &[Seen<PodFact>]) -> Self {
+        let moved = live.filter(|live| live.annotation(MOVED).is_some());
+        if moved.is_some_and(|live| {
+            !live.fact.current || pods.iter().any(|pod| pod.fact.revision != live.fact.update_revision)
+        }) {
+            self.annotations.insert(MOVED.to_owned(), "true".to_owned());
+        }
+        self
     }
 }
 

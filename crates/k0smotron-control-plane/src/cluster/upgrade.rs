@@ -6,7 +6,7 @@ use jiff::SignedDuration;
 use k0s::{UpgradeBlocked, UpgradeFacts, Version};
 
 use super::objects::etcd::minor;
-use super::observe::Observed;
+use super::observe::{Observed, count};
 use super::wanted::Wanted;
 
 /// How long an upgrade waits for the versions of the nodes if the workload cluster does not answer. Then it begins
@@ -70,11 +70,16 @@ pub fn blocked(
     if let Some(message) = blocked {
         return Some(message);
     }
-    let (from, to) = (minor(etcd_image?)?, minor(&wanted.etcd_image)?);
-    let allowed = from == to || (from.0 == to.0 && from.1 + 1 == to.1);
-    (!allowed).then(|| {
-        format!("etcd {}.{} to {}.{}: only the next minor version is supported", from.0, from.1, to.0, to.1)
-    })
+    blocked_etcd(seen, wanted, etcd_image)
+}
+
+/// The template may wait for the window, so it counts only for members that have no pod.
+fn blocked_etcd(seen: &Observed, wanted: &Wanted<'_>, template: Option<&str>) -> Option<String> {
+    let lacks_pods = count(seen.etcd_pods.len()) < seen.etcd.as_ref()?.fact.replicas.max(1);
+    let images = seen.etcd_pods.iter().map(|pod| &*pod.fact.image).chain(template.filter(|_| lacks_pods));
+    let to = minor(&wanted.etcd_image)?;
+    let from = images.filter_map(minor).find(|from| *from != to && (from.0, from.1 + 1) != to)?;
+    Some(format!("etcd {}.{} to {}.{}: only the next minor version is supported", from.0, from.1, to.0, to.1))
 }
 
 /// The digest decides what runs. With that of the former version, the pods would only claim to run the new one.

@@ -28,6 +28,10 @@ pub struct Operator {
     pub namespace: Option<String>,
     /// Other namespaces whose pods need the API of each cluster, such as that of Cluster API.
     pub api_client_namespaces: Vec<String>,
+    /// The kubeconfig of a hosting cluster in another namespace must allow its use (H-49).
+    pub cross_namespace_grants: bool,
+    /// Such a kubeconfig may name a proxy.
+    pub allow_hosting_proxy: bool,
 }
 
 impl Default for Operator {
@@ -37,6 +41,8 @@ impl Default for Operator {
             image_registry: None,
             namespace: None,
             api_client_namespaces: Vec::new(),
+            cross_namespace_grants: true,
+            allow_hosting_proxy: false,
             default_version: api::defaults::K0S_VERSION.to_owned(),
         }
     }
@@ -167,8 +173,10 @@ impl<'a> Wanted<'a> {
                 ),
             ]
         });
-        let manager_namespace = operator.namespace.clone();
-        let api_client_namespaces = operator.api_client_namespaces.clone();
+        let (manager_namespace, api_client_namespaces) = match spec.hosting_kubeconfig() {
+            None => (operator.namespace.clone(), operator.api_client_namespaces.clone()),
+            Some(_) => (None, Vec::new()),
+        };
         let mut wanted = Self {
             origin,
             names,

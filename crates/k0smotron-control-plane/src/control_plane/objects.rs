@@ -44,9 +44,10 @@ pub fn hosted(observed: &Observed, cluster: &ClusterFacts) -> anyhow::Result<Dyn
     serde_json::from_value(value).context("cannot make a k0smotron.io Cluster")
 }
 
-/// Whether the data is in volumes of this management cluster, and not in an external database.
+/// Whether the data is in volumes of this management cluster, and not in an external database or another cluster.
 fn keeps_data_here(observed: &Observed) -> bool {
-    matches!(observed.spec.backend(), Backend::Members | Backend::Nats | Backend::Sqlite)
+    observed.spec.hosting_kubeconfig().is_none()
+        && matches!(observed.spec.backend(), Backend::Members | Backend::Nats | Backend::Sqlite)
 }
 
 /// The coordinates of the `k0smotron.io` Cluster.

@@ -160,6 +160,12 @@ fn available(observed: &Observed, step: &Step, hosted: &[v1::Condition]) -> Cond
         Some(condition) if condition.status == "True" => {
             Condition::new(available::TYPE, true, available::AVAILABLE, "")
         }
+        Some(condition) if condition.status == "Unknown" => Condition::copied(
+            available::TYPE,
+            ConditionStatus::Unknown,
+            &*condition.reason,
+            &*condition.message,
+        ),
         Some(condition) => {
             let first = first_problem(hosted).unwrap_or(condition);
             Condition::copied(available::TYPE, false, &*first.reason, &*first.message)

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use anyhow::{Context as _, bail};
 use api::JoinTokenRequest;
-use cluster_api::names::{LABEL_CLUSTER_NAME, SECRET_KEY_CERTIFICATE};
+use cluster_api::names::LABEL_CLUSTER_NAME;
 use k0s::{BootstrapToken, JoinToken, Role, bootstrap_secret};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
@@ -92,7 +92,7 @@ async fn ca_certificate(controller: &JoinTokens, observed: &Observed) -> anyhow:
     let cluster = observed.cluster.as_ref().context("the Cluster does not exist any more")?;
     let name = &cluster.ca_secret;
     let found = reconcile::read_secret(&controller.client, &cluster.namespace, name).await?;
-    let certificate = found.and_then(|secret| secret.data?.remove(SECRET_KEY_CERTIFICATE));
+    let certificate = found.and_then(|secret| secret.data?.remove(cluster.ca_key()));
     let ByteString(certificate) =
         certificate.with_context(|| format!("Secret {name} has no certificate any more"))?;
     Ok(certificate)

@@ -58,12 +58,22 @@ pub struct ClusterFacts {
     pub hibernated: bool,
     /// The name of the Secret with its CA.
     pub ca_secret: String,
+    /// Its pods run in another cluster.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub remote: bool,
     /// The host of its API.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub host: Option<String>,
     /// The port of its API.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub port: Option<u16>,
+}
+
+impl ClusterFacts {
+    /// The key of the certificate in [`Self::ca_secret`].
+    pub fn ca_key(&self) -> &'static str {
+        if self.remote { api::records::KUBECONFIG_CA_KEY } else { cluster_api::names::SECRET_KEY_CERTIFICATE }
+    }
 }
 
 /// What matters of the Secret with the token.
@@ -108,12 +118,18 @@ impl From<&Entry<HostedCluster>> for ClusterFacts {
     fn from(entry: &Entry<HostedCluster>) -> Self {
         let endpoint = entry.fact.status.as_ref().and_then(|status| status.endpoint.as_ref());
         let Key { namespace, name } = entry.key();
+        let remote = entry.fact.spec.hosting_kubeconfig().is_some();
         Self {
             uid: entry.uid().to_owned(),
             deleting: entry.deleting(),
             paused: entry.annotation(reconcile::PAUSED_ANNOTATION).is_some(),
             hibernated: entry.fact.spec.hibernates(),
-            ca_secret: entry.fact.spec.certificate_secret(&name, CertificateType::Ca),
+            ca_secret: if remote {
+                format!("{name}-kubeconfig")
+            } else {
+                entry.fact.spec.certificate_secret(&name, CertificateType::Ca)
+            },
+            remote,
             host: endpoint.map(|endpoint| endpoint.host.clone()).filter(|host| !host.is_empty()),
             port: endpoint.and_then(|endpoint| u16::try_from(endpoint.port).ok()).filter(|port| *port > 0),
             name,

@@ -5,7 +5,6 @@ use std::sync::Arc;
 use api::hosted::HostedControlPlaneSpec;
 use api::{HostedCluster, JoinTokenRequest, JoinTokenRequestStatus};
 use cluster_api::ValidationError;
-use cluster_api::names::SECRET_KEY_CERTIFICATE;
 use jiff::Timestamp;
 use k0s::{BootstrapToken, JoinToken};
 use k8s_openapi::ByteString;
@@ -125,7 +124,7 @@ impl JoinTokens {
             None => self.secrets.get_live(&key).await?,
             watched => watched,
         };
-        Ok(found.and_then(|entry| entry.fact.digests.get(SECRET_KEY_CERTIFICATE).map(str::to_owned)))
+        Ok(found.and_then(|entry| entry.fact.digests.get(cluster.ca_key()).map(str::to_owned)))
     }
 
     /// The id of the token is in an annotation. The Go implementation wrote none, so it is read from the token itself.

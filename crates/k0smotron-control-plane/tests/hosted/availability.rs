@@ -107,6 +107,12 @@ async fn clusters_on_nats_and_on_an_external_etcd_come_to_rest() -> Result<()> {
         world.until(name, "available", available).await?;
     }
     assert_eq!(world.api::<Secret>().get("nats-nats").await?.data.unwrap().len(), 3);
+    let mut above = json!({"storage": {"etcd": {"external": external}}});
+    above["storage"]["etcd"]["external"]["prefix"] = json!(world.namespace());
+    world.create("above", above).await?;
+    world.until("above", "refused", has("Reconciled", "InvalidSpec", "/shared;")).await?;
+    let change = json!({"spec": {"storage": {"etcd": {"external": {"endpoints": ["https://other:2379"]}}}}});
+    assert!(format!("{:?}", world.patch("shared", change).await).contains("must stay"));
     let change = json!({"spec": {"storage": {"etcd": {"external": {"prefix": "other"}}}}});
     let refusal = world.patch("shared", change).await.unwrap_err();
     assert!(format!("{refusal:#}").contains("its prefix cannot be changed"), "{refusal:#}");

@@ -8,6 +8,7 @@ mod defragmentation;
 mod etcds;
 mod growth;
 mod history;
+mod hosting;
 mod killed_manager;
 mod lifecycle;
 mod maintenance;

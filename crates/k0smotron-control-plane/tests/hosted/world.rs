@@ -68,6 +68,16 @@ impl World {
             .await
     }
 
+    /// The namespace of the same name in a new API server.
+    pub async fn in_another_cluster(&self) -> Result<Self> {
+        Self::on(Arc::new(server().await?), self.namespace(), false).await
+    }
+
+    /// Starts a manager that watches this namespace too.
+    pub fn manager_with(&self, other: &Self, faults: &FaultHandle) -> Result<Manager> {
+        self.managers.start_in(&[self.namespace(), other.namespace()], faults)
+    }
+
     async fn on(server: Arc<ControlPlaneOnly>, namespace: &str, cluster_api: bool) -> Result<Self> {
         let admin = server.client().await?;
         let object: Namespace = serde_json::from_value(json!({"metadata": {"name": namespace}}))?;
@@ -237,9 +247,14 @@ impl Managers {
     }
 
     pub fn start(&self, faults: &FaultHandle) -> Result<Manager> {
+        self.start_in(&[&self.namespace], faults)
+    }
+
+    fn start_in(&self, namespaces: &[&str], faults: &FaultHandle) -> Result<Manager> {
         let client = client_with(self.config.clone(), faults)?;
         let stop = CancellationToken::new();
-        let scope = Scope { namespaces: vec![self.namespace.clone()], watch_filter: None };
+        let scope =
+            Scope { namespaces: namespaces.iter().map(ToString::to_string).collect(), watch_filter: None };
         let context = Context::new(client, scope, Metrics::new(), stop.clone(), SHUTDOWN_GRACE);
         if self.cluster_api {
             context.watch_clusters();

@@ -98,10 +98,21 @@ pub fn crds() -> anyhow::Result<String> {
 }
 
 /// The images of all pods that a manager creates if their specs name no others.
-pub fn default_images() -> [String; 5] {
-    use api::defaults::{ETCD_IMAGE, FRPC_IMAGE, FRPS_IMAGE, K0S_IMAGE, K0S_VERSION, PROXY_IMAGE};
-    [&format!("{K0S_IMAGE}:{}", k0s::image_tag(K0S_VERSION)), ETCD_IMAGE, PROXY_IMAGE, FRPS_IMAGE, FRPC_IMAGE]
-        .map(str::to_owned)
+pub fn default_images() -> [String; 7] {
+    use api::defaults::{
+        ETCD_IMAGE, FRPC_IMAGE, FRPS_IMAGE, K0S_IMAGE, K0S_VERSION, METRICS_PROXY_IMAGE, PROMETHEUS_IMAGE,
+        PROXY_IMAGE,
+    };
+    [
+        &format!("{K0S_IMAGE}:{}", k0s::image_tag(K0S_VERSION)),
+        ETCD_IMAGE,
+        PROXY_IMAGE,
+        PROMETHEUS_IMAGE,
+        &format!("docker.io/library/{METRICS_PROXY_IMAGE}"),
+        FRPS_IMAGE,
+        FRPC_IMAGE,
+    ]
+    .map(str::to_owned)
 }
 
 /// The YAML documents of the bundle with this name on the command line.

@@ -18,8 +18,8 @@ const ETCD_CLIENT: &str = "/run/k0smotron/etcd";
 const USER: u32 = 65534;
 
 /// A container that has ended makes its pod not Ready, which would take the API out of its Service. So the program
-/// restarts inside the container.
-const RESTART: &str = r#"trap 'kill $!; exit' TERM
+/// restarts inside the container. The image of nginx is stopped with SIGQUIT.
+const RESTART: &str = r#"trap 'kill $!; exit' TERM QUIT
 while :; do
   "$@" & wait $!
   sleep 5 & wait $!
@@ -120,6 +120,8 @@ pub fn add_to(template: &mut Value, wanted: &Wanted<'_>) {
         "prometheus",
         &format!("--config.file={CONFIG}/prometheus.yml"),
         "--storage.tsdb.path=/prometheus",
+        // Otherwise anybody could exhaust the memory of the pod with queries.
+        &format!("--web.listen-address=127.0.0.1:{PROMETHEUS_PORT}"),
         "--storage.tsdb.retention.size=200MB",
     ];
     let nginx = ["nginx", "-c", &format!("{CONFIG}/nginx.conf")];

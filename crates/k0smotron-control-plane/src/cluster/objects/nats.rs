@@ -31,13 +31,14 @@ pub fn data_source(wanted: &Wanted<'_>) -> String {
     }
 }
 
-/// The configuration of the server. A write is on the disk before it is acknowledged, as with etcd.
+/// The configuration of the server. A write is on the disk before it is acknowledged, as with etcd. Without a limit for
+/// files, NATS derives one from the space that is free at its start, and a half-full volume would exceed that.
 pub fn config(wanted: &Wanted<'_>) -> String {
     let own = format!(
         "server_name: $HOSTNAME
 host: 127.0.0.1
 max_payload: 4MB
-jetstream {{ store_dir: {DATA:?}, sync_interval: always }}
+jetstream {{ store_dir: {DATA:?}, sync_interval: always, max_file_store: 1TB }}
 "
     );
     let (set, domain, replicas) =

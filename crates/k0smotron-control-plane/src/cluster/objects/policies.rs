@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use api::defaults::{METRICS_PORT, NATS_PORT, PROMETHEUS_PORT};
+use api::defaults::{METRICS_PORT, NATS_PORT};
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
@@ -19,7 +19,7 @@ pub fn of_control_plane(wanted: &Wanted<'_>, ports: (u16, u16)) -> Option<Dynami
     });
     let mut rules = vec![rule(&[ports.0, ports.1], clients)];
     rules.extend(wanted.runs_nats().then(|| rule(&[NATS_PORT], Some(vec![pods(&selector)]))));
-    rules.extend(wanted.spec.is_monitored().then(|| rule(&[METRICS_PORT, PROMETHEUS_PORT], None)));
+    rules.extend(wanted.spec.is_monitored().then(|| rule(&[METRICS_PORT], None)));
     let mut policy =
         policy(wanted, &wanted.names.control_plane(), Component::ControlPlane, &selector, &rules);
     if settings.api_from.is_some() {

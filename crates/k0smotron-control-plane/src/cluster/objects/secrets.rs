@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use api::records::KUBECONFIG_CA_KEY;
 use cluster_api::names::SECRET_KEY_VALUE;
 use kube::api::DynamicObject;
 use pki::{PemPair, SecretBytes};
@@ -35,16 +36,24 @@ pub fn worker_proxy(
 }
 
 /// The Secret with the kubeconfig.
-pub fn kubeconfig(wanted: &Wanted<'_>, name: &str, text: &SecretBytes, issued_for: &str) -> DynamicObject {
+pub fn kubeconfig(
+    wanted: &Wanted<'_>,
+    text: &SecretBytes,
+    issued_for: &str,
+) -> anyhow::Result<DynamicObject> {
     let metadata = wanted.spec.kubeconfig_secret_metadata.clone().unwrap_or_default();
-    let data = [(SECRET_KEY_VALUE, text.expose())];
+    let parsed =
+        wanted.spec.hosting_kubeconfig().map(|_| pki::Kubeconfig::parse(text.expose())).transpose()?;
+    let mut data = Vec::from_iter(parsed.as_ref().map(|parsed| (KUBECONFIG_CA_KEY, &parsed.ca[..])));
+    data.push((SECRET_KEY_VALUE, text.expose()));
+    let name = &wanted.names.secret("kubeconfig");
     let mut object =
         secret(wanted, name, Component::Kubeconfig, &data, Some(issued_for), metadata.annotations);
     if let Some(labels) = &mut object.metadata.labels {
         let ours = std::mem::replace(labels, metadata.labels);
         labels.extend(ours);
     }
-    object
+    Ok(object)
 }
 
 fn secret(

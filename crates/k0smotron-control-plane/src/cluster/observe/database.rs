@@ -1,12 +1,13 @@
 //! The credentials for a database of the user: a data source of kine, or the client certificate for an external etcd.
 
-use api::HostedControlPlaneSpec;
 use api::defaults::{Backend, KineSource};
+use api::{HostedCluster, HostedControlPlaneSpec};
+use jiff::SignedDuration;
 
-use super::Source;
-use crate::cluster::Hosted;
+use super::{Observed, Source};
 use crate::cluster::facts::data_digest;
 use crate::cluster::objects::config::{Credentials, ETCD_FILES};
+use crate::cluster::{Hosted, prefixes};
 
 /// The key with the data source in the Secret of the user.
 const SOURCE_KEY: &str = "K0SMOTRON_KINE_DATASOURCE_URL";
@@ -21,6 +22,19 @@ pub(super) fn secret_of(spec: &HostedControlPlaneSpec) -> Option<(&str, &[&str])
 }
 
 impl Hosted {
+    /// Refuses a new cluster whose prefix in an external etcd is taken. The deletion of the other one does not trigger it.
+    pub(super) fn check_prefix(&self, cluster: &HostedCluster, seen: &mut Observed) {
+        if !matches!(seen.spec.backend(), Backend::ExternalEtcd(_)) || seen.has_run() {
+            return;
+        }
+        if let Some(error) =
+            prefixes::taken(cluster, self.management.clusters.all().iter().map(|entry| &entry.fact))
+        {
+            seen.errors.push(error);
+            seen.retry = seen.now.checked_add(SignedDuration::from_mins(1)).ok();
+        }
+    }
+
     /// The credentials if the spec needs any, or what is missing.
     pub(in crate::cluster) async fn read_credentials(
         &self,
@@ -31,7 +45,7 @@ impl Hosted {
             return Ok(Ok(Some(Credentials::DataSource(text.0.clone()))));
         }
         let Some((name, keys)) = secret_of(spec) else { return Ok(Ok(None)) };
-        let secret = reconcile::read_secret(self.context.client(), namespace, name).await?;
+        let secret = reconcile::read_secret(self.management.context.client(), namespace, name).await?;
         let mut data = secret.and_then(|secret| secret.data).unwrap_or_default();
         let mut values = Vec::new();
         for key in keys {

@@ -9,6 +9,7 @@ use reconcile::{Cache, Reconcile, Served};
 
 use super::{ForeignObject, Observed};
 use crate::cluster::facts::Seen;
+use crate::cluster::labels::Origin;
 use crate::cluster::names::Names;
 use crate::cluster::objects::konnectivity;
 use crate::cluster::objects::routes::{Kind, wanted_routes};
@@ -31,11 +32,9 @@ impl Hosted {
         names: &Names,
     ) -> anyhow::Result<()> {
         let mut foreign = Vec::new();
-        let uid = seen.origin.uid.clone();
+        let origin = &seen.origin;
         for set in [&mut seen.control_plane, &mut seen.etcd] {
-            if let Some(found) =
-                set.as_ref().and_then(|set| foreign_object(set, &uid, &reconcile.key.name, "StatefulSet"))
-            {
+            if let Some(found) = set.as_ref().and_then(|set| foreign_object(set, origin, "StatefulSet")) {
                 foreign.push(found);
                 *set = None;
             }
@@ -56,24 +55,24 @@ impl Hosted {
         for route in
             wanted.iter().flat_map(|wanted| wanted_routes(wanted, &seen.routes, false)).collect::<Vec<_>>()
         {
-            let cache = match (route.kind, self.tls_routes.now()) {
+            let cache = match (route.kind, self.known_tls_routes()) {
                 (Kind::Tls(..), Served::Yes(cache)) => cache,
                 (Kind::Tls(..), _) => continue,
                 (Kind::Ingress(_), _) => self.ingresses.clone(),
             };
-            found.push(self.find(reconcile, ask, &cache, &route.name).await?);
+            found.push(self.find(reconcile, origin, ask, &cache, &route.name).await?);
         }
         for name in services {
-            found.push(self.find(reconcile, ask, &self.services, &name).await?);
+            found.push(self.find(reconcile, origin, ask, &self.services, &name).await?);
         }
         for name in maps {
-            found.push(self.find(reconcile, ask, &self.config_maps, &name).await?);
+            found.push(self.find(reconcile, origin, ask, &self.config_maps, &name).await?);
         }
         let sets = [Some(names.control_plane()), etcd.then(|| names.etcd())];
         for name in sets.into_iter().flatten() {
-            found.push(self.find(reconcile, ask, &self.sets, &name).await?);
+            found.push(self.find(reconcile, origin, ask, &self.sets, &name).await?);
             if seen.spec.network_policies().is_some() {
-                found.push(self.find(reconcile, ask, &self.policies, &name).await?);
+                found.push(self.find(reconcile, origin, ask, &self.policies, &name).await?);
             }
         }
         for one in found {
@@ -92,14 +91,14 @@ impl Hosted {
     async fn find<F: Clone + Send + Sync + 'static>(
         &self,
         reconcile: &Reconcile<HostedCluster>,
+        origin: &Origin,
         ask: bool,
         cache: &Cache<F>,
         name: &str,
     ) -> anyhow::Result<Found> {
-        let uid = reconcile.object.uid().unwrap_or_default();
         let kind = &cache.resource().kind;
         if let Some(entry) = reconcile.get_here(cache, name).await? {
-            let foreign = foreign_object(&Seen::of(&entry), &uid, &reconcile.key.name, kind);
+            let foreign = foreign_object(&Seen::of(&entry), origin, kind);
             return Ok(foreign.map_or(Found::Ours, Found::Foreign));
         }
         let nothing = Found::Nothing(kind.clone(), name.to_owned());
@@ -113,7 +112,7 @@ impl Hosted {
         let labels = found.labels();
         let ours = labels.get("app").is_some_and(|app| app == "k0smotron")
             && labels.get("cluster") == Some(&reconcile.key.name);
-        let belongs = found.owner_references().iter().any(|owner| owner.uid == uid);
+        let belongs = found.owner_references().iter().any(|owner| origin.is(&owner.uid));
         if ours || belongs {
             return Ok(Found::Ours);
         }
@@ -124,10 +123,10 @@ impl Hosted {
 }
 
 /// The object, if it is somebody else's.
-fn foreign_object<F>(object: &Seen<F>, uid: &str, cluster: &str, kind: &str) -> Option<ForeignObject> {
+fn foreign_object<F>(object: &Seen<F>, origin: &Origin, kind: &str) -> Option<ForeignObject> {
     let foreign = match &object.controller {
-        Some(controller) => controller != uid,
-        None => object.labels.get("cluster").is_none_or(|name| name != cluster),
+        Some(controller) => !origin.is(controller),
+        None => object.labels.get("cluster").is_none_or(|name| *name != origin.name),
     };
     foreign.then(|| ForeignObject {
         object: format!("{kind} {}", object.name),

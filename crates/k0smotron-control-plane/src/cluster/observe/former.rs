@@ -5,22 +5,20 @@
 
 use super::Observed;
 use crate::cluster::facts::Seen;
-use crate::cluster::labels::CLUSTER_UID;
+use crate::cluster::labels::{CLUSTER_UID, Origin};
 
 /// Removes these objects from the observation, so that no decision uses them, and lists them in [`Observed::former`].
 pub fn set_aside(seen: &mut Observed) {
-    let (name, uid) = (seen.origin.name.clone(), seen.origin.uid.clone());
+    let origin = &seen.origin;
     let mut left = Vec::new();
     for set in [&mut seen.control_plane, &mut seen.etcd] {
-        if let Some(former) = set.take_if(|set| controlled_by_former(set, &name, &uid)) {
+        if let Some(former) = set.take_if(|set| controlled_by_former(set, origin)) {
             left.push(format!("StatefulSet {}", former.name));
         }
     }
-    drop_former(&mut seen.secrets, "Secret", &mut left, |secret| controlled_by_former(secret, &name, &uid));
-    drop_former(&mut seen.config_maps, "ConfigMap", &mut left, |map| controlled_by_former(map, &name, &uid));
-    drop_former(&mut seen.services, "Service", &mut left, |service| {
-        controlled_by_former(service, &name, &uid)
-    });
+    drop_former(&mut seen.secrets, "Secret", &mut left, |secret| controlled_by_former(secret, origin));
+    drop_former(&mut seen.config_maps, "ConfigMap", &mut left, |map| controlled_by_former(map, origin));
+    drop_former(&mut seen.services, "Service", &mut left, |service| controlled_by_former(service, origin));
 
     let sets: Vec<_> = [&seen.control_plane, &seen.etcd].into_iter().flatten().map(|set| &set.uid).collect();
     let created = seen.created;
@@ -32,13 +30,13 @@ pub fn set_aside(seen: &mut Observed) {
     // PVCs that are not being deleted stay in the observation: garbage collection leaves them, and users may want their
     // data.
     drop_former(&mut seen.claims, "PersistentVolumeClaim", &mut left, |claim| {
-        claim.deleting && claim.labels.get(CLUSTER_UID).is_some_and(|label| *label != uid)
+        claim.deleting && claim.labels.get(CLUSTER_UID).is_some_and(|label| *label != origin.uid)
     });
     seen.former = left;
 }
 
-fn controlled_by_former<F>(object: &Seen<F>, name: &str, uid: &str) -> bool {
-    object.cluster.as_deref() == Some(name) && object.controller.as_deref() != Some(uid)
+fn controlled_by_former<F>(object: &Seen<F>, origin: &Origin) -> bool {
+    object.cluster.as_ref() == Some(&origin.name) && !origin.controls(object)
 }
 
 fn drop_former<F>(

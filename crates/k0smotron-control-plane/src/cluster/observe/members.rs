@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
+use api::defaults::Backend;
 use api::hosted::CertificateType;
 use futures::future::select_ok;
 use k8s_openapi::api::core::v1::Secret;
@@ -21,19 +22,21 @@ use crate::cluster::{Hosted, hibernation, window};
 
 /// A member in the same cluster answers in milliseconds, and within two seconds while a leader is elected.
 const TIMEOUT: Duration = Duration::from_secs(2);
+/// One in a hosting cluster needs a dozen round trips first, perhaps to another continent.
+const REMOTE_TIMEOUT: Duration = Duration::from_secs(10);
 
 impl Hosted {
     /// Asks etcd while its members change or one is about to restart. Only Ready pods are asked, because the readiness
     /// probe succeeds only with a quorum, and without one no member answers.
     pub(super) async fn read_members(&self, seen: &mut Observed, key: &Key) -> anyhow::Result<()> {
+        let ready: Vec<_> = targets(seen).into_iter().filter(|target| target.ready).collect();
+        if seen.spec.backend() != Backend::Members || hibernation::applies(seen) || ready.is_empty() {
+            return Ok(());
+        }
         let Ok(wanted) = Wanted::of(seen.origin.clone(), &seen.spec, &Running::default(), &seen.operator)
         else {
             return Ok(());
         };
-        let ready: Vec<_> = targets(seen).into_iter().filter(|target| target.ready).collect();
-        if !wanted.runs_etcd() || hibernation::applies(seen) || ready.is_empty() {
-            return Ok(());
-        }
         let restarting = seen.etcd.as_ref().is_some_and(|set| {
             let outdated = seen.etcd_pods.iter().any(|pod| pod.fact.revision != set.fact.update_revision);
             let grows = |growth: &Growth<'_>| growth.set().name == set.name && !growth.restarts().is_empty();
@@ -70,10 +73,11 @@ impl Hosted {
             answer.await.with_context(|| target.pod.clone())
         };
         let first = select_ok(targets.iter().map(|target| Box::pin(ask(target))));
-        Ok(match without_permit(tokio::time::timeout(TIMEOUT, first)).await {
+        let limit = if self.remote.is_some() { REMOTE_TIMEOUT } else { TIMEOUT };
+        Ok(match without_permit(tokio::time::timeout(limit, first)).await {
             Ok(Ok((members, _))) => Reach::Yes(members),
             Ok(Err(error)) => Reach::No(format!("{error:#}")),
-            Err(_) => Reach::No(format!("no member of etcd answered within {} s", TIMEOUT.as_secs())),
+            Err(_) => Reach::No(format!("no member of etcd answered within {} s", limit.as_secs())),
         })
     }
 
@@ -93,6 +97,7 @@ impl Hosted {
                 certificate: part(&own, "tls.crt")?,
                 key: part(&own, "tls.key")?.into(),
                 fence: self.context.fence().clone(),
+                remote: self.remote.as_ref().map(|access| access.pods(namespace)),
             })
         };
         Ok(identity())

@@ -27,7 +27,7 @@ impl Hosted {
         let routes = &mut seen.routes;
         routes.objects = all(self.ingresses.list(namespace, &ours));
         let concerned = seen.spec.gateway.is_some() || seen.status.routing.is_some();
-        let served = if concerned { self.tls_routes.listed().await } else { self.tls_routes.now() };
+        let served = if concerned { self.tls_routes().listed().await } else { self.known_tls_routes() };
         let missing = match served {
             Served::Yes(cache) => {
                 routes.objects.extend(all(cache.list(namespace, &ours)));
@@ -43,14 +43,14 @@ impl Hosted {
                     .to_owned(),
             ),
         };
-        routes.objects.retain(|route| route.controller.as_ref() == Some(&seen.origin.uid));
+        routes.objects.retain(|route| seen.origin.controls(route));
         routes.obstacle =
             missing.map(|why| Obstacle::GatewayApiMissing(ValidationError::new("spec.gateway", "", why)));
         let mut hosts = seen.spec.routing().into_iter().flat_map(|routing| routing.hosts());
         let taken =
             hosts.find_map(|(path, host)| Some((path, host, self.other_owner(&reconcile.object, host)?)));
         if let Some((path, host, owner)) = taken {
-            let remedy = if self.clusters.get(&owner).is_some() {
+            let remedy = if self.management.clusters.get(&owner).is_some() {
                 format!("belongs to Cluster {owner}; choose another host name")
             } else {
                 routes.retry = seen.now.checked_add(ROUTE_MAY_BE_GONE).ok();
@@ -65,7 +65,7 @@ impl Hosted {
 
     fn other_owner(&self, cluster: &HostedCluster, host: &str) -> Option<Key> {
         let mut routes = self.ingresses.all();
-        if let Served::Yes(cache) = self.tls_routes.now() {
+        if let Served::Yes(cache) = self.known_tls_routes() {
             routes.extend(cache.all());
         }
         let holders: Vec<_> = routes
@@ -73,7 +73,7 @@ impl Hosted {
             .filter(|route| route.fact.hosts.iter().any(|one| one.name == host))
             .filter_map(|route| Some(Key::new(route.namespace(), route.label("cluster")?)))
             .collect();
-        let clusters = self.clusters.all();
+        let clusters = self.management.clusters.all();
         routing::other_owner(
             cluster,
             host,

@@ -63,23 +63,32 @@ impl Hosted {
         if seen.ready() > 0 && (was_ready || reconcile.found_name_taken()) {
             needed.push(names.secret("kubeconfig"));
         }
-        let mut followed = Vec::new();
+        let (mut followed, mut in_management) = (Vec::new(), Vec::new());
         for name in needed {
             if seen.secret(&name).is_some() {
                 continue;
             }
-            if let Some(found) = self.read_secret(&key.namespace, &name).await? {
+            let (context, followed) = if names.is_in_management_cluster(&name) {
+                (&self.management.context, &mut in_management)
+            } else {
+                (&self.context, &mut followed)
+            };
+            if let Some(found) = reconcile::read_secret(context.client(), &key.namespace, &name).await? {
                 followed.push(name.clone());
                 seen.secrets.push(seen_secret(name, &found));
             } else if !name.starts_with(&format!("{}-", key.name)) {
                 followed.push(name);
             }
         }
-        followed.extend(database::secret_of(&seen.spec).map(|(name, _)| name.to_owned()));
+        in_management.extend(database::secret_of(&seen.spec).map(|(name, _)| name.to_owned()));
+        match self.remote {
+            Some(_) => self.references.follow(key, followed),
+            None => in_management.extend(followed),
+        }
+        self.management.references.follow(key, in_management);
         let credentials = self.read_credentials(&key.namespace, &seen.spec).await?;
         seen.source =
             credentials.map_or_else(Source::Missing, |credentials| Source::of(credentials.as_ref()));
-        self.references.follow(key, followed);
         Ok(())
     }
 }

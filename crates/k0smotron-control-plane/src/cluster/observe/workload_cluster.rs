@@ -76,7 +76,7 @@ impl Hosted {
     }
 
     async fn ask_workload_cluster(&self, key: &Key, kubelets: bool) -> anyhow::Result<Reach<WorkloadFacts>> {
-        let workload = match self.workloads.of(key, true).await? {
+        let workload = match self.management.workloads.of(key, true).await? {
             Reach::Yes(workload) => workload,
             Reach::No(why) => return Ok(Reach::No(why)),
         };

@@ -55,6 +55,7 @@ pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &
     plan.independent.extend(routes.iter().map(|route| Effect::apply(route.object(wanted))));
     plan.independent.extend(prune_routes::prune(situation));
     plan.independent.extend(switched_off(situation));
+    plan.independent.extend(super::hosting::record_addresses(situation.seen));
     plan.independent.extend(budgets::effects(situation));
     let unlabelled = claims::unlabelled(situation.seen, wanted);
     plan.independent.extend(unlabelled.into_iter().map(|claim| Effect::apply(label(situation.seen, claim))));
@@ -87,13 +88,17 @@ pub(super) fn leave_out(plan: &mut ClusterPlan, set: &str) {
 fn for_pods(situation: &Situation<'_>, step: &Step) -> Vec<Effect<Action>> {
     let Situation { seen, wanted, .. } = situation;
     let mut effects = open(situation);
+    // The last valid spec may be older than a policy, and would widen it.
+    let policy = |policy: Option<DynamicObject>| {
+        policy.filter(|it| seen.refused.is_empty() || seen.lacks(it)).map(Effect::apply)
+    };
     effects.push(Effect::apply(manifests::telemetry(wanted)));
     if let Some(discovered) = situation.discovered() {
         effects.push(Effect::apply(config::config_map(wanted, &discovered)));
         effects.extend(monitoring::config_map(wanted, &discovered).map(Effect::apply));
-        effects.extend(policies::of_control_plane(wanted, discovered.ports).map(Effect::apply));
+        effects.extend(policy(policies::of_control_plane(wanted, discovered.ports)));
     }
-    effects.extend(policies::of_etcd(wanted).map(Effect::apply));
+    effects.extend(policy(policies::of_etcd(wanted)));
     effects.extend(situation.certificates.metrics_due.then_some(Effect::Act(Action::WriteMetricsClient)));
     if let Some(name) = &situation.config_secret
         && seen.secret(name).is_none()
@@ -110,8 +115,7 @@ fn for_pods(situation: &Situation<'_>, step: &Step) -> Vec<Effect<Action>> {
         effects.extend(for_etcd(situation, step));
     }
     effects.extend(wanted.runs_nats().then(|| Effect::apply(nats::service(wanted))));
-    let of_nats =
-        nats::secret_name(wanted.spec, &seen.origin.name).filter(|name| seen.secret(name).is_none());
+    let of_nats = situation.certificates.nats_due.clone();
     effects.extend(of_nats.map(|name| Effect::Act(Action::WriteNatsCertificate(name))));
     if let Some(template) = &situation.template
         && situation.config_secret.is_some()
@@ -125,7 +129,9 @@ fn for_pods(situation: &Situation<'_>, step: &Step) -> Vec<Effect<Action>> {
     let served = seen.ready() > 0 || seen.secret(&wanted.names.secret("kubeconfig")).is_some();
     // While a template is held back or lacks the address of the API, the API server may still refuse it later.
     let applied = !situation.templates_held_back && situation.endpoint().is_some();
-    if served && applied && seen.refused.is_empty() && !accepted::is_recorded(seen) {
+    let is_inherited = accepted::record_of(seen).is_some_and(|record| record.controller.is_none())
+        && seen.origin.root_owner.is_some();
+    if served && applied && seen.refused.is_empty() && (is_inherited || !accepted::is_recorded(seen)) {
         effects.push(Effect::Act(Action::RecordSpec));
     }
     // It may still name a Service that is about to be deleted.

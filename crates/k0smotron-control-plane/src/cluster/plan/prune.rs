@@ -2,7 +2,7 @@
 //! replaced, the Service of a former type, and the objects of what has been switched off.
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::{ConfigMap, Secret, Service};
+use k8s_openapi::api::core::v1::{ConfigMap, Pod, Secret, Service};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use reconcile::Effect;
 
@@ -13,8 +13,8 @@ use crate::cluster::growth::Growth;
 use crate::cluster::labels::{CLUSTER_UID, COMPONENT};
 use crate::cluster::objects::konnectivity;
 use crate::cluster::observe::Observed;
-use crate::cluster::replacement;
 use crate::cluster::situation::Situation;
+use crate::cluster::{hibernation, replacement};
 
 /// How long the Service of a former type stays after the new one was created, so that workers and users can learn the
 /// new address (H-38).
@@ -33,7 +33,7 @@ pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
                 || seen.pods.iter().any(|pod| pod.fact.config.as_deref() == Some(name))
         };
         let ours = |secret: &&Seen<SecretFact>| {
-            secret.labels.get(CLUSTER_UID) == Some(&seen.origin.uid)
+            (seen.origin.controls(secret) || secret.labels.get(CLUSTER_UID) == Some(&seen.origin.uid))
                 && secret.labels.get(COMPONENT).is_some_and(|component| component == "cluster-config")
         };
         let unused =
@@ -64,8 +64,10 @@ pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
 pub(super) fn switched_off(situation: &Situation<'_>) -> Vec<Effect<Action>> {
     let (seen, wanted) = (situation.seen, &situation.wanted);
     let (names, spec) = (&wanted.names, wanted.spec);
-    let policies = seen.policies.iter().filter(|_| spec.network_policies().is_none());
+    let policies =
+        seen.policies.iter().filter(|_| spec.network_policies().is_none() && seen.refused.is_empty());
     let mut effects = remove_own::<NetworkPolicy, _>(seen, policies);
+    effects.extend(hibernation::stuck_pods(seen).map(|pod| remove::<Pod>(seen, &pod.name, &pod.uid)));
     // Until then pods may mount them.
     if situation.is_rolled_out() {
         let unneeded =

@@ -2,10 +2,11 @@
 
 use std::cmp::Ordering;
 
+use api::defaults::Backend;
 use api::reasons::cluster::{
     available, certificates_available as certificates, config_applied, control_plane_exposed as exposed,
     control_plane_functional as functional, control_plane_scaling as scaling,
-    control_plane_up_to_date as up_to_date, deleting, etcd_healthy,
+    control_plane_up_to_date as up_to_date, deleting, etcd_healthy, hosting_cluster_reachable as reachable,
     kubeconfig_secret_available as kubeconfig, reconciled,
 };
 use cluster_api::{Reason, ValidationError};
@@ -16,6 +17,7 @@ use workload::keys::KubeconfigState;
 use crate::cluster::decide::Step;
 use crate::cluster::exposure::Exposure;
 use crate::cluster::facts::pod_problem;
+use crate::cluster::hosting::Hosting;
 use crate::cluster::membership::{MemberStep, Membership, Pod};
 use crate::cluster::objects::config::dynamic_part;
 use crate::cluster::observe::{Observed, Source, count};
@@ -35,6 +37,7 @@ pub(super) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
     conditions.extend(situation.membership.as_ref().map(|membership| etcd_healthy(situation, membership)));
     conditions.push(Condition::new(deleting::TYPE, false, deleting::NOT_DELETING, ""));
     conditions.push(reconciled(situation, step));
+    conditions.extend(hosting(situation.seen));
     conditions
 }
 
@@ -54,6 +57,28 @@ pub(super) fn of_deleted(seen: &Observed, message: &str) -> Vec<Condition> {
         functional(seen),
         Condition::new(deleting::TYPE, true, deleting::WAITING_FOR_PODS, message),
     ]
+}
+
+/// The conditions about pods as they were last written. Some rules remember by them what they were waiting for.
+pub(super) fn last_observed(seen: &Observed) -> impl Iterator<Item = Condition> {
+    [functional::TYPE, up_to_date::TYPE, etcd_healthy::TYPE].into_iter().filter_map(|type_| {
+        let last = cluster_api::conditions::find(&seen.status.conditions, type_)
+            .filter(|it| it.status != "Unknown")?;
+        Some(Condition::copied(type_, last.status == "True", &*last.reason, &*last.message))
+    })
+}
+
+/// Condition `HostingClusterReachable`, if the pods run in another cluster.
+pub(super) fn hosting(seen: &Observed) -> Option<Condition> {
+    match &seen.hosting {
+        Hosting::Here | Hosting::Connecting => None,
+        Hosting::Unusable(problem, message) => {
+            Some(Condition::new(reachable::TYPE, false, problem.reason(), message))
+        }
+        Hosting::Reached | Hosting::WithoutNamespace => {
+            Some(Condition::new(reachable::TYPE, true, reachable::REACHABLE, ""))
+        }
+    }
 }
 
 /// Condition `Reconciled` for a spec with these errors.
@@ -346,10 +371,30 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
     }
     let mut remarks = preview::remarks(situation.seen, &situation.wanted);
     remarks.extend(volumes::larger(situation.seen, &situation.wanted));
-    if situation.wanted.spec.surges() && matches!(situation.seen.source, Source::InPod(_)) {
-        remarks.push(
-            "spec.rollout.surge has no effect, because a second pod would have another database".to_owned(),
-        );
-    }
+    remarks.extend(cautions(situation.seen).map(str::to_owned));
     Condition::new(type_, true, reconciled::RECONCILED, remarks.join("; "))
+}
+
+/// What is valid, but rarely what users want.
+fn cautions(seen: &Observed) -> impl Iterator<Item = &'static str> {
+    let (spec, in_pod) = (&seen.spec, matches!(seen.source, Source::InPod(_)));
+    let all = [
+        (
+            in_pod,
+            "the data source names no server, so each pod has its own data, and loses it without a volume",
+        ),
+        (
+            in_pod && spec.surges(),
+            "spec.rollout.surge has no effect, because a second pod would have another database",
+        ),
+        (
+            spec.backend() == Backend::Nats && spec.effective_replicas() == 2,
+            "NATS needs both of two replicas, so each restart stops the API",
+        ),
+        (
+            seen.hosting != Hosting::Here && spec.is_internal(),
+            "the API has no address outside the hosting cluster; set spec.service.type",
+        ),
+    ];
+    all.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text)
 }

@@ -150,3 +150,59 @@ fn h29_several_replicas_get_a_budget_unless_a_user_has_one_for_them() {
     let of_budgets: Vec<_> = all.iter().filter(|effect| effect.contains("Budget")).collect();
     assert_eq!(of_budgets, ["apply PodDisruptionBudget kmc-one", "delete PodDisruptionBudget kmc-one-etcd"]);
 }
+
+#[test]
+fn h70_an_edit_does_not_make_the_move_to_a_new_address_wait_for_the_window() {
+    let spec = format!("{ETCD}\n{WINDOW}\nexternalAddress: new.example");
+    assert!(plan(&changed(changed(settled(ETCD), &spec), &newer(&spec))).disruptive);
+}
+
+#[test]
+fn h27_etcd_skips_no_minor_version_while_the_window_is_closed() {
+    let with = |minor: u8| format!("{ETCD}\n{WINDOW}\nstorage: {{etcd: {{image: 'etcd:v3.{minor}.0'}}}}");
+    let waiting = changed(settled(&with(5)), &with(6));
+    for (minor, is_blocked) in [(7, true), (5, false)] {
+        let next = plan(&changed(waiting.clone(), &with(minor)));
+        assert_eq!(
+            condition(&next, "ControlPlaneUpToDate").reason == "UpgradeBlocked",
+            is_blocked,
+            "{minor}"
+        );
+    }
+}
+
+#[test]
+fn h26_a_surge_goes_on_when_the_window_closes() {
+    let mut seen = reconciled(changed(settled(SINGLE), &newer(SINGLE)));
+    seen.pods.push(running(seen.clone()).pods.remove(1));
+    seen.spec.rollout.as_mut().unwrap().window = with_spec(WINDOW).spec.rollout.unwrap().window;
+    assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-0"]);
+}
+
+#[test]
+fn h69_pods_that_are_not_ready_do_not_keep_a_cluster_awake() {
+    let mut seen = changed(settled(ETCD), &format!("{ETCD}\nhibernate: true"));
+    seen.pods.iter_mut().for_each(|pod| pod.fact.ready_since = None);
+    assert!(effects(&plan(&seen)).contains(&"delete Pod kmc-one-2".to_owned()));
+}
+
+#[test]
+fn h69_sqlite_on_a_node_is_not_hibernated() {
+    let seen =
+        with_spec("storage: {type: kine}\npersistence: {type: hostPath, hostPath: /a}\nhibernate: true");
+    assert_eq!(seen.errors.first().map(|error| &*error.path), Some("spec.hibernate"));
+}
+
+#[test]
+fn h61_an_older_valid_spec_neither_deletes_nor_widens_a_policy() {
+    for spec in [SQLITE, &format!("{SQLITE}\nnetworkPolicy: {{enabled: true}}")] {
+        let mut seen = settled(spec);
+        seen.policies = vec![Seen {
+            name: "kmc-one".into(),
+            controller: Some(seen.origin.uid.clone()),
+            ..Seen::default()
+        }];
+        seen.refused = with_spec("externalAddress: 'https://a'").errors;
+        assert!(effects(&plan(&seen)).iter().all(|effect| !effect.contains("NetworkPolicy")));
+    }
+}

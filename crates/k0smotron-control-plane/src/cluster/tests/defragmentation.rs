@@ -80,7 +80,7 @@ fn nothing_is_defragmented_while_members_change_restart_or_fail() {
 #[test]
 fn a_member_whose_copy_may_not_fit_is_named_and_left_alone() {
     let mut seen = due();
-    seen.claims.iter_mut().for_each(|claim| claim.fact.capacity = "512Mi".into());
+    seen.claims.iter_mut().for_each(|claim| claim.fact.capacity = "700Mi".into());
     assert_eq!(act(&seen), None);
     assert!(plan(&seen).events.iter().any(|event| event.reason == "DefragmentationSkipped"));
 }

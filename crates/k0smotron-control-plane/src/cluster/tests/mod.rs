@@ -12,6 +12,7 @@ mod events;
 mod former;
 mod golden;
 mod growth;
+mod hosting;
 mod images;
 mod members;
 mod model;

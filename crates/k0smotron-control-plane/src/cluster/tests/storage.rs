@@ -83,3 +83,27 @@ fn a_data_source_without_a_server_is_known_to_be_in_the_pod() {
         assert_eq!(matches!(source, Source::InPod(_)), in_pod, "{source:?}");
     }
 }
+
+#[test]
+fn h36_volumes_of_nats_are_reused_only_by_as_many_replicas() {
+    let mut seen = with_spec(NATS);
+    seen.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), "true".into());
+    for (ordinal, reason) in ["VolumesOfFormerCluster", "Reconciled"].into_iter().enumerate() {
+        seen.claims = (0..=ordinal * 2)
+            .map(|n| Seen { name: format!("nats-data-kmc-one-{n}"), ..Seen::default() })
+            .collect();
+        assert_eq!(condition(&plan(&seen), "Reconciled").reason, reason);
+    }
+}
+
+#[test]
+fn a_lost_certificate_of_nats_is_replaced_only_when_no_replica_runs() {
+    let mut seen = settled(NATS);
+    seen.secrets.retain(|secret| secret.name != "one-nats");
+    let is_written = |seen: &_| effects(&plan(seen)).iter().any(|effect| effect.starts_with("WriteNats"));
+    assert!(
+        !is_written(&seen) && condition(&plan(&seen), "CertificatesAvailable").message.contains("one-nats")
+    );
+    seen.pods.clear();
+    assert!(is_written(&seen));
+}

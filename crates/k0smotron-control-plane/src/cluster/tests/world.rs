@@ -41,6 +41,7 @@ pub fn created(yaml: &str) -> Observed {
             uid: "uid-1".to_owned(),
             labels: cluster.labels().clone(),
             annotations: cluster.annotations().clone(),
+            root_owner: None,
         },
         generation: Some(1),
         has_finalizer: true,
@@ -118,6 +119,10 @@ pub fn with_keys(mut seen: Observed) -> Observed {
             secrets.push(secret);
         }
     }
+    secrets.extend(
+        crate::cluster::objects::nats::secret_name(&seen.spec, &seen.origin.name)
+            .map(|name| named(&seen, &name, SecretFact::default())),
+    );
     seen.secrets.extend(secrets);
     seen
 }

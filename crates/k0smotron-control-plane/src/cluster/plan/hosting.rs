@@ -1,0 +1,207 @@
+//! The rules that come before all others if the pods run in another cluster:
+//!
+//! 1. The manager is still connecting: write nothing, so that its restart does not show.
+//! 2. The cluster is being deleted. If it was moved, or its name there belongs to another Cluster, only remove the
+//!    finalizer. If the hosting cluster cannot be used, wait for it, but not for ever (H-57).
+//! 3. The hosting cluster cannot be used: report that.
+//! 4. The root owner belongs to another Cluster, or is lost: write nothing (H-50).
+//! 5. Create the root owner or take it over, and then record that in the Cluster.
+
+use std::time::Duration;
+
+use api::HostedCluster;
+use api::reasons::cluster::{
+    available, deleting, events as event, hosting_cluster_reachable as reachable, reconciled,
+};
+use cluster_api::Reason;
+use cluster_api::names::ANNOTATION_DELETE_FOR_MOVE;
+use jiff::SignedDuration;
+use k8s_openapi::api::core::v1::{ConfigMap, Namespace};
+use kube::api::{ApiResource, DynamicObject};
+use reconcile::{Condition, ConditionStatus, Effect, Event, Guard, Next, ObjectId, Plan};
+use serde_json::json;
+
+use super::{ClusterPlan, delete, reject, remove, remove_request, until};
+use crate::cluster::act::Action;
+use crate::cluster::decide::Deletion;
+use crate::cluster::hosting::{ADDRESSES, HOSTED_AS, Hosting, Problem, TAKE_OVER, addresses, root_owner};
+use crate::cluster::labels::{CLUSTER_UID, Component};
+use crate::cluster::names::Names;
+use crate::cluster::observe::Observed;
+use crate::cluster::{events, status, validation};
+
+/// Annotation: a deletion does not wait for the hosting cluster.
+const ABANDON: &str = "k0smotron.io/abandon-hosting-cluster";
+/// How long it waits otherwise.
+const LONGEST_WAIT: SignedDuration = SignedDuration::from_mins(15);
+/// The end of a problem triggers a reconcile. This one keeps its message current.
+const AGAIN: Next = Next::In(Duration::from_mins(5));
+
+/// The plan, if one of these rules applies.
+pub(super) fn plan(seen: &Observed) -> Option<ClusterPlan> {
+    match &seen.hosting {
+        Hosting::Here => None,
+        Hosting::Connecting => Some(Plan::nothing("Connecting", "connecting to the hosting cluster")),
+        _ if seen.deleting => deletion(seen),
+        Hosting::Unusable(problem, message) => Some(report(seen, problem.reason(), message)),
+        Hosting::Reached | Hosting::WithoutNamespace => refusal(seen).or_else(|| claim(seen)),
+    }
+}
+
+/// Keeps the addresses in the root owner current.
+pub(super) fn record_addresses(seen: &Observed) -> Option<Effect<Action>> {
+    let (uid, text) = (seen.origin.root_owner.clone()?, addresses(seen)?);
+    (root_owner(seen)?.annotation(ADDRESSES) != Some(&text)).then(|| Effect::Patch {
+        what: ObjectId::of::<ConfigMap>(&seen.origin.namespace, &name(seen)),
+        guard: Guard::Uid(uid),
+        patch: json!({"metadata": {"annotations": {ADDRESSES: text}}}),
+    })
+}
+
+/// The last step of a deletion there. Garbage collection deletes what the root owner owns.
+pub(super) fn remove_root_owner(seen: &Observed) -> Option<Effect<Action>> {
+    Some(remove::<ConfigMap>(seen, &name(seen), seen.origin.root_owner.as_ref()?))
+}
+
+fn name(seen: &Observed) -> String {
+    Names::new(&seen.origin.name).root_owner()
+}
+
+fn deletion(seen: &Observed) -> Option<ClusterPlan> {
+    if !seen.has_finalizer || seen.orphans() {
+        return None;
+    }
+    let annotations = &seen.origin.annotations;
+    let is_of_another = root_owner(seen).is_some() && seen.origin.root_owner.is_none();
+    if is_of_another || annotations.contains_key(ANNOTATION_DELETE_FOR_MOVE) {
+        return Some(delete(seen, &Deletion::Orphan));
+    }
+    let is_abandoned = annotations.get(ABANDON).is_some_and(|value| value == "true");
+    let Hosting::Unusable(problem, why) = &seen.hosting else {
+        let was_lost = seen.status.conditions.iter().any(|it| it.reason == reconciled::ROOT_OWNER_LOST);
+        if was_lost && root_owner(seen).is_none() {
+            return Some(abandon(seen, "the kubeconfig may be that of another cluster"));
+        }
+        // It may answer, and yet refuse the deletions.
+        return is_abandoned.then(|| abandon(seen, &format!("the annotation {ABANDON} is set")));
+    };
+    // The manager may have been away for most of the time since the deletion.
+    let reported =
+        seen.status.conditions.iter().find(|it| it.type_ == reachable::TYPE && it.status == "False");
+    let since =
+        reported.map_or(seen.now, |it| it.last_transition_time.0).max(seen.deleted.unwrap_or(seen.now));
+    let end = since.checked_add(LONGEST_WAIT).unwrap_or(since);
+    if is_abandoned || *problem == Problem::Missing || end <= seen.now {
+        return Some(abandon(seen, why));
+    }
+    let mut plan = report(seen, problem.reason(), why);
+    let message = format!(
+        "{why}; after 15 minutes, or at once with the annotation {ABANDON}: \"true\", its objects are left there"
+    );
+    plan.conditions.push(Condition::new(
+        deleting::TYPE,
+        true,
+        deleting::WAITING_FOR_HOSTING_CLUSTER,
+        message,
+    ));
+    plan.next = plan.next.or_sooner(until(seen, end));
+    Some(plan)
+}
+
+fn abandon(seen: &Observed, why: &str) -> ClusterPlan {
+    let message = format!(
+        "pods, keys and PVCs may remain in the hosting cluster; delete ConfigMap {} there, and then the PVCs ({why})",
+        name(seen)
+    );
+    let mut plan = Plan::nothing("Delete", &message);
+    plan.effects = seen.requests.iter().map(remove_request).chain([Effect::RemoveFinalizer]).collect();
+    plan.events.push(Event::warning(event::HOSTING_CLUSTER_ABANDONED, message));
+    plan
+}
+
+fn refusal(seen: &Observed) -> Option<ClusterPlan> {
+    let name = name(seen);
+    let Some(root) = root_owner(seen).filter(|root| !root.deleting) else {
+        let message = format!(
+            "the hosting cluster has no ConfigMap {name}, which it had; restore the former kubeconfig, or if this is a copy \
+             of a Cluster, remove its annotation {HOSTED_AS}"
+        );
+        let had_one = seen.origin.annotations.contains_key(HOSTED_AS) || seen.status.version.is_some();
+        return had_one.then(|| report(seen, reconciled::ROOT_OWNER_LOST, &message));
+    };
+    let holder = root.labels.get(CLUSTER_UID).filter(|_| seen.origin.root_owner.is_none())?;
+    let message = format!(
+        "ConfigMap {name} in the hosting cluster is owned by another Cluster; rename this one, or if the other one no \
+         longer exists, take over its control plane with the annotation {TAKE_OVER}: {holder}"
+    );
+    Some(report(seen, reconciled::APPLY_FAILED, &message))
+}
+
+fn claim(seen: &Observed) -> Option<ClusterPlan> {
+    let (origin, root) = (&seen.origin, root_owner(seen));
+    let is_claimed = root.is_some_and(|root| root.labels.get(CLUSTER_UID) == Some(&origin.uid));
+    if is_claimed && origin.annotations.get(HOSTED_AS) == Some(&origin.uid) {
+        return None;
+    }
+    if root.is_none()
+        && let errors @ [_, ..] = &validation::errors(seen)[..]
+    {
+        return Some(reject(seen, errors));
+    }
+    let mut plan = report(
+        seen,
+        reconciled::CLAIMING,
+        &format!("waiting for ConfigMap {} in the hosting cluster", name(seen)),
+    );
+    if root.is_some_and(|root| root.deleting) {
+        return Some(plan);
+    }
+    plan.effects.push(Effect::AddFinalizer);
+    if seen.hosting == Hosting::WithoutNamespace {
+        plan.effects.push(Effect::create(namespace(seen)));
+    }
+    let mut object = origin.object(("v1", "ConfigMap"), &name(seen), Component::ControlPlane, json!({}));
+    object.metadata.owner_references = None;
+    if let Some(root) = root {
+        (object.metadata.uid, object.metadata.resource_version) =
+            (Some(root.uid.clone()), Some(root.version.clone()));
+    } else {
+        reconcile::if_absent(&mut object);
+        plan.events.push(events::created());
+    }
+    plan.effects.push(Effect::apply(object));
+    plan.effects.push(Effect::Patch {
+        what: ObjectId::of::<HostedCluster>(&origin.namespace, &origin.name),
+        guard: Guard::Uid(origin.uid.clone()),
+        patch: json!({"metadata": {"annotations": {HOSTED_AS: origin.uid}}}),
+    });
+    Some(plan)
+}
+
+/// Whoever only has a grant for the kubeconfig must not get privileged pods by it (H-60).
+fn namespace(seen: &Observed) -> DynamicObject {
+    let name = &seen.origin.namespace;
+    let mut namespace = DynamicObject::new(name, &ApiResource::erase::<Namespace>(&())).data(json!({}));
+    if seen.spec.hosting_kubeconfig().is_some_and(|secret| secret.namespace != *name) {
+        namespace.metadata.labels =
+            Some([("pod-security.kubernetes.io/enforce".to_owned(), "baseline".to_owned())].into());
+    }
+    namespace
+}
+
+/// A plan that only says why nothing is known of the pods. They may well serve.
+fn report(seen: &Observed, reason: Reason, message: &str) -> ClusterPlan {
+    let mut plan = Plan::nothing(reason.name, message);
+    let is_available =
+        if seen.status.version.is_some() { ConditionStatus::Unknown } else { ConditionStatus::False };
+    let conditions = vec![
+        Condition::new(available::TYPE, is_available, reason, message),
+        Condition::new(reconciled::TYPE, false, reason, message),
+    ];
+    if reason != reconciled::CLAIMING {
+        plan.events.push(Event::of(&conditions[1], true));
+    }
+    (plan.status, plan.conditions) = status::of_unobserved(seen, conditions);
+    plan.next = AGAIN;
+    plan
+}

@@ -1,0 +1,112 @@
+//! Control planes in another cluster.
+
+use jiff::SignedDuration;
+use serde_json::json;
+
+use super::settled::{SQLITE, condition, settled};
+use super::world::{applied, effects, with_spec};
+use crate::cluster::facts::Seen;
+use crate::cluster::hosting::{HOSTED_AS, Hosting, Problem, own_root_owner};
+use crate::cluster::labels::CLUSTER_UID;
+use crate::cluster::observe::Observed;
+use crate::cluster::plan::plan;
+
+/// With a root owner that has this uid in its label, and this annotation.
+fn elsewhere(mut seen: Observed, holder: Option<&str>, hosted_as: Option<&str>) -> Observed {
+    seen.hosting = Hosting::Reached;
+    seen.config_maps.extend(holder.map(|holder| Seen {
+        name: "one-root-owner".into(),
+        uid: "root".into(),
+        labels: [(CLUSTER_UID.into(), holder.into())].into(),
+        ..Seen::default()
+    }));
+    seen.origin.annotations.extend(hosted_as.map(|uid| (HOSTED_AS.into(), uid.into())));
+    seen.origin.root_owner = own_root_owner(&seen);
+    seen
+}
+
+fn deleted(seen: Observed) -> Observed {
+    Observed { deleting: true, deleted: Some(seen.now), ..seen }
+}
+
+#[test]
+fn h50_the_root_owner_is_claimed_before_anything_else_wherever_that_was_interrupted() {
+    for (holder, hosted_as) in [(None, None), (Some("uid-1"), None), (Some("uid-1"), Some("moved"))] {
+        let all = effects(&plan(&elsewhere(with_spec(SQLITE), holder, hosted_as)));
+        assert_eq!(all[..2], ["AddFinalizer", "apply ConfigMap one-root-owner"]);
+        assert!(all.len() == 3 && all[2].contains(HOSTED_AS), "{all:?}");
+    }
+    let claimed = elsewhere(settled(SQLITE), Some("uid-1"), Some("uid-1"));
+    assert_eq!(
+        applied(&claimed, ("StatefulSet", "kmc-one"))["metadata"]["ownerReferences"][0]["uid"],
+        "root"
+    );
+}
+
+#[test]
+fn h50_the_control_plane_of_another_cluster_is_neither_written_nor_deleted() {
+    let seen = elsewhere(settled(SQLITE), Some("successor"), Some("uid-1"));
+    assert!(effects(&plan(&seen)).is_empty());
+    assert!(condition(&plan(&seen), "Reconciled").message.contains("owned by another"));
+    assert_eq!(effects(&plan(&deleted(seen))), ["RemoveFinalizer"]);
+}
+
+#[test]
+fn h50_a_kubeconfig_of_another_hosting_cluster_creates_no_second_control_plane() {
+    let next = plan(&elsewhere(with_spec(SQLITE), None, Some("uid-1")));
+    assert!(effects(&next).is_empty());
+    assert_eq!(condition(&next, "Reconciled").reason, "RootOwnerLost");
+}
+
+#[test]
+fn h57_a_deletion_waits_for_fifteen_minutes_of_an_outage() {
+    let mut seen = deleted(with_spec(SQLITE));
+    seen.hosting = Hosting::Unusable(Problem::Unreachable, String::new());
+    // The manager was away.
+    seen.now += SignedDuration::from_hours(1);
+    let waiting = plan(&seen);
+    assert_eq!(condition(&waiting, "Deleting").reason, "WaitingForHostingCluster");
+    seen.status.conditions =
+        serde_json::from_value(reconcile::stored_conditions(&waiting.conditions, &json!({}), None, seen.now))
+            .unwrap();
+    seen.now += SignedDuration::from_mins(14);
+    assert!(effects(&plan(&seen)).is_empty());
+    let ends: [fn(&mut Observed); 3] = [
+        |seen| seen.now += SignedDuration::from_mins(1),
+        |seen| seen.hosting = Hosting::Unusable(Problem::Missing, String::new()),
+        |seen| {
+            seen.origin.annotations = [("k0smotron.io/abandon-hosting-cluster".into(), "true".into())].into()
+        },
+    ];
+    for end in ends {
+        let mut seen = seen.clone();
+        end(&mut seen);
+        assert_eq!(effects(&plan(&seen)), ["RemoveFinalizer"]);
+        assert_eq!(plan(&seen).events[0].reason, "HostingClusterAbandoned");
+    }
+}
+
+#[test]
+fn h50_a_cluster_that_was_moved_takes_over_and_a_copy_does_not() {
+    let moved = elsewhere(settled(SQLITE), Some("former"), Some("former"));
+    assert!(effects(&plan(&moved)).contains(&"apply ConfigMap one-root-owner".to_owned()));
+    assert!(effects(&plan(&elsewhere(with_spec(SQLITE), Some("former"), Some("former")))).is_empty());
+    let unclaimed = elsewhere(deleted(settled(SQLITE)), Some("former"), Some("former"));
+    assert_eq!(effects(&plan(&unclaimed)), ["RemoveFinalizer"]);
+}
+
+#[test]
+fn h56_an_orphaning_deletion_leaves_everything_there_also_after_a_move() {
+    let mut seen = elsewhere(deleted(settled(SQLITE)), Some("uid-1"), Some("uid-1"));
+    assert_eq!(effects(&plan(&seen)), ["delete StatefulSet kmc-one"]);
+    let record = seen.secrets.iter_mut().find(|secret| secret.name.ends_with("accepted-spec")).unwrap();
+    (record.controller, record.labels) = (None, [(CLUSTER_UID.into(), "former".into())].into());
+    assert_eq!(effects(&plan(&seen)), ["RemoveFinalizer"]);
+}
+
+#[test]
+fn h60_a_namespace_that_is_created_by_a_grant_has_no_privileged_pods() {
+    let mut seen = with_spec("remoteHostCluster: {kubeconfigRef: {name: a, namespace: platform}}");
+    seen.hosting = Hosting::WithoutNamespace;
+    assert!(effects(&plan(&seen))[1].contains("baseline"));
+}

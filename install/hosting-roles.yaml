@@ -1,0 +1,28 @@
+# The rights that k0smotron needs in a cluster that hosts control planes for it (spec.remoteHostCluster).
+# Bind this one in each namespace with control planes, or in all namespaces.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: k0smotron-hosting
+rules:
+  - {apiGroups: [""], resources: [secrets, configmaps, services], verbs: [get, list, watch, create, patch, delete]}
+  - {apiGroups: [""], resources: [persistentvolumeclaims], verbs: [list, watch, patch, delete]}
+  - {apiGroups: [""], resources: [pods], verbs: [list, watch, create, delete]}
+  - {apiGroups: [""], resources: [pods/portforward], verbs: [get, create]}
+  - {apiGroups: [apps], resources: [statefulsets], verbs: [get, list, watch, create, patch, delete]}
+  - {apiGroups: [policy], resources: [poddisruptionbudgets], verbs: [list, watch, create, patch, delete]}
+  - {apiGroups: [networking.k8s.io], resources: [ingresses, networkpolicies], verbs: [get, list, watch, create, patch, delete]}
+  - {apiGroups: [gateway.networking.k8s.io], resources: [tlsroutes], verbs: [get, list, watch, create, patch, delete]}
+---
+# This one is optional, and needs a ClusterRoleBinding.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: k0smotron-hosting-cluster-wide
+rules:
+  # For a namespace that does not exist yet.
+  - {apiGroups: [""], resources: [namespaces], verbs: [get, create]}
+  # For a Service of type NodePort without externalAddress.
+  - {apiGroups: [""], resources: [nodes], verbs: [list, watch]}
+  # For ingress and gateway: which version of TLSRoute is served.
+  - {apiGroups: [apiextensions.k8s.io], resources: [customresourcedefinitions], verbs: [list, watch]}
