@@ -21,7 +21,7 @@ pub async fn keep_the_data_of_their_clusters(run: &TestRun) -> Result<()> {
     try_join!(survives(run, "nats-1", 1, &in_pods), survives(run, "nats-3", 3, &in_pods))?;
     wakes_up(run, "nats-3", 3).await?;
     try_join!(run.delete(CLUSTER, "nats-1"), run.delete(CLUSTER, "nats-3"))?;
-    two_of_one_name_share_an_etcd(run, &databases::etcd(&dir).await?).await
+    Box::pin(two_of_one_name_share_an_etcd(run, &databases::etcd(&dir).await?)).await
 }
 
 fn secret(run: &TestRun, name: &str, data: &Value) -> Value {
@@ -66,7 +66,7 @@ async fn written(run: &TestRun, name: &str) -> Result<Vec<String>> {
             .list(&kube::api::ListParams::default())
             .await?
             .iter()
-            .map(|map| map.name_any())
+            .map(kube::ResourceExt::name_any)
             .collect::<Vec<_>>())
     };
     Ok(answer("the cluster answers", list)
@@ -87,7 +87,7 @@ async fn survives(run: &TestRun, name: &str, replicas: i64, storage: &Value) -> 
     run.apply(&[cluster]).await?;
     hosted_ready(run, name, replicas, 0).await?;
     let writer = Writer::start(workload_client(run, name).await?);
-    let writes = async || {
+    let progress = async || {
         let before = written(run, name).await?.len();
         crate::support::eventually("it accepts writes", || async {
             Ok(written(run, name).await?.len() > before + 10)
@@ -95,11 +95,11 @@ async fn survives(run: &TestRun, name: &str, replicas: i64, storage: &Value) -> 
         .await
     };
     for pod in pods(run, name).await? {
-        writes().await?;
+        progress().await?;
         run.start_deletion(POD, &pod.name_any()).await?;
         hosted_ready(run, name, replicas, 0).await?;
     }
-    writes().await?;
+    progress().await?;
     let (acknowledged, _) = writer.stop(workload_client(run, name).await?).await?;
     run.log(&format!("{}/{name} has kept all {acknowledged} acknowledged writes", run.namespace));
     Ok(())

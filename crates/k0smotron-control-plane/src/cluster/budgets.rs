@@ -50,9 +50,8 @@ pub fn concerned(clusters: Cache<HostedCluster>) -> impl Fn(&Change<BudgetFact>)
 /// The budgets that matter to a cluster.
 pub fn read(cache: &Cache<BudgetFact>, seen: &Observed) -> Vec<Seen<BudgetFact>> {
     let (namespace, names) = (&seen.origin.namespace, Names::new(&seen.origin.name));
-    let named = [names.control_plane(), names.etcd()];
-    let mut all: Vec<_> =
-        named.iter().filter_map(|name| cache.get(&Key::new(&**namespace, &**name))).collect();
+    let own = [names.control_plane(), names.etcd()];
+    let mut all: Vec<_> = own.iter().filter_map(|name| cache.get(&Key::new(&**namespace, &**name))).collect();
     if seen.spec.effective_replicas() > 1 || seen.etcd_pods.len() > 1 {
         let of_a_user = |budget: &Entry<BudgetFact>| budget.fact.selector.is_some();
         all.extend(cache.list(namespace, &[]).into_iter().filter(|budget| of_a_user(budget)));

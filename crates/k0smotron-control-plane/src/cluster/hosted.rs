@@ -125,11 +125,11 @@ impl Hosted {
     pub fn tls_routes(&self) -> &OptionalKind<RouteFact> {
         self.tls_routes.get_or_init(|| {
             let routes = OptionalKind::watch(&self.context, TLS_ROUTE, WATCHED, routing::route);
-            let routed = self.clusters_that(|cluster| {
+            let concerned = self.clusters_that(|cluster| {
                 cluster.spec.gateway.is_some()
                     || cluster.status.as_ref().is_some_and(|it| it.routing.is_some())
             });
-            self.follow(Triggers::new().optional(&routes, owner, routed));
+            self.follow(Triggers::new().optional(&routes, owner, concerned));
             routes
         })
     }

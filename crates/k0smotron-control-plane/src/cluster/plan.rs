@@ -232,7 +232,7 @@ fn change_members(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Memb
     plan.next = plan.next.or_sooner(SOON);
     match step {
         MemberStep::Record(_) | MemberStep::Resize(_) => {
-            declare(plan, situation, &Step::Membership(step.clone()))
+            declare(plan, situation, &Step::Membership(step.clone()));
         }
         MemberStep::AddLearner(pod) => {
             plan.effects = vec![Effect::Act(Action::AddLearner(pod.clone()))];

@@ -154,7 +154,11 @@ fn h29_several_replicas_get_a_budget_unless_a_user_has_one_for_them() {
 #[test]
 fn h70_an_edit_does_not_make_the_move_to_a_new_address_wait_for_the_window() {
     let spec = format!("{ETCD}\n{WINDOW}\nexternalAddress: new.example");
-    assert!(plan(&changed(changed(settled(ETCD), &spec), &newer(&spec))).disruptive);
+    let mut seen = changed(settled(ETCD), &spec);
+    seen.pods[2].deleting = true;
+    seen = changed(seen, &newer(&spec));
+    seen.pods[2].deleting = false;
+    assert!(plan(&seen).disruptive);
 }
 
 #[test]

@@ -89,8 +89,12 @@ fn a_member_whose_copy_may_not_fit_is_named_and_left_alone() {
 fn an_etcd_that_has_exceeded_its_quota_is_defragmented_and_accepts_writes_again() {
     let mut seen = due();
     seen.etcd_pods.iter_mut().for_each(|pod| pod.fact.ready_since = None);
-    databases(&mut seen).iter_mut().for_each(|member| member.full = true);
+    for member in databases(&mut seen) {
+        member.full = true;
+    }
     assert_eq!(act(&seen).unwrap(), "Defragment(\"kmc-one-etcd-1\")");
-    databases(&mut seen).iter_mut().for_each(|member| member.size.total = member.size.in_use);
+    for member in databases(&mut seen) {
+        member.size.total = member.size.in_use;
+    }
     assert!(act(&seen).unwrap().starts_with("Disarm"));
 }

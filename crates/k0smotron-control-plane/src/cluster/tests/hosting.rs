@@ -75,7 +75,7 @@ fn h57_a_deletion_waits_for_fifteen_minutes_of_an_outage() {
         |seen| seen.now += SignedDuration::from_mins(1),
         |seen| seen.hosting = Hosting::Unusable(Problem::Missing, String::new()),
         |seen| {
-            seen.origin.annotations = [("k0smotron.io/abandon-hosting-cluster".into(), "true".into())].into()
+            seen.origin.annotations = [("k0smotron.io/abandon-hosting-cluster".into(), "true".into())].into();
         },
     ];
     for end in ends {
