@@ -5,6 +5,7 @@ mod fill;
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::time::{Duration, Instant};
 
@@ -58,6 +59,8 @@ struct Inner<F> {
     /// The newest `resourceVersion` that each watch has delivered: one for each namespace, or a single one for all.
     seen: Vec<watch::Sender<u64>>,
     listed: watch::Sender<Listed>,
+    /// A watch was refused after the first list.
+    lost_its_right: AtomicBool,
     /// Is cancelled when the cache is not needed any more.
     ended: CancellationToken,
 }
@@ -101,6 +104,7 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
             changes: broadcast::channel(CHANGES_KEPT).0,
             seen: (0..watches).map(|_| watch::channel(0).0).collect(),
             listed: watch::channel(Listed::No(None)).0,
+            lost_its_right: AtomicBool::new(false),
             ended: CancellationToken::new(),
         }))
     }
@@ -270,6 +274,7 @@ pub(crate) trait AnyCache: Send + Sync {
     /// The newest version that the watch of this namespace has delivered; `None` if the namespace is not watched.
     fn seen(&self, namespace: &str) -> Option<watch::Receiver<u64>>;
     fn listed(&self) -> watch::Receiver<Listed>;
+    fn has_lost_its_right(&self) -> bool;
     /// Whether [`Cache::end`] was called.
     fn has_ended(&self) -> bool;
     fn resource(&self) -> &ApiResource;
@@ -302,6 +307,10 @@ impl<F: Clone + Send + Sync + 'static> AnyCache for Cache<F> {
 
     fn listed(&self) -> watch::Receiver<Listed> {
         self.0.listed.subscribe()
+    }
+
+    fn has_lost_its_right(&self) -> bool {
+        self.0.lost_its_right.load(Ordering::Relaxed)
     }
 
     fn has_ended(&self) -> bool {

@@ -339,6 +339,11 @@ impl Context {
         missing(&self.1)
     }
 
+    /// Whether a cache that was asked for in this context has been filled, and its watch was refused later.
+    pub fn has_lost_a_right(&self) -> bool {
+        lock(&self.1).iter().any(|cache| cache.has_lost_its_right())
+    }
+
     /// The kinds whose watches have died.
     pub(crate) fn dead_watches(&self) -> Vec<String> {
         let caches = self.lock();

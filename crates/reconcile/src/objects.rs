@@ -30,6 +30,10 @@ pub fn if_absent(object: &mut DynamicObject) {
 
 /// A Secret with its data, which no cache keeps; `None` if it does not exist.
 pub async fn read_secret(client: &Client, namespace: &str, name: &str) -> anyhow::Result<Option<Secret>> {
+    // The name becomes a part of the URL as it is, and may come from a record that users can edit.
+    if name.contains(['/', '?', '#', '%']) {
+        return Ok(None);
+    }
     let found = Api::namespaced(client.clone(), namespace).get_opt(name).await;
     found.with_context(|| format!("cannot read Secret {namespace}/{name}"))
 }

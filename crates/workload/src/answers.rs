@@ -12,20 +12,21 @@ use tower::{Layer, Service};
 /// single event could be endless. They are started again twice a minute anyway.
 pub(crate) const LARGEST_ANSWER: usize = 32 << 20;
 
-/// Adds the limit to a client.
+/// Adds a limit of so many bytes to a client.
 #[derive(Clone, Copy)]
-pub(crate) struct Bounded;
+pub struct Bounded(pub usize);
 
 impl<S> Layer<S> for Bounded {
     type Service = Bounding<S>;
 
     fn layer(&self, inner: S) -> Bounding<S> {
-        Bounding(inner)
+        Bounding(inner, self.0)
     }
 }
 
+/// A client with that limit.
 #[derive(Clone)]
-pub(crate) struct Bounding<S>(S);
+pub struct Bounding<S>(S, usize);
 
 impl<S, B, R> Service<Request<B>> for Bounding<S>
 where
@@ -41,8 +42,8 @@ where
     }
 
     fn call(&mut self, request: Request<B>) -> Self::Future {
-        let answer = self.0.call(request);
-        Box::pin(async move { Ok(answer.await?.map(|body| Limited::new(body, LARGEST_ANSWER))) })
+        let (answer, limit) = (self.0.call(request), self.1);
+        Box::pin(async move { Ok(answer.await?.map(|body| Limited::new(body, limit))) })
     }
 }
 
@@ -59,7 +60,7 @@ mod tests {
             Ok::<_, std::convert::Infallible>(Response::new(Full::new(Bytes::from(vec![b'x'; bytes]))))
         });
         let request = Request::get(uri).body(()).unwrap();
-        let answer = Bounded.layer(service).oneshot(request).await.unwrap();
+        let answer = Bounded(LARGEST_ANSWER).layer(service).oneshot(request).await.unwrap();
         answer
             .into_body()
             .collect()

@@ -6,7 +6,7 @@ use kube::client::ClientBuilder;
 use kube::{Client, Config};
 use reconcile::Fence;
 
-use crate::answers::Bounded;
+use crate::answers::{Bounded, LARGEST_ANSWER};
 use crate::kubeconfig::{self, KubeconfigError};
 use crate::way::Way;
 
@@ -46,7 +46,7 @@ pub(crate) fn bounded(
     let builder = ClientBuilder::try_from(config);
     let builder = builder
         .map_err(|_| KubeconfigError::Unusable("its certificates or keys cannot be used".to_owned()))?;
-    Ok(builder.with_layer(fence).with_layer(&Bounded).build())
+    Ok(builder.with_layer(fence).with_layer(&Bounded(LARGEST_ANSWER)).build())
 }
 
 #[cfg(test)]

@@ -32,6 +32,7 @@ mod tunnel;
 mod way;
 mod worker_config;
 
+pub use answers::Bounded;
 pub use cluster::{Applied, WorkloadCluster};
 pub use clusters::WorkloadClusters;
 pub use controllers::MOST_TARGETS;

@@ -163,11 +163,6 @@ impl HostedControlPlaneSpec {
         }
     }
 
-    /// Whether deleting the pod deletes the data.
-    pub fn loses_data_with_its_pod(&self) -> bool {
-        self.backend() == Backend::Sqlite && self.persistence_type() == PersistenceType::EmptyDir
-    }
-
     /// The Secret with the kubeconfig of the cluster in which the pods run, unless that is the management cluster.
     pub fn hosting_kubeconfig(&self) -> Option<&crate::hosted::KubeconfigRef> {
         self.remote_host_cluster.as_ref()?.kubeconfig_ref.as_ref()

@@ -498,7 +498,7 @@ reasons! {
             remedy: "Increase spec.storage.etcd.persistence.size.",
         }
         ALARM_DISARMED "AlarmDisarmed" {
-            meaning: "etcd had exceeded its quota, and is below it after a defragmentation.",
+            meaning: "The database of etcd had exceeded its quota, and is below it after a defragmentation.",
             next: "It accepts writes again.",
             remedy: "",
         }

@@ -52,7 +52,7 @@ reasons! {
         }
         HIBERNATED "Hibernated" {
             meaning: "The control plane of the Cluster is hibernated.",
-            next: "The controller issues the token when it is awake.",
+            next: "The controller issues or revokes the token when it is awake.",
             remedy: "Set spec.hibernate of the control plane to false.",
         }
         WAITING_FOR_CA "WaitingForCA" {

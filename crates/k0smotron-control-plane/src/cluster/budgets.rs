@@ -94,7 +94,11 @@ pub fn effects<Action>(situation: &Situation<'_>) -> Vec<Effect<Action>> {
         (of_control_plane(wanted), &situation.template),
         (record.and_then(|record| of_etcd(wanted, record.members.len())), &situation.etcd_template),
     ];
-    let is_ours = |budget: &&Seen<BudgetFact>| seen.origin.controls(budget);
+    let is_ours = |budget: &&Seen<BudgetFact>| {
+        let was_generated = budget.labels.contains_key(CLUSTER_UID)
+            && budget.labels.get("cluster") == Some(&seen.origin.name);
+        seen.origin.controls(budget) || (budget.controller.is_none() && was_generated)
+    };
     let needed = candidates.into_iter().filter_map(|(object, template)| {
         let (object, template) = (object?, template.as_ref()?);
         let mut others = seen.budgets.iter().filter(|budget| !is_ours(budget));

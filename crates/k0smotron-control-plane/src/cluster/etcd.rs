@@ -13,6 +13,7 @@ use kube::config::{AuthInfo, KubeConfigOptions, Kubeconfig, NamedAuthInfo, Named
 use kube::{Api, Client};
 use reconcile::{Fence, without_permit};
 use serde_json::{Value, json};
+use workload::Bounded;
 
 use super::exposure::host_and_port;
 use answers::{decimal_id, error_message};
@@ -27,7 +28,8 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 /// The same for a defragmentation, which copies the whole database.
 const DEFRAGMENTATION: Duration = Duration::from_mins(5);
 
-/// The size limit of an answer, which usually has a few hundred bytes per member.
+/// The size limit of an answer, which usually has a few hundred bytes per member. Users choose the image of etcd, so
+/// an answer may be endless.
 const MAX_BYTES: usize = 256 * 1024;
 
 /// The client certificate for etcd.
@@ -120,7 +122,7 @@ impl Connection {
         config.write_timeout = Some(TIMEOUT);
         let client =
             ClientBuilder::try_from(config).context("cannot use the certificates of the etcd client")?;
-        Ok(Self { client: client.with_layer(fence).build(), _forward: None })
+        Ok(Self { client: client.with_layer(fence).with_layer(&Bounded(MAX_BYTES)).build(), _forward: None })
     }
 
     async fn call(&self, path: &str, body: &Value) -> anyhow::Result<Value> {
@@ -139,9 +141,6 @@ impl Connection {
                 bail!("etcd refused {path}: {}", error_message(&status.message))
             }
             Ok(Err(error)) => Err(error).with_context(|| format!("etcd did not answer {path}")),
-            Ok(Ok(text)) if text.len() > MAX_BYTES => {
-                bail!("etcd answered {path} with {} bytes", text.len())
-            }
             Ok(Ok(text)) => {
                 serde_json::from_str(&text).with_context(|| format!("etcd's answer to {path} cannot be read"))
             }
@@ -234,5 +233,25 @@ mod tests {
         };
         let error = format!("{:#}", removed.unwrap_err());
         assert!(error.contains("no longer leads"), "{error}");
+    }
+
+    #[tokio::test]
+    async fn h62_an_answer_is_not_read_beyond_its_limit() {
+        use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let etcd = format!("http://{}", listener.local_addr().unwrap());
+        let connection =
+            Connection::with(kube::Config::new(etcd.parse().unwrap()), &Fence::default()).unwrap();
+        let never_ends = async {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            assert!(stream.read(&mut [0; 4096]).await.unwrap() > 0);
+            stream.write_all(b"HTTP/1.1 200 OK\r\n\r\n").await.unwrap();
+            let _ = stream.write_all(&vec![b' '; 2 * MAX_BYTES]).await;
+            std::future::pending().await
+        };
+        let answer =
+            tokio::select! { answer = connection.members() => answer, answer = never_ends => answer };
+        let error = format!("{:#}", answer.unwrap_err());
+        assert!(error.contains("length limit exceeded"), "{error}");
     }
 }

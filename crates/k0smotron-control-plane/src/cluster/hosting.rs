@@ -6,10 +6,10 @@
 
 mod clusters;
 mod connection;
+pub mod handover;
 mod kubeconfig;
 
 use api::HostedCluster;
-use api::hosted::HostedEndpoint;
 use api::reasons::cluster::hosting_cluster_reachable as reachable;
 use cluster_api::Reason;
 use k8s_openapi::api::core::v1::Namespace;
@@ -29,8 +29,6 @@ pub(super) use clusters::HostingClusters;
 pub const HOSTED_AS: &str = "k0smotron.io/hosted-as";
 /// Annotation by users: the uid of the Cluster whose control plane this one takes over.
 pub const TAKE_OVER: &str = "k0smotron.io/take-over";
-/// Annotation of the root owner: the addresses in the status, which a successor lacks and must keep.
-pub const ADDRESSES: &str = "k0smotron.io/addresses";
 
 /// What is known of the cluster in which the pods run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -95,21 +93,6 @@ pub fn own_root_owner(seen: &Observed) -> Option<String> {
     (*holder == seen.origin.uid || succeeds).then(|| root.uid.clone())
 }
 
-/// The value of [`ADDRESSES`].
-pub fn addresses(seen: &Observed) -> Option<String> {
-    serde_json::to_string(&(seen.status.endpoint.as_ref()?, &seen.status.former_external_addresses)).ok()
-}
-
-fn inherit_addresses(seen: &mut Observed) {
-    let text = root_owner(seen).and_then(|root| root.annotation(ADDRESSES));
-    if let Some((endpoint, former)) =
-        text.and_then(|text| serde_json::from_str::<(HostedEndpoint, _)>(text).ok())
-    {
-        seen.status.external_address = Some(endpoint.host.clone());
-        (seen.status.endpoint, seen.status.former_external_addresses) = (Some(endpoint), former);
-    }
-}
-
 impl Hosted {
     /// Finds the root owner, and without one whether the namespace exists.
     pub(super) async fn read_hosting(
@@ -126,7 +109,7 @@ impl Hosted {
         }
         seen.origin.root_owner = own_root_owner(seen);
         if seen.origin.root_owner.is_some() && seen.status.endpoint.is_none() {
-            inherit_addresses(seen);
+            handover::inherit(seen);
         }
         // Without the right to read the namespace it is taken to exist, since a Role can only be in one that does.
         if root_owner(seen).is_none()

@@ -33,7 +33,7 @@ pub struct Pod {
     pub running: bool,
     /// It is Ready.
     pub ready: bool,
-    /// It runs the current revision of the StatefulSet.
+    /// It runs the current revision of the StatefulSet, or keeps another one until the rollout window opens.
     pub current: bool,
     /// When it was created.
     pub created: Option<Timestamp>,

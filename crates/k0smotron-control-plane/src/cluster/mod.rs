@@ -194,7 +194,7 @@ impl Controller for Clusters {
         let is_remote_deletion = seen.deleting && hosted.remote.is_some();
         let seen =
             match Box::pin(observe::observe(&hosted, &reconcile.in_cluster(&hosted.context), seen)).await {
-                // It must end even if the hosting cluster answers only some requests (H-57).
+                // It must end even if the root owner, which the cache lacks, cannot be read (H-57).
                 Err(error) if is_remote_deletion && reconcile.reads == Reads::Cached => {
                     let hosting = Hosting::Unusable(Problem::Unreachable, format!("{error:#}"));
                     Observed { hosting, ..observe::itself(&self.here, reconcile) }

@@ -22,6 +22,7 @@ use super::decide::{self, Deletion, PodRestart, Step};
 use super::defragment::Defragment;
 use super::etcd::Database;
 use super::facts::{Seen, SetFact};
+use super::hosting::Hosting;
 use super::membership::{DATA_LOST, MemberStep};
 use super::observe::{Observed, Request};
 use super::replacement::{self, Replace};
@@ -295,7 +296,7 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
             .map(|set| remove::<StatefulSet>(seen, &set.name, &set.uid))
             .collect()
     };
-    let (message, last) = match deletion {
+    let (mut message, last) = match deletion {
         Deletion::Keep(keep) => ("making sure that the PVCs stay".to_owned(), retention::effects(seen, keep)),
         Deletion::ControlPlane => ("deleting the control plane".to_owned(), set(&seen.control_plane)),
         Deletion::Etcd => ("deleting etcd".to_owned(), set(&seen.etcd)),
@@ -318,6 +319,13 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
             (format!("finalizers of others remain: {}", seen.other_finalizers.join(", ")), Vec::new())
         }
     };
+    if seen.hosting != Hosting::Here && seen.has_finalizer {
+        let remedy = format!(
+            "; if the hosting cluster refuses that, set the annotation {}: \"true\"",
+            hosting::ABANDON
+        );
+        message.push_str(&remedy);
+    }
     let mut plan = Plan::nothing("Delete", message.clone());
     // PVCs are deleted too, now or by garbage collection, so which of them stay is decided again on live reads.
     plan.disruptive = last.iter().any(|effect| matches!(effect, Effect::Delete { .. }))

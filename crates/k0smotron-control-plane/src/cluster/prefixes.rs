@@ -22,7 +22,7 @@ pub fn taken<'a>(
             their_endpoints.contains(url)
                 && (url.contains(['.', '[']) || other.namespace() == cluster.namespace())
         };
-        // Without access to the etcd nobody gets that far, so nobody can block the default prefixes of others.
+        // A spec alone does not block the default prefixes of others. One that has served may have data there.
         let has_served = other.status.as_ref().is_some_and(|status| status.version.is_some());
         let is_chosen = prefix != format!("{}/", Key::of(cluster));
         (has_served || (is_chosen && rank(other) < rank(cluster)))

@@ -9,9 +9,9 @@ mod facts;
 pub mod former;
 mod host_names;
 
-use api::HostedControlPlaneSpec;
 use api::hosted::RoutingStatus;
 use api::reasons::cluster::{control_plane_exposed as exposed, reconciled};
+use api::{HostedCluster, HostedControlPlaneSpec};
 use cluster_api::{Reason, ValidationError};
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
@@ -190,6 +190,14 @@ pub fn host_names(seen: &Observed) -> Vec<String> {
     all.sort();
     all.dedup();
     all
+}
+
+/// Whether admission has seen a host name, in the user's spec or in a route. One that is only in the recorded spec has
+/// passed no policy, because users can edit that Secret.
+pub fn was_admitted(seen: &Observed, cluster: &HostedCluster, host: &str) -> bool {
+    wants_any(cluster, &[host])
+        || seen.status.routing.iter().flat_map(|routing| &routing.host_names).any(|held| held == host)
+        || seen.routes.objects.iter().flat_map(|route| &route.fact.hosts).any(|routed| routed.name == host)
 }
 
 /// `status.routing`. A host name stays the cluster's own for as long as a route has it.

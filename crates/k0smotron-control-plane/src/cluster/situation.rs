@@ -266,8 +266,8 @@ impl<'a> Situation<'a> {
             pods,
             replicas: self.replicas,
             // If the data is deleted with the pod, its script restarts the container instead (H-12).
-            expires: !self.wanted.spec.loses_data_with_its_pod(),
-            after: after.filter(|_| !self.wanted.spec.loses_data_with_its_pod()),
+            expires: !self.wanted.loses_data_with_its_pod,
+            after: after.filter(|_| !self.wanted.loses_data_with_its_pod),
             remount: &self.remounts,
             last: None,
             parallel: self.wanted.runs_nats(),
@@ -318,10 +318,7 @@ impl<'a> Situation<'a> {
     fn has_both_families(&self) -> Option<bool> {
         let spec = self.wanted.spec;
         let is_used = spec.pinned_address().is_none() && spec.routing().is_none();
-        self.service
-            .filter(|_| is_used && !self.wanted.spec.loses_data_with_its_pod())?
-            .fact
-            .has_both_families()
+        self.service.filter(|_| is_used && !self.wanted.loses_data_with_its_pod)?.fact.has_both_families()
     }
 
     /// How many control plane pods run the current revision.

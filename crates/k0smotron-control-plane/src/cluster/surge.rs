@@ -3,11 +3,21 @@
 //! The StatefulSet gets two replicas, the first pod restarts by the usual rules, and then the second one goes. The step
 //! follows from the pods, so a manager that has restarted goes on where it was.
 
-use super::observe::Source;
+use super::observe::{Observed, Source};
+use super::rollout::RESTART_AT_LATEST;
 use super::situation::Situation;
 
 fn is_possible(situation: &Situation<'_>) -> bool {
-    situation.wanted.spec.surges() && !matches!(situation.seen.source, Source::InPod(_))
+    let seen = situation.seen;
+    situation.wanted.spec.surges() && !matches!(seen.source, Source::InPod(_)) && !is_overdue(seen)
+}
+
+/// Whether the certificates of the first pod expire within days, and no second one serves. There may be no room for it.
+fn is_overdue(seen: &Observed) -> bool {
+    let pod = |ordinal| seen.pods.iter().find(|pod| pod.ordinal() == Some(ordinal)).map(|pod| &pod.fact);
+    let since = pod(0).and_then(|first| first.running_since);
+    since.is_some_and(|since| seen.now.duration_since(since) >= RESTART_AT_LATEST)
+        && pod(1).is_none_or(|second| second.ready_since.is_none())
 }
 
 /// Whether a pod that is due for a restart must wait for a second one.

@@ -1,10 +1,12 @@
 //! Whether a change of the k0s version or of the etcd image may be followed (H-27).
 
 use api::Image;
-use api::reasons::cluster::control_plane_up_to_date::UPGRADE_BLOCKED;
+use api::reasons::cluster::control_plane_up_to_date::{self as up_to_date, UPGRADE_BLOCKED};
+use cluster_api::conditions;
 use jiff::SignedDuration;
 use k0s::{UpgradeBlocked, UpgradeFacts, Version};
 
+use super::hibernation;
 use super::objects::etcd::minor;
 use super::observe::{Observed, count};
 use super::wanted::Wanted;
@@ -12,6 +14,9 @@ use super::wanted::Wanted;
 /// How long an upgrade waits for the versions of the nodes if the workload cluster does not answer. Then it begins
 /// without them, because it may be what repairs the workload cluster.
 const NODES_TIMEOUT: SignedDuration = SignedDuration::from_mins(2);
+
+const WAKING: &str =
+    "the cluster wakes up with its former version first, so that the versions of its nodes are known";
 
 /// Why the version or the etcd image of the spec is not followed. `image` and `etcd_image` are those of the
 /// StatefulSets.
@@ -130,10 +135,23 @@ fn blocked_by_nodes(seen: &Observed, wanted: &Wanted<'_>) -> Option<String> {
     if let Some(condition) = by_old_nodes {
         return Some(condition.message.clone());
     }
+    if why.is_none() && wakes_up(seen, wanted) {
+        return Some(WAKING.to_owned());
+    }
     let until = seen.nodes_unknown_since.and_then(|since| since.checked_add(NODES_TIMEOUT).ok());
     let (why, until) = (why??, until.filter(|until| *until > seen.now)?);
     Some(format!(
         "waiting until {} for the versions of the nodes, which the workload cluster does not report: {why}",
         until.strftime("%T")
     ))
+}
+
+/// Whether no pod has been Ready since a hibernation, and it is too early to doubt that one will be.
+fn wakes_up(seen: &Observed, wanted: &Wanted<'_>) -> bool {
+    let deadline = SignedDuration::from_secs(i64::from(wanted.spec.progress_deadline_seconds()));
+    let mut ages = seen.pods.iter().filter_map(|pod| Some(seen.now.duration_since(pod.created?)));
+    let last = conditions::find(&seen.status.conditions, up_to_date::TYPE);
+    hibernation::is_stopped(seen)
+        || (last.is_some_and(|last| last.reason == up_to_date::HIBERNATED || last.message.contains(WAKING))
+            && ages.all(|age| age < deadline))
 }

@@ -4,7 +4,7 @@
 use cluster_api::ValidationError;
 use serde_json::{Value, json};
 
-use super::observe::Observed;
+use super::observe::{Observed, Source};
 use super::template::NETWORK;
 use super::wanted::{Running, Wanted, config_error};
 use super::{preview, volumes};
@@ -30,6 +30,7 @@ pub fn wanted(seen: &Observed) -> Result<Wanted<'_>, Vec<ValidationError>> {
         image: image.as_deref(),
         etcd_image: etcd_image.as_deref(),
         version: seen.status.version.as_deref(),
+        source_in_pod: matches!(seen.source, Source::InPod(_)),
     };
     let wanted = Wanted::of(seen.origin.clone(), &seen.spec, &running, &seen.operator)?;
     let mut errors = changed_network(seen, &wanted);

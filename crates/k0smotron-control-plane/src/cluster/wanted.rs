@@ -111,6 +111,8 @@ pub struct Wanted<'a> {
     pub data_name: String,
     /// The data volume.
     pub data: DataVolume,
+    /// Deleting a pod deletes the data of the cluster.
+    pub loses_data_with_its_pod: bool,
     /// The volumes of `spec.manifests` and `spec.mounts`.
     pub volumes: Vec<UserVolume>,
     /// The DNS domain of the management cluster.
@@ -131,6 +133,8 @@ pub struct Running<'a> {
     pub etcd_image: Option<&'a str>,
     /// `status.version`.
     pub version: Option<&'a str>,
+    /// The data source of kine names no server.
+    pub source_in_pod: bool,
 }
 
 impl<'a> Wanted<'a> {
@@ -190,6 +194,8 @@ impl<'a> Wanted<'a> {
             script: None,
             config,
             data_name,
+            loses_data_with_its_pod: data == DataVolume::EmptyDir
+                && (spec.backend() == Backend::Sqlite || running.source_in_pod),
             data,
             volumes,
             domain,

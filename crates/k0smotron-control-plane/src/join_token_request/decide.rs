@@ -1,6 +1,7 @@
 //! What to do about a JoinTokenRequest: the rules, in their order.
 
-use cluster_api::ValidationError;
+use api::reasons::join_token_request::join_token_secret_created as reasons;
+use cluster_api::{ValidationError, conditions};
 use jiff::{SignedDuration, Timestamp};
 use reconcile::Next;
 use workload::Reach;
@@ -17,6 +18,8 @@ pub enum Step {
     RemoveFinalizer,
     /// Deletion: remove the token from the workload cluster, then the finalizer.
     Revoke,
+    /// Deletion: the token cannot be removed before the Cluster wakes up.
+    RevokeLater,
     /// Deletion: the workload cluster did not answer for ten minutes, so the token is left there.
     Abandon,
     /// Add the finalizer.
@@ -92,6 +95,7 @@ pub const GIVE_UP_AFTER: SignedDuration = SignedDuration::from_mins(10);
 ///
 /// 1. Deletion: without our finalizer, do nothing. If there is no token, or the request was moved, or the workload
 ///    cluster is deleted too, remove the finalizer. Otherwise remove the token first, for at most ten minutes (H-46).
+///    The time in which the Cluster is hibernated does not count.
 /// 2. Add the finalizer before anything is created.
 /// 3. No token is recorded: refuse an invalid spec, and a Cluster that does not allow requests from this namespace
 ///    (H-47). This comes before the conditions that tell something about the Cluster.
@@ -204,5 +208,17 @@ fn deletion(observed: &Observed, since: Timestamp) -> Step {
     if !cluster_stays || request.moved || observed.token_id().is_none() {
         return Step::RemoveFinalizer;
     }
+    let is_valid = observed.expires().is_none_or(|end| observed.now < end);
+    if is_valid && observed.cluster.as_ref().is_some_and(|cluster| cluster.hibernated) {
+        return Step::RevokeLater;
+    }
+    // The condition is True during a hibernation, and False from the first attempt that fails.
+    let since = match conditions::find(&observed.status.conditions, reasons::TYPE) {
+        Some(condition) if condition.reason == reasons::HIBERNATED && condition.status == "True" => {
+            observed.now
+        }
+        Some(condition) => since.max(condition.last_transition_time.0),
+        None => since,
+    };
     if observed.now.duration_since(since) >= GIVE_UP_AFTER { Step::Abandon } else { Step::Revoke }
 }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use api::reasons::join_token_request::{events, join_token_secret_created as reasons};
 use api::{HostedCluster, JoinTokenRequest, JoinTokenRequestStatus};
+use cluster_api::reason::APPLY_FAILED;
 use k8s_openapi::api::core::v1::Secret;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::Resource;
@@ -36,8 +37,18 @@ pub fn plan(observed: &Observed) -> TokenPlan {
         Step::Revoke => Plan {
             effects: vec![Effect::Act(Action::Revoke), Effect::RemoveFinalizer],
             events: vec![Event::normal(events::TOKEN_REVOKED, format!("token {id} is revoked"))],
-            ..Plan::nothing("Revoke", "removing the token from the workload cluster")
+            // The driver puts the cause of a failure into this condition.
+            ..report(
+                observed,
+                "Revoke",
+                created(false, APPLY_FAILED, "removing the token from the workload cluster"),
+            )
         },
+        Step::RevokeLater => {
+            let message = format!("token {id} is revoked when Cluster {} wakes up", observed.cluster_key());
+            let plan = report(observed, "Wait", created(true, reasons::HIBERNATED, message));
+            Plan { next: observed.until_end(), ..plan }
+        }
         Step::Abandon => {
             let message = format!(
                 "Cluster {} did not answer for ten minutes, so token {id} still exists there; delete its Secret \

@@ -197,6 +197,30 @@ fn h46_deletion_removes_the_token_first_and_gives_up_after_ten_minutes() {
 }
 
 #[test]
+fn h46_a_token_that_is_deleted_during_a_hibernation_is_revoked_afterwards() {
+    let report = |observed: &mut Observed| {
+        let stored = reconcile::stored_conditions(
+            &plan(observed).conditions,
+            &json!(observed.status),
+            None,
+            observed.now,
+        );
+        observed.status.conditions = serde_json::from_value(stored).unwrap();
+    };
+    let mut observed =
+        with(json!({"request": {"deletingSince": "2025-12-31T12:00:00Z"}, "cluster": {"hibernated": true}}));
+    assert!(plan(&observed).effects.is_empty());
+    report(&mut observed);
+    observed.now += jiff::SignedDuration::from_mins(20);
+    observed.cluster.as_mut().unwrap().hibernated = false;
+    for step in [Step::Revoke, Step::Revoke, Step::Abandon] {
+        assert_eq!(decide(&observed), step);
+        report(&mut observed);
+        observed.now += jiff::SignedDuration::from_mins(5);
+    }
+}
+
+#[test]
 fn h46_deletion_does_not_ask_a_workload_cluster_that_is_deleted_too_or_has_no_token() {
     let deleted = with(json!({"request": {"deletingSince": "2025-12-31T23:59:00Z"}}));
     let changes: [fn(&mut Observed); 4] = [

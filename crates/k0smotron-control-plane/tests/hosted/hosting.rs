@@ -53,6 +53,9 @@ async fn a_control_plane_runs_in_another_cluster_and_leaves_nothing_there() -> R
     an_outage_is_reported_and_changes_nothing(world, hosting, &relay).await?;
     a_successor_takes_over(world).await?;
     assert_eq!(pod(hosting).await?, first);
+    if testbed::is_long_run() {
+        changes_of_the_rights_are_followed(world, hosting).await?;
+    }
     namespaces_share_watches(world, hosting).await?;
 
     // The deletion of a namespace may remove the Secret first.
@@ -147,6 +150,32 @@ async fn a_successor_takes_over(world: &World) -> Result<()> {
     let status = world.until("one", "available", available).await?.status;
     assert_eq!(json!(status)["formerExternalAddresses"], json!(["127.0.0.1"]));
     Ok(())
+}
+
+/// It takes a minute, because rights are checked only when a watch starts.
+async fn changes_of_the_rights_are_followed(world: &World, hosting: &World) -> Result<()> {
+    let _manager = world.manager(&FaultHandle::new())?;
+    let of_all_namespaces = async || {
+        let requests = hosting.server.audit()?;
+        Ok(requests.iter().any(|it| it.user == "guest" && it.resource == "pods" && it.namespace.is_empty()))
+    };
+    tokio::time::sleep(Duration::from_secs(20)).await;
+    hosting.kubectl(&[
+        "create",
+        "clusterrolebinding",
+        "guest",
+        "--clusterrole=k0smotron-hosting",
+        "--user=guest",
+    ])?;
+    world.eventually("all namespaces are watched", of_all_namespaces).await?;
+
+    let only_secrets =
+        ["create", "clusterrole", "k0smotron-hosting", "--verb=list,watch", "--resource=secrets"];
+    hosting.kubectl(&["delete", "clusterrole", "k0smotron-hosting"])?;
+    hosting.kubectl(&only_secrets)?;
+    world.until("one", "forbidden", has(REACHABLE, "Forbidden", "cannot be watched")).await?;
+    hosting.kubectl(&["apply", "-f", ROLES])?;
+    world.until("one", "available", available).await.map(drop)
 }
 
 /// With rights in all namespaces, these are also created.

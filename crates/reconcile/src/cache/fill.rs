@@ -1,6 +1,7 @@
 //! Filling a cache and keeping it current.
 
 use std::collections::{HashMap, HashSet};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError};
 
 use futures::StreamExt;
@@ -84,6 +85,9 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
     fn failed(&self, error: &watcher::Error) {
         let why = error_chain(error);
         tracing::warn!(kind = self.kind(), error = why, "watch failed, retrying");
+        if refused(error) && *self.0.listed.borrow() == Listed::Yes {
+            self.0.lost_its_right.store(true, Ordering::Relaxed);
+        }
         let now = if refused(error) { Listed::Refused(why) } else { Listed::No(Some(why)) };
         self.0.listed.send_if_modified(|listed| {
             let changed = *listed != Listed::Yes && *listed != now;

@@ -20,6 +20,8 @@ use crate::cluster::{Hosted, Management};
 
 /// The time between two probes. It doubles from the first to the second.
 const RETRY: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(15));
+/// The longest time if the user only lacks the right for all namespaces, which may well be intended.
+const RETRY_ALL_NAMESPACES: Duration = Duration::from_mins(5);
 /// Even the objects of a thousand clusters are listed within this time.
 const FIRST_LISTS: Duration = Duration::from_mins(1);
 
@@ -103,32 +105,33 @@ impl Shared {
         let mut pause = RETRY.0;
         loop {
             let failure = if let Err(failure) = access.probe(self.namespace.as_deref()).await {
-                failure
+                Some(failure)
             } else {
                 pause = RETRY.0;
                 self.watch(&access).await
             };
+            let mut longest = RETRY.1;
             match failure {
-                // An API server that has just started may not know its roles yet, so this is asked again a few times.
-                ProbeFailure::Forbidden(_) if self.namespace.is_none() => {
+                // The right may be granted later, and an API server that has just started may not know its roles yet.
+                Some(ProbeFailure::Forbidden(_)) if self.namespace.is_none() => {
+                    longest = RETRY_ALL_NAMESPACES;
                     if !matches!(*lock(&self.state), State::OnlyNamespaces) {
                         self.publish(State::OnlyNamespaces);
                         pause = RETRY.0;
                     }
-                    if pause == RETRY.1 {
-                        return;
-                    }
                 }
-                ProbeFailure::Forbidden(why) => self.forbidden(&why),
-                ProbeFailure::Unreachable(why) => self.unreachable(&why),
+                Some(ProbeFailure::Forbidden(why)) => self.forbidden(&why),
+                Some(ProbeFailure::Unreachable(why)) => self.unreachable(&why),
+                None => self.publish(State::Connecting),
             }
-            clock::sleep(pause).await;
-            pause = RETRY.1.min(pause * 2);
+            clock::sleep(pause.min(longest)).await;
+            pause = longest.min(pause * 2);
         }
     }
 
-    /// Watches until a request has failed and a probe confirms that.
-    async fn watch(&self, access: &HostingAccess) -> ProbeFailure {
+    /// Watches until a request has failed and a probe confirms that. `None` if only the right to watch a kind was taken
+    /// away; the next lists tell which.
+    async fn watch(&self, access: &HostingAccess) -> Option<ProbeFailure> {
         let (failed, lost) = (Arc::new(Notify::new()), CancellationToken::new());
         let client = access.client(failed.clone(), lost.clone());
         let context =
@@ -141,9 +144,12 @@ impl Shared {
             loop {
                 failed.notified().await;
                 if let Err(failure) = access.probe(self.namespace.as_deref()).await {
-                    return failure;
+                    return Some(failure);
                 }
                 clock::sleep(RETRY.0).await;
+                if context.has_lost_a_right() {
+                    return None;
+                }
             }
         });
         let mut is_ready = false;

@@ -7,18 +7,20 @@ use crate::cluster::claims::claims_of;
 use crate::cluster::observe::{Observed, count};
 use crate::cluster::record::Record;
 use crate::cluster::wanted::Wanted;
+use crate::cluster::window;
 
 impl Membership {
     /// Derives it from an observation.
     pub fn of(seen: &Observed, wanted: &Wanted<'_>) -> Self {
         let set = wanted.names.etcd();
         let revision = seen.etcd.as_ref().map(|etcd| etcd.fact.update_revision.as_str());
+        let window_is_closed = window::closed_until(wanted.spec, seen.now).is_some();
         let pods = seen.etcd_pods.iter().map(|pod| Pod {
             name: pod.name.clone(),
             uid: pod.uid.clone(),
             running: pod.fact.running_since.is_some(),
             ready: pod.fact.ready_since.is_some(),
-            current: revision == Some(&*pod.fact.revision),
+            current: window_is_closed || revision == Some(&*pod.fact.revision),
             created: pod.created,
             deleting: pod.deleting,
         });

@@ -50,7 +50,7 @@ pub fn generated(wanted: &Wanted<'_>) -> String {
         // k0s runs kine as this user, or as root if the image lacks it.
         parts.push(format!("chown -R kube-apiserver {} || true\n", nats::DATA));
     }
-    parts.push(if wanted.spec.loses_data_with_its_pod() { RUN_FOR_305_DAYS } else { RUN }.to_owned());
+    parts.push(if wanted.loses_data_with_its_pod { RUN_FOR_305_DAYS } else { RUN }.to_owned());
     parts.concat()
 }
 

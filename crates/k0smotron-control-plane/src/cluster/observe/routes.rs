@@ -86,7 +86,11 @@ impl Hosted {
     /// follows. Two clusters may have taken one at the same moment, and the recorded spec can be edited.
     pub(super) fn find_forbidden_hosts(&self, cluster: &HostedCluster, seen: &mut Observed) {
         let mut hosts = routing::host_names(seen);
-        hosts.retain(|host| !api::is_host_name(host) || self.other_owner(cluster, host).is_some());
+        hosts.retain(|host| {
+            !api::is_host_name(host)
+                || !routing::was_admitted(seen, cluster, host)
+                || self.other_owner(cluster, host).is_some()
+        });
         seen.routes.forbidden = hosts;
     }
 

@@ -21,8 +21,11 @@ impl Hosted {
             return Ok(());
         }
         let image = seen.control_plane.as_ref().and_then(|set| set.fact.image());
-        let running =
-            Running { image: image.as_deref(), etcd_image: None, version: seen.status.version.as_deref() };
+        let running = Running {
+            image: image.as_deref(),
+            version: seen.status.version.as_deref(),
+            ..Running::default()
+        };
         let Ok(wanted) = Wanted::of(seen.origin.clone(), &seen.spec, &running, &seen.operator) else {
             return Ok(());
         };

@@ -4,7 +4,7 @@
 //! 2. The cluster is being deleted. If it was moved, or its name there belongs to another Cluster, only remove the
 //!    finalizer. If the hosting cluster cannot be used, wait for it, but not for ever (H-57).
 //! 3. The hosting cluster cannot be used: report that.
-//! 4. The root owner belongs to another Cluster, or is lost: write nothing (H-50).
+//! 4. The root owner belongs to another Cluster or is lost, or a successor has another storage: write nothing (H-50).
 //! 5. Create the root owner or take it over, and then record that in the Cluster.
 
 use std::time::Duration;
@@ -24,14 +24,14 @@ use serde_json::json;
 use super::{ClusterPlan, delete, reject, remove, remove_request, until};
 use crate::cluster::act::Action;
 use crate::cluster::decide::Deletion;
-use crate::cluster::hosting::{ADDRESSES, HOSTED_AS, Hosting, Problem, TAKE_OVER, addresses, root_owner};
+use crate::cluster::hosting::{HOSTED_AS, Hosting, Problem, TAKE_OVER, handover, root_owner};
 use crate::cluster::labels::{CLUSTER_UID, Component};
 use crate::cluster::names::Names;
 use crate::cluster::observe::Observed;
 use crate::cluster::{events, status, validation};
 
 /// Annotation: a deletion does not wait for the hosting cluster.
-const ABANDON: &str = "k0smotron.io/abandon-hosting-cluster";
+pub(super) const ABANDON: &str = "k0smotron.io/abandon-hosting-cluster";
 /// How long it waits otherwise.
 const LONGEST_WAIT: SignedDuration = SignedDuration::from_mins(15);
 /// The end of a problem triggers a reconcile. This one keeps its message current.
@@ -48,13 +48,13 @@ pub(super) fn plan(seen: &Observed) -> Option<ClusterPlan> {
     }
 }
 
-/// Keeps the addresses in the root owner current.
-pub(super) fn record_addresses(seen: &Observed) -> Option<Effect<Action>> {
-    let (uid, text) = (seen.origin.root_owner.clone()?, addresses(seen)?);
-    (root_owner(seen)?.annotation(ADDRESSES) != Some(&text)).then(|| Effect::Patch {
+/// Keeps current what a successor reads in the root owner.
+pub(super) fn record_handover(seen: &Observed) -> Option<Effect<Action>> {
+    let (uid, text) = (seen.origin.root_owner.clone()?, handover::text(seen)?);
+    (root_owner(seen)?.annotation(handover::ANNOTATION) != Some(&text)).then(|| Effect::Patch {
         what: ObjectId::of::<ConfigMap>(&seen.origin.namespace, &name(seen)),
         guard: Guard::Uid(uid),
-        patch: json!({"metadata": {"annotations": {ADDRESSES: text}}}),
+        patch: json!({"metadata": {"annotations": {handover::ANNOTATION: text}}}),
     })
 }
 
@@ -123,24 +123,34 @@ fn refusal(seen: &Observed) -> Option<ClusterPlan> {
     let name = name(seen);
     let Some(root) = root_owner(seen).filter(|root| !root.deleting) else {
         let message = format!(
-            "the hosting cluster has no ConfigMap {name}, which it had; restore the former kubeconfig, or if this is a copy \
-             of a Cluster, remove its annotation {HOSTED_AS}"
+            "the hosting cluster has no ConfigMap {name}, which it had; restore the former kubeconfig, or for a new control \
+             plane, delete this Cluster and create it without the annotation {HOSTED_AS}"
         );
         let had_one = seen.origin.annotations.contains_key(HOSTED_AS) || seen.status.version.is_some();
         return had_one.then(|| report(seen, reconciled::ROOT_OWNER_LOST, &message));
     };
-    let holder = root.labels.get(CLUSTER_UID).filter(|_| seen.origin.root_owner.is_none())?;
-    let message = format!(
-        "ConfigMap {name} in the hosting cluster is owned by another Cluster; rename this one, or if the other one no \
-         longer exists, take over its control plane with the annotation {TAKE_OVER}: {holder}"
-    );
+    let holder = root.labels.get(CLUSTER_UID).filter(|holder| **holder != seen.origin.uid)?;
+    let message = if seen.origin.root_owner.is_some() {
+        let storage = handover::other_storage(seen)?;
+        format!(
+            "the control plane to take over stores its data in {storage}; create this Cluster again with that"
+        )
+    } else {
+        format!(
+            "ConfigMap {name} in the hosting cluster is owned by another Cluster; rename this one, or if the other one no \
+             longer exists, take over its control plane with the annotation {TAKE_OVER}: {holder}"
+        )
+    };
     Some(report(seen, reconciled::APPLY_FAILED, &message))
 }
 
 fn claim(seen: &Observed) -> Option<ClusterPlan> {
     let (origin, root) = (&seen.origin, root_owner(seen));
     let is_claimed = root.is_some_and(|root| root.labels.get(CLUSTER_UID) == Some(&origin.uid));
-    if is_claimed && origin.annotations.get(HOSTED_AS) == Some(&origin.uid) {
+    if is_claimed
+        && origin.annotations.get(HOSTED_AS) == Some(&origin.uid)
+        && !origin.annotations.contains_key(TAKE_OVER)
+    {
         return None;
     }
     if root.is_none()
@@ -173,7 +183,8 @@ fn claim(seen: &Observed) -> Option<ClusterPlan> {
     plan.effects.push(Effect::Patch {
         what: ObjectId::of::<HostedCluster>(&origin.namespace, &origin.name),
         guard: Guard::Uid(origin.uid.clone()),
-        patch: json!({"metadata": {"annotations": {HOSTED_AS: origin.uid}}}),
+        // Two Clusters that name each other would take the control plane in turns.
+        patch: json!({"metadata": {"annotations": {HOSTED_AS: origin.uid, TAKE_OVER: null}}}),
     });
     Some(plan)
 }

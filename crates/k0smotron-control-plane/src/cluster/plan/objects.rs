@@ -55,7 +55,7 @@ pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &
     plan.independent.extend(routes.iter().map(|route| Effect::apply(route.object(wanted))));
     plan.independent.extend(prune_routes::prune(situation));
     plan.independent.extend(switched_off(situation));
-    plan.independent.extend(super::hosting::record_addresses(situation.seen));
+    plan.independent.extend(super::hosting::record_handover(situation.seen));
     plan.independent.extend(budgets::effects(situation));
     let unlabelled = claims::unlabelled(situation.seen, wanted);
     plan.independent.extend(unlabelled.into_iter().map(|claim| Effect::apply(label(situation.seen, claim))));

@@ -59,12 +59,24 @@ pub(super) fn of_deleted(seen: &Observed, message: &str) -> Vec<Condition> {
     ]
 }
 
-/// The conditions about pods as they were last written. Some rules remember by them what they were waiting for.
+/// The conditions about generated objects as they were last written. Some rules remember by them what they were waiting for.
 pub(super) fn last_observed(seen: &Observed) -> impl Iterator<Item = Condition> {
-    [functional::TYPE, up_to_date::TYPE, etcd_healthy::TYPE].into_iter().filter_map(|type_| {
-        let last = cluster_api::conditions::find(&seen.status.conditions, type_)
-            .filter(|it| it.status != "Unknown")?;
-        Some(Condition::copied(type_, last.status == "True", &*last.reason, &*last.message))
+    let types = [
+        functional::TYPE,
+        kubeconfig::TYPE,
+        exposed::TYPE,
+        certificates::TYPE,
+        config_applied::TYPE,
+        scaling::TYPE,
+        up_to_date::TYPE,
+        etcd_healthy::TYPE,
+    ];
+    let of_deletion = (!seen.deleting).then_some(deleting::TYPE);
+    types.into_iter().chain(of_deletion).filter_map(|type_| {
+        let last = cluster_api::conditions::find(&seen.status.conditions, type_)?;
+        let status =
+            if last.status == "Unknown" { ConditionStatus::Unknown } else { (last.status == "True").into() };
+        Some(Condition::copied(type_, status, &*last.reason, &*last.message))
     })
 }
 

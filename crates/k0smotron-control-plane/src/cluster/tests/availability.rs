@@ -3,7 +3,7 @@
 use jiff::SignedDuration;
 use serde_json::json;
 
-use super::settled::{ETCD, SQLITE, condition, settled};
+use super::settled::{ETCD, SQLITE, condition, settled, three_members};
 use super::world::{applied, changed, effects, reconciled, running, with_spec};
 use crate::cluster::accepted;
 use crate::cluster::budgets::BudgetFact;
@@ -209,4 +209,53 @@ fn h61_an_older_valid_spec_neither_deletes_nor_widens_a_policy() {
         seen.refused = with_spec("externalAddress: 'https://a'").errors;
         assert!(effects(&plan(&seen)).iter().all(|effect| !effect.contains("NetworkPolicy")));
     }
+}
+
+#[test]
+fn h26_expiring_certificates_do_not_wait_for_a_second_pod_without_room() {
+    let mut seen = settled(SINGLE);
+    for (days, restarts) in [(305, false), (349, false), (350, true)] {
+        seen.pods[0].fact.running_since = Some(seen.now - SignedDuration::from_hours(days * 24));
+        assert_eq!(effects(&plan(&seen)) == ["delete Pod kmc-one-0"], restarts, "{days}");
+        seen = reconciled(seen);
+        assert_eq!(replicas(&seen)[0], 2);
+    }
+}
+
+#[test]
+fn h27_a_cluster_wakes_up_before_it_gets_the_next_minor_version() {
+    let report = |seen: &mut Observed| {
+        let next = plan(seen);
+        let stored = reconcile::stored_conditions(&next.conditions, &json!({}), None, seen.now);
+        seen.status = next.status.unwrap();
+        seen.status.conditions = serde_json::from_value(stored).unwrap();
+    };
+    let is_upgraded = |seen: &Observed| seen.control_plane.as_ref().unwrap().fact.template.contains("v1.37");
+    let mut seen = settled(ETCD);
+    report(&mut seen);
+    seen = changed(seen, &format!("{ETCD}\nhibernate: true"));
+    seen.pods.clear();
+    report(&mut seen);
+    seen = running(reconciled(changed(seen, &ETCD.replace("v1.36.3", "v1.37.0"))));
+    seen.pods.iter_mut().for_each(|pod| pod.fact.ready_since = None);
+    report(&mut seen);
+    assert!(replicas(&seen)[0] == 3 && !is_upgraded(&reconciled(seen.clone())));
+    // The upgrade may be what repairs pods that do not start.
+    assert!(is_upgraded(&reconciled(at(seen, "2026-06-01T12:10:00Z"))));
+}
+
+#[test]
+fn h70_etcd_grows_although_its_members_wait_for_the_window() {
+    let spec = format!("{ETCD}\n{WINDOW}\nstorage: {{etcd: {{replicas: 5, args: [--log-level=debug]}}}}");
+    let mut seen = changed(settled(ETCD), &spec);
+    seen.members = Some(workload::Reach::Yes(three_members()));
+    assert_eq!(effects(&plan(&seen)), [r#"AddLearner("kmc-one-etcd-3")"#]);
+}
+
+#[test]
+fn h29_a_budget_that_an_orphaning_deletion_has_left_is_adopted() {
+    let mut seen = settled(SQLITE);
+    let labels = seen.control_plane.as_ref().unwrap().labels.clone();
+    seen.budgets = vec![Seen { name: "kmc-one".into(), labels, ..Seen::default() }];
+    assert!(effects(&plan(&seen)).contains(&"delete PodDisruptionBudget kmc-one".to_owned()));
 }

@@ -1,12 +1,14 @@
 //! Control planes in another cluster.
 
+use api::hosted::HostedClusterStatus;
 use jiff::SignedDuration;
+use reconcile::Effect;
 use serde_json::json;
 
 use super::settled::{SQLITE, condition, settled};
 use super::world::{applied, effects, with_spec};
 use crate::cluster::facts::Seen;
-use crate::cluster::hosting::{HOSTED_AS, Hosting, Problem, own_root_owner};
+use crate::cluster::hosting::{HOSTED_AS, Hosting, Problem, TAKE_OVER, handover, own_root_owner};
 use crate::cluster::labels::CLUSTER_UID;
 use crate::cluster::observe::Observed;
 use crate::cluster::plan::plan;
@@ -109,4 +111,63 @@ fn h60_a_namespace_that_is_created_by_a_grant_has_no_privileged_pods() {
     let mut seen = with_spec("remoteHostCluster: {kubeconfigRef: {name: a, namespace: platform}}");
     seen.hosting = Hosting::WithoutNamespace;
     assert!(effects(&plan(&seen))[1].contains("baseline"));
+}
+
+/// A Cluster with this spec and without a status that takes over from the one that was observed.
+fn successor(former: &Observed, spec: &str) -> Observed {
+    let mut seen =
+        Observed { status: HostedClusterStatus::default(), spec: with_spec(spec).spec, ..former.clone() };
+    seen.origin.annotations.insert(TAKE_OVER.into(), "former".into());
+    seen = elsewhere(seen, Some("former"), None);
+    let root = seen.config_maps.last_mut().unwrap();
+    root.annotations.insert(handover::ANNOTATION.into(), handover::text(former).unwrap());
+    handover::inherit(&mut seen);
+    seen
+}
+
+fn with_status(mut seen: Observed) -> Observed {
+    seen.status = plan(&seen).status.unwrap();
+    seen
+}
+
+#[test]
+fn h50_the_annotation_for_a_take_over_counts_once() {
+    let mut seen = elsewhere(settled(SQLITE), Some("uid-1"), Some("uid-1"));
+    seen.origin.annotations.insert(TAKE_OVER.into(), "former".into());
+    let removes = |effect: &Effect<_>| matches!(effect, Effect::Patch { patch, .. } if patch["metadata"]["annotations"].get(TAKE_OVER) == Some(&json!(null)));
+    assert!(plan(&seen).effects.iter().any(removes));
+}
+
+#[test]
+fn h50_a_successor_with_another_storage_is_refused() {
+    let former = with_status(settled(SQLITE));
+    assert!(!effects(&plan(&successor(&former, SQLITE))).is_empty());
+    let refused = plan(&successor(&former, &SQLITE.replace("kine", "nats")));
+    assert!(effects(&refused).is_empty());
+    assert!(condition(&refused, "Reconciled").message.contains("kine with sqlite"));
+}
+
+#[test]
+fn h27_a_successor_of_a_cluster_without_pods_knows_its_version() {
+    let mut former = with_status(settled(SQLITE));
+    former.pods.clear();
+    assert_eq!(successor(&former, SQLITE).status.version.as_deref(), Some("v1.36.3+k0s.2"));
+}
+
+#[test]
+fn h48_an_outage_keeps_the_conditions_that_cannot_be_observed() {
+    let mut seen = elsewhere(settled(SQLITE), Some("uid-1"), Some("uid-1"));
+    let before = plan(&seen).conditions;
+    seen.status.conditions =
+        serde_json::from_value(reconcile::stored_conditions(&before, &json!({}), None, seen.now)).unwrap();
+    seen.hosting = Hosting::Unusable(Problem::Unreachable, String::new());
+    let during = plan(&seen);
+    assert_eq!(during.conditions.len(), before.len());
+    assert_eq!(condition(&during, "ControlPlaneExposed").status, true.into());
+}
+
+#[test]
+fn h57_a_deletion_there_says_how_it_can_be_ended() {
+    let next = plan(&deleted(elsewhere(settled(SQLITE), Some("uid-1"), Some("uid-1"))));
+    assert!(condition(&next, "Deleting").message.contains("abandon-hosting-cluster"));
 }

@@ -262,3 +262,14 @@ fn a_second_family_does_not_restart_a_pod_that_has_the_only_copy_of_the_data() {
     let template = &applied(&seen, ("StatefulSet", "kmc-one"))["spec"]["template"];
     assert_eq!(*template, seen.control_plane.unwrap().fact.template());
 }
+
+#[test]
+fn h60_a_host_name_that_is_only_in_the_recorded_spec_has_not_been_admitted() {
+    let mut seen = with_spec(INGRESS);
+    let (asking, other) =
+        (HostedCluster::new("one", seen.spec.clone()), HostedCluster::new("one", with_spec("{}").spec));
+    assert!(routing::was_admitted(&seen, &asking, "api.example.com"));
+    assert!(!routing::was_admitted(&seen, &other, "api.example.com"));
+    seen.status.routing = routing::status(&seen, None);
+    assert!(routing::was_admitted(&seen, &other, "api.example.com"));
+}

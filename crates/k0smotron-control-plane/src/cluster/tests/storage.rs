@@ -4,7 +4,7 @@ use k8s_openapi::ByteString;
 use serde_json::json;
 
 use super::settled::{condition, settled};
-use super::world::{applied, changed, effects, with_spec};
+use super::world::{applied, changed, effects, running, with_spec};
 use crate::cluster::facts::{ClaimFact, Seen};
 use crate::cluster::objects::config::{Credentials, config_secret};
 use crate::cluster::observe::Source;
@@ -106,4 +106,15 @@ fn a_lost_certificate_of_nats_is_replaced_only_when_no_replica_runs() {
     );
     seen.pods.clear();
     assert!(is_written(&seen));
+}
+
+#[test]
+fn h12_a_pod_whose_data_source_is_inside_it_is_not_deleted_for_its_certificates() {
+    const SPEC: &str = "version: v1.36.3+k0s.2\nstorage: {type: kine, kine: {dataSourceSecretName: db}}";
+    let mut seen = settled(SPEC);
+    seen.source = Source::InPod("digest".into());
+    seen = running(changed(seen, SPEC));
+    seen.pods[0].fact.running_since = Some(seen.now - jiff::SignedDuration::from_hours(306 * 24));
+    assert!(!plan(&seen).disruptive);
+    assert!(applied(&seen, ("StatefulSet", "kmc-one")).to_string().contains("exec timeout"));
 }
