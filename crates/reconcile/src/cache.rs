@@ -5,8 +5,7 @@ mod fill;
 
 use std::collections::BTreeMap;
 use std::fmt;
-use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow};
@@ -59,8 +58,8 @@ struct Inner<F> {
     /// The newest `resourceVersion` that each watch has delivered: one for each namespace, or a single one for all.
     seen: Vec<watch::Sender<u64>>,
     listed: watch::Sender<Listed>,
-    /// A watch was refused after the first list.
-    lost_its_right: AtomicBool,
+    /// Why a watch was refused after the first list.
+    refused_watch: OnceLock<String>,
     /// Is cancelled when the cache is not needed any more.
     ended: CancellationToken,
 }
@@ -104,7 +103,7 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
             changes: broadcast::channel(CHANGES_KEPT).0,
             seen: (0..watches).map(|_| watch::channel(0).0).collect(),
             listed: watch::channel(Listed::No(None)).0,
-            lost_its_right: AtomicBool::new(false),
+            refused_watch: OnceLock::new(),
             ended: CancellationToken::new(),
         }))
     }
@@ -274,7 +273,7 @@ pub(crate) trait AnyCache: Send + Sync {
     /// The newest version that the watch of this namespace has delivered; `None` if the namespace is not watched.
     fn seen(&self, namespace: &str) -> Option<watch::Receiver<u64>>;
     fn listed(&self) -> watch::Receiver<Listed>;
-    fn has_lost_its_right(&self) -> bool;
+    fn refused_watch(&self) -> Option<Missing>;
     /// Whether [`Cache::end`] was called.
     fn has_ended(&self) -> bool;
     fn resource(&self) -> &ApiResource;
@@ -309,8 +308,8 @@ impl<F: Clone + Send + Sync + 'static> AnyCache for Cache<F> {
         self.0.listed.subscribe()
     }
 
-    fn has_lost_its_right(&self) -> bool {
-        self.0.lost_its_right.load(Ordering::Relaxed)
+    fn refused_watch(&self) -> Option<Missing> {
+        Some(Missing::of(self.resource(), Some(self.0.refused_watch.get()?.clone())))
     }
 
     fn has_ended(&self) -> bool {

@@ -339,9 +339,9 @@ impl Context {
         missing(&self.1)
     }
 
-    /// Whether a cache that was asked for in this context has been filled, and its watch was refused later.
-    pub fn has_lost_a_right(&self) -> bool {
-        lock(&self.1).iter().any(|cache| cache.has_lost_its_right())
+    /// A kind that was asked for in this context and has been listed, but whose watch was refused later.
+    pub fn refused_watch(&self) -> Option<Missing> {
+        lock(&self.1).iter().find_map(|cache| cache.refused_watch())
     }
 
     /// The kinds whose watches have died.

@@ -104,10 +104,15 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
                 // Somebody else may have an object of this name that the caches lack (H-7).
                 reconcile::if_absent(object);
             }
-            customised.map_err(|error| unfit = Some(error)).is_ok()
+            // A StatefulSet has its final pod template already, and must still get its size.
+            let is_set = object.types.as_ref().is_some_and(|types| types.kind == "StatefulSet");
+            if is_set && customised.is_err() {
+                reconcile::stored_differently(object);
+            }
+            customised.map_err(|error| unfit = Some(error)).is_ok() || is_set
         });
     }
-    // An object that a patch of the last valid spec no longer fits stays as it is, and the rest is maintained.
+    // Any other object that a patch of the last valid spec no longer fits stays as it is, and the rest is maintained.
     if let Some(error) = unfit.filter(|_| seen.refused.is_empty()) {
         return reject(seen, &[error]);
     }

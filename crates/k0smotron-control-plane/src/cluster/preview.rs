@@ -1,8 +1,6 @@
 //! The objects that follow from a spec, before any of them is written. The address of the API may not be known yet, so
 //! they have a made-up one.
 
-use std::collections::BTreeMap;
-
 use cluster_api::ValidationError;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
@@ -14,7 +12,7 @@ use super::objects::{
     control_plane, etcd, konnectivity, manifests, monitoring, nats, policies, routes, service,
 };
 use super::observe::Observed;
-use super::template::Template;
+use super::template::{INPUTS, Template};
 use super::wanted::Wanted;
 use super::{budgets, volumes};
 
@@ -39,9 +37,14 @@ pub fn template(wanted: &Wanted<'_>, target: Target<'_>) -> Value {
     with_address(wanted, |discovered| control_plane::template(wanted, discovered, &config))
 }
 
+/// It has an annotation as every real one has, because a JSON patch can add only to a map that exists.
+fn as_new(body: Value) -> Template {
+    Template { body, annotations: [(INPUTS.to_owned(), String::new())].into(), is_new: true }
+}
+
 /// One of the two StatefulSets as a new cluster gets it, with this pod template.
 pub fn stateful_set(wanted: &Wanted<'_>, target: Target<'_>, body: Value) -> DynamicObject {
-    let template = Template { body, annotations: BTreeMap::new(), is_new: true };
+    let template = as_new(body);
     if target == customise::ETCD {
         etcd::stateful_set(wanted, wanted.spec.etcd_replicas(), &etcd::claims(wanted), &template)
     } else {
@@ -56,8 +59,7 @@ pub fn stateful_set(wanted: &Wanted<'_>, target: Target<'_>, body: Value) -> Dyn
 
 /// The objects with fields that come from the spec, after the changes of the user.
 pub fn objects(seen: &Observed, wanted: &Wanted<'_>) -> Result<Vec<Customised>, ValidationError> {
-    let pods =
-        |target| Template { body: template(wanted, target), annotations: BTreeMap::new(), is_new: true };
+    let pods = |target| as_new(template(wanted, target));
     let claims =
         volumes::live_or_new(seen, wanted, seen.control_plane.as_ref(), control_plane::claims(wanted));
     let mut all = vec![

@@ -79,7 +79,11 @@ pub fn target(seen: &Observed) -> &HostedControlPlaneSpec {
 /// A digest of all settings that may decide whether the routes work.
 pub fn settings(seen: &Observed) -> String {
     let spec = target(seen);
-    k0s::digest(&json!([spec.ingress, spec.gateway, seen.origin.service_annotations()]))
+    let mut all = vec![json!(spec.ingress), json!(spec.gateway), json!(seen.origin.service_annotations())];
+    let of_routes =
+        spec.patches.iter().filter(|patch| ["Ingress", TLS_ROUTE.1].contains(&&*patch.target.kind));
+    all.extend(of_routes.map(|patch| json!(patch)));
+    k0s::digest(&all.into())
 }
 
 /// Whether the status says that a handshake with these settings has passed.

@@ -14,7 +14,7 @@ use super::facts::{PodFact, Seen, ServiceFact, config_secret};
 use super::growth::{self, Growth};
 use super::inputs;
 use super::membership::Membership;
-use super::objects::{self, config::Discovered};
+use super::objects::{self, config::Discovered, script};
 use super::observe::{Observed, Source, count};
 use super::rollout::Rollout;
 use super::template::{self, Candidate, INPUTS, TRUSTED_CAS, Template};
@@ -261,13 +261,14 @@ impl<'a> Situation<'a> {
     pub fn control_plane_rollout<'b>(&'b self, pods: &'b [&'b Seen<PodFact>]) -> Option<Rollout<'b>> {
         let set = self.seen.control_plane.as_ref()?;
         let after = self.wanted.spec.rollout.as_ref().and_then(|rollout| Some(rollout.after.as_ref()?.0));
+        // If the data is deleted with the pod, its script restarts the container instead (H-12).
+        let keeps_data = !self.wanted.loses_data_with_its_pod() && !script::restarts_itself(set);
         Some(Rollout {
             set,
             pods,
             replicas: self.replicas,
-            // If the data is deleted with the pod, its script restarts the container instead (H-12).
-            expires: !self.wanted.loses_data_with_its_pod,
-            after: after.filter(|_| !self.wanted.loses_data_with_its_pod),
+            expires: keeps_data,
+            after: after.filter(|_| keeps_data),
             remount: &self.remounts,
             last: None,
             parallel: self.wanted.runs_nats(),
@@ -318,7 +319,7 @@ impl<'a> Situation<'a> {
     fn has_both_families(&self) -> Option<bool> {
         let spec = self.wanted.spec;
         let is_used = spec.pinned_address().is_none() && spec.routing().is_none();
-        self.service.filter(|_| is_used && !self.wanted.loses_data_with_its_pod)?.fact.has_both_families()
+        self.service.filter(|_| is_used && !self.wanted.loses_data_with_its_pod())?.fact.has_both_families()
     }
 
     /// How many control plane pods run the current revision.

@@ -15,8 +15,8 @@ use super::wanted::Wanted;
 /// without them, because it may be what repairs the workload cluster.
 const NODES_TIMEOUT: SignedDuration = SignedDuration::from_mins(2);
 
-const WAKING: &str =
-    "the cluster wakes up with its former version first, so that the versions of its nodes are known";
+const WAKING: &str = "the cluster wakes up with its former version first, so that the versions of its nodes are known; \
+    if it needs another change to start, set spec.version back until it runs";
 
 /// Why the version or the etcd image of the spec is not followed. `image` and `etcd_image` are those of the
 /// StatefulSets.

@@ -3,7 +3,7 @@
 //! Kubernetes does not let them change, and refuses an apply with other ones as a whole. So an apply contains the live
 //! ones, and a condition reports what a spec asks for in vain. Only their size can change, see [`super::growth`].
 
-use api::defaults::{Backend, VOLUME_SIZE};
+use api::defaults::VOLUME_SIZE;
 use cluster_api::ValidationError;
 use serde_json::{Map, Value};
 
@@ -200,9 +200,7 @@ pub fn replaced(seen: &Observed, wanted: &Wanted<'_>) -> Option<ValidationError>
             &wanted.data_name,
             format!("cannot change while the volumes exist; set it back to {name:?}"),
         )),
-        (None, DataVolume::EmptyDir | DataVolume::HostPath(_))
-            if wanted.spec.backend() == Backend::Sqlite =>
-        {
+        (None, DataVolume::EmptyDir | DataVolume::HostPath(_)) if wanted.database_in_pod => {
             let volume = data_volume(&set.template())?;
             let live = volume["hostPath"]["path"].as_str();
             let new = match &wanted.data {

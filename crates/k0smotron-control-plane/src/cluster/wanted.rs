@@ -111,8 +111,8 @@ pub struct Wanted<'a> {
     pub data_name: String,
     /// The data volume.
     pub data: DataVolume,
-    /// Deleting a pod deletes the data of the cluster.
-    pub loses_data_with_its_pod: bool,
+    /// The database is on that volume.
+    pub database_in_pod: bool,
     /// The volumes of `spec.manifests` and `spec.mounts`.
     pub volumes: Vec<UserVolume>,
     /// The DNS domain of the management cluster.
@@ -194,8 +194,7 @@ impl<'a> Wanted<'a> {
             script: None,
             config,
             data_name,
-            loses_data_with_its_pod: data == DataVolume::EmptyDir
-                && (spec.backend() == Backend::Sqlite || running.source_in_pod),
+            database_in_pod: spec.backend() == Backend::Sqlite || running.source_in_pod,
             data,
             volumes,
             domain,
@@ -214,6 +213,11 @@ impl<'a> Wanted<'a> {
     /// Whether NATS runs in the control plane pods.
     pub fn runs_nats(&self) -> bool {
         self.spec.backend() == Backend::Nats
+    }
+
+    /// Whether deleting a pod deletes the data of the cluster.
+    pub fn loses_data_with_its_pod(&self) -> bool {
+        self.database_in_pod && self.data == DataVolume::EmptyDir
     }
 
     /// Name of the Service of the control plane.

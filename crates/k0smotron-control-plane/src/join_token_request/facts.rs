@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use api::hosted::CertificateType;
-use api::reasons::cluster::{available, control_plane_functional::HIBERNATED};
+use api::reasons::cluster::control_plane_functional as functional;
 use api::{HostedCluster, JoinTokenRequest, JoinTokenRequestSpec, JoinTokenRequestStatus};
 use jiff::Timestamp;
 use reconcile::{Entry, Key};
@@ -124,9 +124,10 @@ impl From<&Entry<HostedCluster>> for ClusterFacts {
             uid: entry.uid().to_owned(),
             deleting: entry.deleting(),
             paused: entry.annotation(reconcile::PAUSED_ANNOTATION).is_some(),
-            // The spec may ask for that in vain.
-            hibernated: (entry.fact.status.iter().flat_map(|status| &status.conditions))
-                .any(|condition| condition.type_ == available::TYPE && condition.reason == HIBERNATED),
+            // The spec may ask for that in vain, and `Available` has another reason while a hosting cluster is away.
+            hibernated: (entry.fact.status.iter().flat_map(|status| &status.conditions)).any(|condition| {
+                condition.type_ == functional::TYPE && condition.reason == functional::HIBERNATED
+            }),
             ca_secret: if remote {
                 format!("{name}-kubeconfig")
             } else {

@@ -169,11 +169,11 @@ async fn changes_of_the_rights_are_followed(world: &World, hosting: &World) -> R
     ])?;
     world.eventually("all namespaces are watched", of_all_namespaces).await?;
 
-    let only_secrets =
-        ["create", "clusterrole", "k0smotron-hosting", "--verb=list,watch", "--resource=secrets"];
-    hosting.kubectl(&["delete", "clusterrole", "k0smotron-hosting"])?;
-    hosting.kubectl(&only_secrets)?;
-    world.until("one", "forbidden", has(REACHABLE, "Forbidden", "cannot be watched")).await?;
+    let only_lists = json!({"rules": [{"apiGroups": ["*"], "resources": ["*"], "verbs": ["list"]}]});
+    hosting.kubectl(&["patch", "clusterrole", "k0smotron-hosting", "--patch", &only_lists.to_string()])?;
+    let refused = world.until("one", "forbidden", has(REACHABLE, "Forbidden", "cannot be watched")).await?;
+    tokio::time::sleep(Duration::from_secs(10)).await;
+    assert_eq!(world.clusters().get("one").await?.resource_version(), refused.resource_version());
     hosting.kubectl(&["apply", "-f", ROLES])?;
     world.until("one", "available", available).await.map(drop)
 }

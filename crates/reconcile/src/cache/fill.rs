@@ -1,7 +1,6 @@
 //! Filling a cache and keeping it current.
 
 use std::collections::{HashMap, HashSet};
-use std::sync::atomic::Ordering;
 use std::sync::{Arc, PoisonError};
 
 use futures::StreamExt;
@@ -86,7 +85,7 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
         let why = error_chain(error);
         tracing::warn!(kind = self.kind(), error = why, "watch failed, retrying");
         if refused(error) && *self.0.listed.borrow() == Listed::Yes {
-            self.0.lost_its_right.store(true, Ordering::Relaxed);
+            self.0.refused_watch.get_or_init(|| why.clone());
         }
         let now = if refused(error) { Listed::Refused(why) } else { Listed::No(Some(why)) };
         self.0.listed.send_if_modified(|listed| {

@@ -34,12 +34,11 @@ const OF_SETS: [&str; 8] = [
 pub(super) fn restore(changed: &mut Value, original: &Value, data: &str) -> Result<Vec<String>, String> {
     let mut guard = Guard { changed, original, restored: Vec::new() };
     guard.members("", |name| ["apiVersion", "kind", "status", "immutable"].contains(&name))?;
-    guard.members("/metadata", |name| !["labels", "annotations"].contains(&name))?;
-    guard.labels_and_annotations("/metadata")?;
+    guard.metadata("/metadata")?;
     match original["kind"].as_str().unwrap_or_default() {
         "StatefulSet" => {
             guard.members("/spec", |name| OF_SETS.contains(&name))?;
-            guard.labels_and_annotations("/spec/template/metadata")?;
+            guard.metadata("/spec/template/metadata")?;
             guard.members("/spec/template/spec/containers/0", |name| name == "image")?;
             guard.volumes(&[data, nats::CLAIM, "etcd-data", "k0s-config", "members"])?;
             guard.nothing_hides_the_data()?;
@@ -48,13 +47,21 @@ pub(super) fn restore(changed: &mut Value, original: &Value, data: &str) -> Resu
             // The members of etcd find each other by the headless one.
             let is_headless = original["spec"]["clusterIP"] == "None";
             let of_headless = |name: &str| ["type", "clusterIP", "publishNotReadyAddresses"].contains(&name);
-            guard.members("/spec", |name| name == "selector" || (is_headless && of_headless(name)))?;
+            let is_exposed = original["spec"]["type"].as_str().is_some_and(|type_| type_ != "ClusterIP");
+            guard.members("/spec", |name| {
+                name == "selector" || (is_headless && of_headless(name)) || (is_exposed && name == "type")
+            })?;
             guard.ports()?;
         }
         // Other host names would get around the check that each belongs to one cluster (H-40).
         "Ingress" => {
             let routes = |ingress: &Value| -> Value {
-                let route = |rule: &Value| json!([rule["host"], rule["http"]["paths"][0]["backend"]]);
+                let route = |rule: &Value| {
+                    json!([
+                        rule["host"],
+                        list(&rule["http"]["paths"]).map(|path| &path["backend"]).collect::<Vec<_>>()
+                    ])
+                };
                 list(&ingress["spec"]["rules"]).map(route).collect()
             };
             let differ = routes(guard.changed) != routes(original);
@@ -64,8 +71,9 @@ pub(super) fn restore(changed: &mut Value, original: &Value, data: &str) -> Resu
         }
         // Its numbers follow those of the pods.
         "PodDisruptionBudget" => guard.members("/spec", |_| true)?,
-        "NetworkPolicy" => guard.members("/spec", |name| name == "podSelector")?,
-        "TLSRoute" => guard.members("/spec", |name| ["hostnames", "parentRefs"].contains(&name))?,
+        // Policies add up, so a rule for egress would lift the limits that an administrator has set for the namespace.
+        "NetworkPolicy" => guard.members("/spec", |name| name != "ingress")?,
+        "TLSRoute" => guard.members("/spec", |name| ["hostnames", "parentRefs", "rules"].contains(&name))?,
         _ => {}
     }
     Ok(guard.restored)
@@ -119,7 +127,9 @@ impl Guard<'_> {
         Ok(())
     }
 
-    fn labels_and_annotations(&mut self, metadata: &str) -> Result<(), String> {
+    /// Only the labels and annotations of users may change.
+    fn metadata(&mut self, metadata: &str) -> Result<(), String> {
+        self.members(metadata, |name| !["labels", "annotations"].contains(&name))?;
         self.members(&format!("{metadata}/labels"), |name| name.starts_with(OURS) || LABELS.contains(&name))?;
         self.members(&format!("{metadata}/annotations"), |name| name.starts_with(OURS))
     }
@@ -129,6 +139,7 @@ impl Guard<'_> {
         let stays = |port: &Value| {
             let same = |other: &Value| {
                 ["name", "port", "targetPort"].iter().all(|field| other[field] == port[field])
+                    && port.get("nodePort").is_none_or(|number| other["nodePort"] == *number)
             };
             list(&self.changed["spec"]["ports"]).any(same)
         };
@@ -142,9 +153,11 @@ impl Guard<'_> {
             .map(|set| &set["spec"]["template"]["spec"]["containers"][0]["volumeMounts"]);
         let mut added = list(changed).filter(|mount| !list(original).any(|known| known == *mount));
         let hides = |path: &&str| {
-            ["/var/lib/k0s/etcd", "/var/lib/k0s/db", nats::DATA]
-                .iter()
-                .any(|data| Path::new(path).starts_with(data))
+            let path = Path::new(path);
+            path == Path::new("/var/lib/k0s")
+                || ["/var/lib/k0s/etcd", "/var/lib/k0s/db", nats::DATA]
+                    .iter()
+                    .any(|data| path.starts_with(data))
         };
         let hidden = added.find_map(|mount| mount["mountPath"].as_str().filter(hides));
         hidden.map_or(Ok(()), |path| Err(format!("a mount at {path} would hide the data of the cluster")))

@@ -104,33 +104,35 @@ impl Shared {
     async fn keep(self: Arc<Self>, access: HostingAccess) {
         let mut pause = RETRY.0;
         loop {
-            let failure = if let Err(failure) = access.probe(self.namespace.as_deref()).await {
-                Some(failure)
-            } else {
-                pause = RETRY.0;
-                self.watch(&access).await
-            };
-            let mut longest = RETRY.1;
+            let mut failure = access.probe(self.namespace.as_deref()).await.err();
+            if failure.is_none() {
+                failure = self.watch(&access).await;
+                if failure.is_some() {
+                    pause = RETRY.0;
+                }
+            }
+            let only_namespaces = || matches!(*lock(&self.state), State::OnlyNamespaces);
             match failure {
-                // The right may be granted later, and an API server that has just started may not know its roles yet.
+                // The connections for single namespaces notice an outage by themselves.
+                Some(_) if only_namespaces() => {}
                 Some(ProbeFailure::Forbidden(_)) if self.namespace.is_none() => {
-                    longest = RETRY_ALL_NAMESPACES;
-                    if !matches!(*lock(&self.state), State::OnlyNamespaces) {
-                        self.publish(State::OnlyNamespaces);
-                        pause = RETRY.0;
-                    }
+                    self.publish(State::OnlyNamespaces);
+                    pause = RETRY.0;
                 }
                 Some(ProbeFailure::Forbidden(why)) => self.forbidden(&why),
                 Some(ProbeFailure::Unreachable(why)) => self.unreachable(&why),
-                None => self.publish(State::Connecting),
+                None => {}
             }
+            // The right for all namespaces may be granted later, and an API server that has just started may not know its
+            // roles yet.
+            let longest = if only_namespaces() { RETRY_ALL_NAMESPACES } else { RETRY.1 };
             clock::sleep(pause.min(longest)).await;
             pause = longest.min(pause * 2);
         }
     }
 
-    /// Watches until a request has failed and a probe confirms that. `None` if only the right to watch a kind was taken
-    /// away; the next lists tell which.
+    /// Watches until a request has failed and a probe confirms that. `None` if only the right to watch a kind is missing,
+    /// which has been published then.
     async fn watch(&self, access: &HostingAccess) -> Option<ProbeFailure> {
         let (failed, lost) = (Arc::new(Notify::new()), CancellationToken::new());
         let client = access.client(failed.clone(), lost.clone());
@@ -147,7 +149,8 @@ impl Shared {
                     return Some(failure);
                 }
                 clock::sleep(RETRY.0).await;
-                if context.has_lost_a_right() {
+                if let Some(refused) = context.refused_watch() {
+                    self.forbidden(&refused.to_string());
                     return None;
                 }
             }
@@ -172,11 +175,18 @@ impl Shared {
         loop {
             let answered = tokio::time::timeout(FIRST_LISTS, context.synced_or_refused()).await.is_ok();
             match context.missing().first() {
-                None => return,
+                None => break,
                 Some(missing) if answered => self.forbidden(&missing.to_string()),
                 Some(missing) => self.unreachable(&missing.to_string()),
             }
             clock::sleep(RETRY.0).await;
+        }
+        // A role may allow lists but no watches, which shows only now.
+        if matches!(*lock(&self.state), State::Failed(Problem::Forbidden, _)) {
+            clock::sleep(RETRY.0).await;
+            if context.refused_watch().is_some() {
+                std::future::pending::<()>().await;
+            }
         }
     }
 

@@ -20,6 +20,8 @@ struct Handover {
     version: Option<String>,
     highest_version: Option<String>,
     storage: String,
+    /// Those of an external etcd, of which one must stay.
+    etcd_endpoints: Vec<String>,
 }
 
 /// The value of [`ANNOTATION`], once the address of the API is known.
@@ -31,6 +33,7 @@ pub fn text(seen: &Observed) -> Option<String> {
         version: status.version.clone(),
         highest_version: status.highest_version.clone(),
         storage: storage(seen),
+        etcd_endpoints: etcd_endpoints(seen).to_vec(),
     };
     serde_json::to_string(&handover).ok()
 }
@@ -47,7 +50,16 @@ pub fn inherit(seen: &mut Observed) {
 
 /// The storage that the control plane has, if pods with this spec would not find the data.
 pub fn other_storage(seen: &Observed) -> Option<String> {
-    Some(recorded(seen)?.storage).filter(|recorded| *recorded != storage(seen))
+    let Handover { storage: recorded, etcd_endpoints: urls, .. } = recorded(seen)?;
+    let is_elsewhere = !urls.is_empty() && urls.iter().all(|url| !etcd_endpoints(seen).contains(url));
+    if is_elsewhere {
+        return Some(format!("{recorded} at {}", urls.join(", ")));
+    }
+    (recorded != storage(seen)).then_some(recorded)
+}
+
+fn etcd_endpoints(seen: &Observed) -> &[String] {
+    seen.spec.etcd().and_then(|etcd| etcd.external.as_ref()).map_or(&[], |external| &external.endpoints)
 }
 
 fn recorded(seen: &Observed) -> Option<Handover> {

@@ -63,7 +63,7 @@ pub fn config(
     source: Option<&str>,
 ) -> Result<Value, ValidationError> {
     let Some((path, _)) = customise::patches(wanted, customise::CONFIG).last() else {
-        return Ok(generated(wanted, discovered, source));
+        return Ok(generated(wanted, wanted.config.clone(), discovered, source));
     };
     let invalid = |why: String| {
         ValidationError::new(&path, "", format!("leaves no valid k0s configuration in {KEY}: {why}"))
@@ -86,15 +86,19 @@ pub fn config(
     if let Some(error) = unknown.into_iter().chain(k0s::changes_refused(&wanted.config, &patched)).next() {
         return Err(invalid(error.to_string()));
     }
-    let mut whole = patched.to_value();
-    whole["spec"]["storage"] = storage(wanted, source);
-    Ok(sorted(&whole))
+    // A patch can only replace the whole text, and knows neither the ports nor the current address.
+    Ok(generated(wanted, patched, discovered, source))
 }
 
-fn generated(wanted: &Wanted<'_>, discovered: &Discovered<'_>, source: Option<&str>) -> Value {
-    let mut config = wanted.config.clone();
+/// A configuration of the user with the generated values.
+fn generated(
+    wanted: &Wanted<'_>,
+    mut config: k0s::ClusterConfig,
+    discovered: &Discovered<'_>,
+    source: Option<&str>,
+) -> Value {
     let balanced = config.node_local_load_balancing();
-    let external = match (wanted.spec.pinned_address(), config.text("api.externalAddress")) {
+    let external = match (wanted.spec.pinned_address(), wanted.config.text("api.externalAddress")) {
         (None, Some(own)) => own.to_owned(),
         (Some(_), _) | (None, None) => discovered.endpoint.host.clone(),
     };
@@ -229,7 +233,7 @@ pub fn placeholder(wanted: &Wanted<'_>) -> Option<&'static str> {
 
 /// The ConfigMap in which users can read the configuration.
 pub fn config_map(wanted: &Wanted<'_>, discovered: &Discovered<'_>) -> DynamicObject {
-    let text = pretty(&generated(wanted, discovered, placeholder(wanted)));
+    let text = pretty(&generated(wanted, wanted.config.clone(), discovered, placeholder(wanted)));
     let body = json!({"data": {KEY: text}});
     wanted.origin.object(("v1", "ConfigMap"), &wanted.names.config(), Component::ClusterConfig, body)
 }

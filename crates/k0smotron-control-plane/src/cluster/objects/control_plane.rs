@@ -102,14 +102,9 @@ pub fn sized_claim(name: &str, (size, class): (Quantity, Option<&str>)) -> Value
 /// pods (H-28).
 pub fn template(wanted: &Wanted<'_>, discovered: &Discovered<'_>, config_secret: &str) -> Value {
     let (api, konnectivity) = discovered.ports;
-    let mut args = vec![
-        json!("/bin/sh"),
-        json!("-ec"),
-        json!(wanted.script.clone().unwrap_or_else(|| script::generated(wanted))),
-        json!("k0smotron"),
-        json!("controller"),
-    ];
-    args.extend(wanted.flags.iter().map(|flag| json!(flag)));
+    let mut args = script::command(wanted);
+    args.extend(["k0smotron", "controller"].map(str::to_owned));
+    args.extend(wanted.flags.iter().cloned());
     let mut mounts = vec![
         json!({"name": wanted.data_name, "mountPath": "/var/lib/k0s"}),
         json!({"name": "certs", "mountPath": "/run/k0smotron/pki", "readOnly": true}),

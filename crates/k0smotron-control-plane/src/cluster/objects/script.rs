@@ -6,6 +6,7 @@ use serde_json::json;
 
 use super::nats;
 use crate::cluster::customise;
+use crate::cluster::facts::{Seen, SetFact};
 use crate::cluster::labels::Component;
 use crate::cluster::wanted::Wanted;
 
@@ -32,14 +33,12 @@ const HOLD: &str = r#"for stack in $stacks; do
 done
 "#;
 
-const RUN: &str = "exec k0s \"$@\"\n";
-
 /// After 305 days k0s needs new certificates (H-12). Deleting the pod would delete its emptyDir with the data, so only
 /// the container restarts.
-const RUN_FOR_305_DAYS: &str = "exec timeout 26352000 k0s \"$@\"\n";
+const FOR_305_DAYS: &str = "timeout 26352000 ";
 
 /// The script.
-pub fn generated(wanted: &Wanted<'_>) -> String {
+fn generated(wanted: &Wanted<'_>) -> String {
     let mut parts = vec![COPY_CAS.to_owned()];
     let stacks = stacks(wanted);
     // With sqlite the manifests are on the same volume as the cluster itself.
@@ -50,8 +49,22 @@ pub fn generated(wanted: &Wanted<'_>) -> String {
         // k0s runs kine as this user, or as root if the image lacks it.
         parts.push(format!("chown -R kube-apiserver {} || true\n", nats::DATA));
     }
-    parts.push(if wanted.loses_data_with_its_pod { RUN_FOR_305_DAYS } else { RUN }.to_owned());
+    let limit = if wanted.loses_data_with_its_pod() { FOR_305_DAYS } else { "" };
+    parts.push(format!("exec {limit}k0s \"$@\"\n"));
     parts.concat()
+}
+
+/// The command that runs the script. One that a patch has replaced needs the time limit too.
+pub fn command(wanted: &Wanted<'_>) -> Vec<String> {
+    let script = wanted.script.clone().unwrap_or_else(|| generated(wanted));
+    let lacks_limit = wanted.loses_data_with_its_pod() && !script.contains(FOR_305_DAYS);
+    let limit = FOR_305_DAYS.split_whitespace().filter(|_| lacks_limit);
+    limit.chain(["/bin/sh", "-ec", &script]).map(str::to_owned).collect()
+}
+
+/// Whether the pods of a StatefulSet have a script that restarts k0s, which is known also while their data source is not.
+pub fn restarts_itself(set: &Seen<SetFact>) -> bool {
+    set.fact.template.contains(FOR_305_DAYS)
 }
 
 /// The folders that k0s is going to fill.

@@ -3,8 +3,11 @@
 use serde_json::{Value, json};
 
 use super::world::{after, applied, effects, exposed, running, serving, with_keys, with_spec};
+use crate::cluster::objects::config::config;
 use crate::cluster::observe::Observed;
 use crate::cluster::plan::plan;
+use crate::cluster::routing;
+use crate::cluster::situation::Situation;
 
 const SET: (&str, &str) = ("StatefulSet", "kmc-one");
 
@@ -54,7 +57,7 @@ fn h41_what_the_controller_depends_on_is_restored_and_named() {
     let changes = json!({
         "metadata": {"namespace": "other", "ownerReferences": null, "labels": {"cluster": "x", "own": "y"}},
         "spec": {"replicas": 0, "minReadySeconds": 3, "persistentVolumeClaimRetentionPolicy": {"whenScaled": "Delete"},
-            "template": {"metadata": {"labels": null}, "spec": {"containers": [{"name": "etcd", "image": "other"}]}}},
+            "template": {"metadata": {"labels": null, "finalizers": ["a.b/c"]}, "spec": {"containers": [{"name": "etcd", "image": "other"}]}}},
     });
     let seen = patched(new(""), ("StatefulSet", "etcd"), "strategic", &changes);
     let seen = patched(seen, ("ConfigMap", "etcd"), "merge", &json!({"data": null}));
@@ -87,6 +90,22 @@ fn h40_a_patch_gives_a_route_no_other_host_name() {
         applied(&seen, ("Ingress", "kmc-one"))["spec"]["rules"][0].to_string()
     };
     assert!(!rule("host").contains("changed") && rule("http/paths/0/pathType").contains("changed"));
+    let other_backend = json!([{"op": "add", "path": "/spec/rules/0/http/paths/-",
+        "value": {"path": "/a", "pathType": "Prefix", "backend": {"service": {"name": "other"}}}}]);
+    let seen = patched(ingress(), ("Ingress", "ingress"), "json", &other_backend);
+    assert_eq!(
+        applied(&seen, ("Ingress", "kmc-one"))["spec"],
+        applied(&ingress(), ("Ingress", "kmc-one"))["spec"]
+    );
+}
+
+#[test]
+fn h60_a_patch_allows_no_egress() {
+    let (plain, name) = (new("networkPolicy: {enabled: true}"), ("NetworkPolicy", "kmc-one"));
+    let open = json!({"spec": {"policyTypes": ["Ingress", "Egress"], "egress": [{}]}});
+    let seen = patched(plain.clone(), ("NetworkPolicy", "control-plane"), "merge", &open);
+    assert_eq!(applied(&seen, name)["spec"], applied(&plain, name)["spec"]);
+    assert!(reconciled(&seen).1.contains("spec.egress"));
 }
 
 #[test]
@@ -110,6 +129,13 @@ fn a_patch_that_cannot_be_applied_is_named_and_nothing_is_written() {
         (
             "strategic",
             pod(json!({"containers": [{"name": "controller", "volumeMounts": [hiding]}]})),
+            "would hide the data",
+        ),
+        (
+            "strategic",
+            pod(
+                json!({"containers": [{"name": "controller", "volumeMounts": [{"name": "other", "mountPath": "/var/lib/k0s/"}]}]}),
+            ),
             "would hide the data",
         ),
         ("strategic", pod(json!({"containers": [{"image": "i"}]})), "an item of containers has no name"),
@@ -151,11 +177,57 @@ fn a_cluster_is_maintained_although_a_patch_of_its_last_valid_spec_has_stopped_f
     seen.secrets.retain(|secret| secret.name != "one-kubeconfig");
     let effects = effects(&plan(&seen));
     let has = |effect: &str| effects.iter().any(|one| one == effect);
-    assert!(
-        has("WriteKubeconfig") && has("apply StatefulSet kmc-one-etcd") && !has("apply StatefulSet kmc-one"),
-        "{effects:?}"
-    );
+    assert!(has("WriteKubeconfig") && has("apply StatefulSet kmc-one-etcd"), "{effects:?}");
     assert_eq!(reconciled(&seen).0, "InvalidPatch");
+    seen.spec.hibernate = Some(true);
+    let set = applied(&seen, SET);
+    assert_eq!(set["spec"]["replicas"], 0);
+    assert_eq!(set["spec"]["template"], seen.control_plane.unwrap().fact.template());
+}
+
+#[test]
+fn h41_a_patched_configuration_keeps_the_generated_values() {
+    let text =
+        json!({"data": {"K0SMOTRON_K0S_YAML": "spec: {api: {sans: [patched], externalAddress: former}}"}});
+    let seen = patched(new(""), ("ConfigMap", "cluster-config"), "merge", &text);
+    let situation = Situation::of(&seen).unwrap();
+    let whole = config(&situation.wanted, &situation.discovered().unwrap(), None).unwrap();
+    let api = &whole["spec"]["api"];
+    assert_eq!((&api["port"], &api["externalAddress"]), (&json!(30443), &json!("10.96.0.10")));
+    assert!(
+        ["patched", "kmc-one.ns.svc"]
+            .iter()
+            .all(|name| api["sans"].as_array().unwrap().contains(&json!(name)))
+    );
+}
+
+#[test]
+fn h12_a_patched_script_still_ends_before_its_certificates_expire() {
+    let script = json!({"data": {"k0smotron-entrypoint.sh": "exec k0s"}});
+    let seen = patched(new("storage: {type: kine}"), ("ConfigMap", "entrypoint"), "merge", &script);
+    assert_eq!(applied(&seen, SET)["spec"]["template"]["spec"]["containers"][0]["args"][0], "timeout");
+}
+
+#[test]
+fn h41_a_patch_does_not_move_the_api_unnoticed() {
+    let on_nodes = |type_, content: Value| {
+        patched(new("service: {type: NodePort}"), ("Service", "control-plane"), type_, &content)
+    };
+    let port = on_nodes("json", json!([{"op": "replace", "path": "/spec/ports/0/nodePort", "value": 31000}]));
+    assert_eq!(reconciled(&port).0, "InvalidPatch");
+    assert!(reconciled(&on_nodes("merge", json!({"spec": {"type": "ClusterIP"}}))).1.contains("spec.type"));
+
+    let plain = new("ingress: {apiHost: a.example.com, konnectivityHost: k.example.com}");
+    let seen =
+        patched(plain.clone(), ("Ingress", "ingress"), "merge", &json!({"metadata": {"annotations": null}}));
+    assert_ne!(routing::settings(&seen), routing::settings(&plain), "another handshake is due");
+}
+
+#[test]
+fn a_json_patch_can_add_an_annotation_to_a_stateful_set() {
+    let operations = json!([{"op": "add", "path": "/metadata/annotations/a", "value": "b"}]);
+    let seen = patched(new(""), ("StatefulSet", "control-plane"), "json", &operations);
+    assert_eq!(applied(&seen, SET)["metadata"]["annotations"]["a"], "b");
 }
 
 #[test]
@@ -171,7 +243,7 @@ fn patches_of_the_configuration_and_the_script_restart_the_pods_and_others_do_no
     {
         assert_eq!(template(target, labelled.clone()), plain, "{target:?}");
     }
-    let config = json!({"data": {"K0SMOTRON_K0S_YAML": "spec: {api: {port: 30443}}"}});
+    let config = json!({"data": {"K0SMOTRON_K0S_YAML": "spec: {api: {sans: [patched]}}"}});
     assert_ne!(template(("ConfigMap", "cluster-config"), config), plain);
     let script =
         template(("ConfigMap", "entrypoint"), json!({"data": {"k0smotron-entrypoint.sh": "echo $$"}}));

@@ -145,6 +145,12 @@ fn h50_a_successor_with_another_storage_is_refused() {
     let refused = plan(&successor(&former, &SQLITE.replace("kine", "nats")));
     assert!(effects(&refused).is_empty());
     assert!(condition(&refused, "Reconciled").message.contains("kine with sqlite"));
+
+    let at =
+        |host| format!("version: v1.36.3\nstorage: {{etcd: {{external: {{endpoints: ['http://{host}']}}}}}}");
+    let former = with_status(settled(&at("a")));
+    assert!(!effects(&plan(&successor(&former, &at("a")))).is_empty());
+    assert!(effects(&plan(&successor(&former, &at("b")))).is_empty());
 }
 
 #[test]

@@ -117,4 +117,6 @@ fn h12_a_pod_whose_data_source_is_inside_it_is_not_deleted_for_its_certificates(
     seen.pods[0].fact.running_since = Some(seen.now - jiff::SignedDuration::from_hours(306 * 24));
     assert!(!plan(&seen).disruptive);
     assert!(applied(&seen, ("StatefulSet", "kmc-one")).to_string().contains("exec timeout"));
+    seen.source = Source::Missing(String::new());
+    assert!(!plan(&seen).disruptive);
 }
