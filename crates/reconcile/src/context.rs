@@ -44,7 +44,7 @@ struct Inner {
     scope: Scope,
     metrics: Metrics,
     reporter: Reporter,
-    recorders: Mutex<HashMap<String, (Recorder, Instant)>>,
+    recorders: Mutex<HashMap<String, (Recorder, Instant, usize)>>,
     stop: CancellationToken,
     tasks: TaskTracker,
     shutdown_grace: Duration,
@@ -77,6 +77,8 @@ pub const SHUTDOWN_GRACE: Duration = Duration::from_secs(3);
 
 /// If an event is published again within this time, kube's recorder increases the count of the first one.
 const EVENT_SERIES: Duration = Duration::from_mins(6);
+/// A recorder keeps 3 KiB for each object until its next event, and a thousand new clusters all get the same message.
+const EVENTS_PER_RECORDER: usize = 100;
 /// A watch sends a request at least once a minute, even if the API server does not answer. One that has sent none for
 /// this time has died.
 const WATCH_DIED: Duration = Duration::from_mins(3);
@@ -170,10 +172,12 @@ impl Context {
     pub(crate) fn recorder(&self, note: &str) -> Recorder {
         let now = clock::instant();
         let mut recorders = self.0.recorders.lock().unwrap_or_else(PoisonError::into_inner);
-        recorders.retain(|_, (_, used)| now.saturating_duration_since(*used) < EVENT_SERIES);
+        recorders.retain(|_, (_, used, events)| {
+            now.saturating_duration_since(*used) < EVENT_SERIES && *events < EVENTS_PER_RECORDER
+        });
         let new = || Recorder::new(self.0.client.clone(), self.0.reporter.clone());
-        let (recorder, used) = recorders.entry(note.to_owned()).or_insert_with(|| (new(), now));
-        *used = now;
+        let (recorder, used, events) = recorders.entry(note.to_owned()).or_insert_with(|| (new(), now, 0));
+        (*used, *events) = (now, *events + 1);
         recorder.clone()
     }
 

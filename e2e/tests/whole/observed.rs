@@ -26,8 +26,10 @@ pub async fn metrics_are_found_and_strangers_are_kept_out(run: &TestRun) -> Resu
             object["spec"]["networkPolicy"] = json!({"enabled": true});
         }
     })?;
-    run.apply(&neighbours()).await?;
+    run.apply(&[json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "neighbours"}})])
+        .await?;
     demo.ready(&run.bed.cluster, &run.progress).await?;
+    run.apply(&[neighbour("stranger", BUSYBOX, "sleep 3600", "sh")]).await?;
     strangers_are_kept_out(run).await?;
     // The manager, the members and the worker still get through.
     run.patch(HOSTED_CONTROL_PLANE, NAME, json!({"spec": {"storage": {"etcd": {"replicas": 3}}}})).await?;
@@ -40,36 +42,25 @@ pub async fn metrics_are_found_and_strangers_are_kept_out(run: &TestRun) -> Resu
     fleet.stop().await
 }
 
-/// An unrelated pod, and a Prometheus that finds pods by their annotations, as the usual Helm chart does.
-fn neighbours() -> Vec<Value> {
-    let annotation = |name: &str| format!("__meta_kubernetes_pod_annotation_prometheus_io_{name}");
+/// A pod in another namespace, whose script gets this argument as `$0`.
+fn neighbour(name: &str, image: &str, script: &str, argument: &str) -> Value {
+    let container = json!({"name": name, "image": image, "command": ["sh", "-c", script, argument]});
+    json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "namespace": "neighbours"},
+        "spec": {"automountServiceAccountToken": false, "containers": [container], "terminationGracePeriodSeconds": 1}})
+}
+
+/// A Prometheus that reads the pod as its annotations say. Debian builds it without the discovery for Kubernetes.
+async fn start_prometheus(run: &TestRun) -> Result<()> {
+    let pod = run.get(POD, FIRST_POD).await?;
+    let annotation = |name: &str| pod["metadata"]["annotations"][format!("prometheus.io/{name}")].as_str();
+    ensure!(annotation("scrape") == Some("true"), "the pod does not ask to be read");
+    let (address, port) = pod["status"]["podIP"].as_str().zip(annotation("port")).context("no target")?;
     let config = json!({"scrape_configs": [{
-        "job_name": "pods", "scrape_interval": "5s", "honor_labels": true, "kubernetes_sd_configs": [{"role": "pod"}],
-        "relabel_configs": [
-            {"source_labels": [annotation("scrape")], "regex": "true", "action": "keep"},
-            {"source_labels": [annotation("path")], "target_label": "__metrics_path__"},
-            {"source_labels": ["__meta_kubernetes_pod_ip", annotation("port")], "separator": ":", "target_label": "__address__"},
-        ],
+        "job_name": "pods", "scrape_interval": "5s", "honor_labels": true, "metrics_path": annotation("path"),
+        "static_configs": [{"targets": [format!("{address}:{port}")]}],
     }]});
-    let pod = |name: &str, image: &str, script: &str| {
-        let container =
-            json!({"name": name, "image": image, "command": ["sh", "-c", script, config.to_string()]});
-        json!({"apiVersion": "v1", "kind": "Pod", "metadata": {"name": name, "namespace": "neighbours"},
-            "spec": {"serviceAccountName": "viewer", "containers": [container], "terminationGracePeriodSeconds": 1}})
-    };
-    vec![
-        json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "neighbours"}}),
-        json!({"apiVersion": "v1", "kind": "ServiceAccount", "metadata": {"name": "viewer", "namespace": "neighbours"}}),
-        json!({"apiVersion": "rbac.authorization.k8s.io/v1", "kind": "ClusterRoleBinding", "metadata": {"name": "neighbours"},
-            "roleRef": {"apiGroup": "rbac.authorization.k8s.io", "kind": "ClusterRole", "name": "view"},
-            "subjects": [{"kind": "ServiceAccount", "name": "viewer", "namespace": "neighbours"}]}),
-        pod("stranger", BUSYBOX, "sleep 3600"),
-        pod(
-            "prometheus",
-            images::PROMETHEUS,
-            r#"echo "$0" > /tmp/config; exec prometheus --config.file=/tmp/config"#,
-        ),
-    ]
+    let script = r#"echo "$0" > /tmp/config; exec prometheus --config.file=/tmp/config"#;
+    run.apply(&[neighbour("prometheus", images::PROMETHEUS, script, &config.to_string())]).await
 }
 
 async fn exec(run: &TestRun, pod: &str, script: &str) -> Result<String> {
@@ -112,6 +103,7 @@ async fn targets(run: &TestRun, component: &str, metric: &str) -> Result<usize> 
 }
 
 async fn metrics_are_found(run: &TestRun) -> Result<()> {
+    start_prometheus(run).await?;
     for (component, metric, number) in [
         ("kube-apiserver", "apiserver_request_total", 1),
         ("kube-scheduler", "scheduler_pending_pods", 1),

@@ -72,9 +72,12 @@ impl SetFact {
 #[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
 pub fn set(object: DynamicObject) -> anyhow::Result<SetFact> {
     let (spec, status) = (&object.data["spec"], &object.data["status"]);
+    let mut template = spec["template"].to_string();
+    // It is the largest thing that is kept of a cluster.
+    template.shrink_to_fit();
     Ok(SetFact {
         replicas: number(&spec["replicas"]),
-        template: spec["template"].to_string(),
+        template,
         claims: spec["volumeClaimTemplates"].to_string(),
         current: status["observedGeneration"].as_i64() == object.metadata.generation,
         update_revision: text(&status["updateRevision"]),

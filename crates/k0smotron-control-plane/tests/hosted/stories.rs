@@ -59,6 +59,9 @@ async fn a_kine_cluster_becomes_available_with_few_writes_and_needs_none_afterwa
         .collect();
     println!("{} writes, {:?}", writes.len(), faults.requests());
     assert!(writes.len() <= 22, "{} writes: {writes:#?}", writes.len());
+    let mut not_found = world.server.audit()?;
+    not_found.retain(|it| it.user == "manager" && it.namespace == world.namespace() && it.code == 404);
+    assert!(not_found.is_empty(), "{not_found:#?}");
     let status = cluster.status.unwrap();
     assert_eq!((status.ready_replicas, status.version.as_deref()), (Some(1), Some("v1.36.3+k0s.2")));
     let kubeconfig = world.api::<Secret>().get("one-kubeconfig").await?;
