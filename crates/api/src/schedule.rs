@@ -2,7 +2,7 @@
 
 use std::str::FromStr;
 
-use cronexpr::Crontab;
+use cronexpr::{Crontab, FallbackTimezoneOption, ParseOptions};
 use jiff::Timestamp;
 
 /// The abbreviations that CronJobs accept.
@@ -37,7 +37,10 @@ impl FromStr for Schedule {
         if text.len() > 256 || text.split_whitespace().count() != 5 {
             return Err(FORM.to_owned());
         }
-        let schedule = Self(cronexpr::parse_crontab(&format!("{text} UTC")).map_err(|_| FORM)?);
+        // A time zone in the text would be looked up in a database, which the image of the manager does not have.
+        let mut options = ParseOptions::default();
+        options.fallback_timezone_option = FallbackTimezoneOption::UTC;
+        let schedule = Self(cronexpr::parse_crontab_with(&text, options).map_err(|_| FORM)?);
         match schedule.next_after(Timestamp::UNIX_EPOCH) {
             Some(_) => Ok(schedule),
             None => Err("names a day that does not exist".to_owned()),

@@ -48,6 +48,8 @@ fn samples(run: &TestRun) -> Result<Vec<Sample>> {
     let mut on_a_pvc = json!({"version": version, "storage": {"type": "kine"},
         "service": {"type": "NodePort", "apiPort": 30020, "konnectivityPort": 30021},
         "persistence": {"type": "pvc", "autoDeletePVCs": true, "persistentVolumeClaim": pvc}});
+    // It is always open. Only here is a schedule read in the image of the manager, which has no time zones.
+    on_a_pvc["rollout"] = json!({"window": {"schedule": "* * * * *", "durationMinutes": 5}});
     e2e::demo::for_workers(&mut on_a_pvc, &run.bed.k0s)?;
     // The API server stores these in another form. The cluster must be as quiet as the others (H-41).
     let first = json!({"name": "first", "image": testbed::image::BUSYBOX, "command": ["true"], "resources": {"requests": {"cpu": 0.01}}});

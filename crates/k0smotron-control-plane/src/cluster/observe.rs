@@ -292,6 +292,11 @@ pub(super) async fn observe(
     hosted.replace_invalid_spec(&mut seen, reconcile).await?;
     read_nodes(hosted, &mut seen).await;
     hosted.read_secrets(reconcile, &mut seen, &names).await?;
+    if seen.refused.is_empty() && matches!(seen.source, Source::InPod(_)) {
+        // Only now is it known that another data volume would lose the database.
+        hosted.replace_invalid_spec(&mut seen, reconcile).await?;
+        hosted.read_secrets(reconcile, &mut seen, &names).await?;
+    }
     hosted.read_foreign_objects(reconcile, &mut seen, &names).await?;
     hosted.try_growths(&mut seen, reconcile).await?;
     hosted.read_members(&mut seen, &reconcile.key).await?;

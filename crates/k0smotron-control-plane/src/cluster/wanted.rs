@@ -241,10 +241,9 @@ impl<'a> Wanted<'a> {
     /// have set.
     pub fn probes_anonymously(&self) -> bool {
         let args = self.config.get("api.extraArgs");
-        let own = |name: &String| {
-            name == "anonymous-auth" || name == "authentication-config" || name.starts_with("oidc-")
-        };
-        let own_settings = args.and_then(Value::as_object).is_some_and(|args| args.keys().any(own));
+        let own_settings = args
+            .and_then(Value::as_object)
+            .is_some_and(|args| args.keys().any(|name| is_authentication_flag(name)));
         Feature::AnonymousProbes.in_version(&self.version) && !own_settings
     }
 
@@ -259,6 +258,11 @@ impl<'a> Wanted<'a> {
             },
         }
     }
+}
+
+/// Whether a flag of the API server cannot be combined with our authentication configuration.
+pub fn is_authentication_flag(name: &str) -> bool {
+    name == "anonymous-auth" || name == "authentication-config" || name.starts_with("oidc-")
 }
 
 fn image<'a>(

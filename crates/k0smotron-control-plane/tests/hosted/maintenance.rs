@@ -181,3 +181,18 @@ async fn keeps_its_volume_after_a_last_change(world: &World) -> Result<()> {
     ensure!(stays, "{:?}", pvc.metadata);
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_cluster_is_maintained_while_its_spec_would_leave_the_database_in_its_pod_behind() -> Result<()> {
+    let world = World::new().await?;
+    let _manager = world.manager(&FaultHandle::new())?;
+    let storage = json!({"type": "kine", "kine": {"dataSourceURL": "sqlite:///var/lib/k0s/state.db"}});
+    let persistence = json!({"type": "hostPath", "hostPath": "/a"});
+    world
+        .create("one", json!({"version": "v1.36.3+k0s.2", "storage": storage, "persistence": persistence}))
+        .await?;
+    world.until("one", "available", available).await?;
+    world.patch("one", json!({"spec": {"persistence": {"hostPath": "/b"}}})).await?;
+    reports(&world, "hostPath /a").await?;
+    kubeconfig_comes_back(&world).await
+}

@@ -15,7 +15,7 @@ use super::nats;
 use crate::cluster::customise;
 use crate::cluster::exposure::Endpoint;
 use crate::cluster::labels::Component;
-use crate::cluster::wanted::Wanted;
+use crate::cluster::wanted::{Wanted, is_authentication_flag};
 
 /// What the configuration needs to know of the Service and the address of the API.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -79,6 +79,18 @@ pub fn config(
             path,
             "",
             format!("cannot change spec.{field} of k0s; use spec.k0sConfig"),
+        ));
+    }
+    // The probes of the pod depend on these flags.
+    let mut flags = patched.get("api.extraArgs").and_then(Value::as_object).into_iter().flatten();
+    if wanted.probes_anonymously()
+        && let Some((flag, _)) =
+            flags.find(|(flag, value)| is_authentication_flag(flag) && *value != AUTHENTICATION_FILE)
+    {
+        return Err(ValidationError::new(
+            path,
+            "",
+            format!("cannot set {flag} of the API server; use spec.k0sConfig"),
         ));
     }
     patched.merge_spec(Value::Object(own));

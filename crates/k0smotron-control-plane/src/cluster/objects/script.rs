@@ -35,7 +35,7 @@ done
 
 /// After 305 days k0s needs new certificates (H-12). Deleting the pod would delete its emptyDir with the data, so only
 /// the container restarts.
-const FOR_305_DAYS: &str = "timeout 26352000 ";
+const SECONDS_OF_305_DAYS: &str = "26352000";
 
 /// The script.
 fn generated(wanted: &Wanted<'_>) -> String {
@@ -49,7 +49,11 @@ fn generated(wanted: &Wanted<'_>) -> String {
         // k0s runs kine as this user, or as root if the image lacks it.
         parts.push(format!("chown -R kube-apiserver {} || true\n", nats::DATA));
     }
-    let limit = if wanted.loses_data_with_its_pod() { FOR_305_DAYS } else { "" };
+    let limit = if wanted.loses_data_with_its_pod() {
+        format!("timeout {SECONDS_OF_305_DAYS} ")
+    } else {
+        String::new()
+    };
     parts.push(format!("exec {limit}k0s \"$@\"\n"));
     parts.concat()
 }
@@ -57,14 +61,14 @@ fn generated(wanted: &Wanted<'_>) -> String {
 /// The command that runs the script. One that a patch has replaced needs the time limit too.
 pub fn command(wanted: &Wanted<'_>) -> Vec<String> {
     let script = wanted.script.clone().unwrap_or_else(|| generated(wanted));
-    let lacks_limit = wanted.loses_data_with_its_pod() && !script.contains(FOR_305_DAYS);
-    let limit = FOR_305_DAYS.split_whitespace().filter(|_| lacks_limit);
+    let lacks_limit = wanted.loses_data_with_its_pod() && !script.contains(SECONDS_OF_305_DAYS);
+    let limit = ["timeout", SECONDS_OF_305_DAYS].into_iter().filter(|_| lacks_limit);
     limit.chain(["/bin/sh", "-ec", &script]).map(str::to_owned).collect()
 }
 
 /// Whether the pods of a StatefulSet have a script that restarts k0s, which is known also while their data source is not.
 pub fn restarts_itself(set: &Seen<SetFact>) -> bool {
-    set.fact.template.contains(FOR_305_DAYS)
+    set.fact.template.contains(SECONDS_OF_305_DAYS)
 }
 
 /// The folders that k0s is going to fill.

@@ -3,7 +3,7 @@
 use serde_json::{Value, json};
 
 use super::world::{after, applied, effects, exposed, running, serving, with_keys, with_spec};
-use crate::cluster::objects::config::config;
+use crate::cluster::objects::{config::config, script};
 use crate::cluster::observe::Observed;
 use crate::cluster::plan::plan;
 use crate::cluster::routing;
@@ -154,7 +154,13 @@ fn a_patch_that_cannot_be_applied_is_named_and_nothing_is_written() {
 fn a_patch_may_neither_remove_a_port_nor_change_what_k0s_reads_from_the_workload_cluster() {
     let ports = json!({"spec": {"ports": [{"name": "metrics", "port": 2381}]}});
     let config = json!({"data": {"K0SMOTRON_K0S_YAML": "spec: {workerProfiles: []}"}});
+    let oidc = json!({"data": {"K0SMOTRON_K0S_YAML": "spec: {api: {extraArgs: {oidc-client-id: a}}}"}});
     for (target, content, text) in [
+        (
+            ("ConfigMap", "cluster-config"),
+            oidc,
+            "cannot set oidc-client-id of the API server; use spec.k0sConfig",
+        ),
         (("Service", "etcd"), ports, "the port \"client\" must stay"),
         (
             ("ConfigMap", "cluster-config"),
@@ -206,6 +212,7 @@ fn h12_a_patched_script_still_ends_before_its_certificates_expire() {
     let script = json!({"data": {"k0smotron-entrypoint.sh": "exec k0s"}});
     let seen = patched(new("storage: {type: kine}"), ("ConfigMap", "entrypoint"), "merge", &script);
     assert_eq!(applied(&seen, SET)["spec"]["template"]["spec"]["containers"][0]["args"][0], "timeout");
+    assert!(script::restarts_itself(&after(seen.clone(), &plan(&seen)).control_plane.unwrap()));
 }
 
 #[test]
