@@ -11,8 +11,8 @@ use serde::{Deserialize, Serialize};
 #[serde(from = "BTreeMap<String, String>", into = "BTreeMap<String, String>")]
 pub struct Pairs {
     text: Box<str>,
-    /// Where each key and its value end in the text.
-    ends: Box<[(usize, usize)]>,
+    /// Where each key and its value end in the text. An object has a few MiB at most.
+    ends: Box<[(u32, u32)]>,
 }
 
 impl Pairs {
@@ -30,6 +30,7 @@ impl Pairs {
     pub fn iter(&self) -> impl Iterator<Item = (&str, &str)> {
         let mut start = 0;
         self.ends.iter().map(move |&(key, value)| {
+            let (key, value) = (key as usize, value as usize);
             (&self.text[std::mem::replace(&mut start, value)..key], &self.text[key..value])
         })
     }
@@ -45,7 +46,7 @@ impl From<&BTreeMap<String, String>> for Pairs {
         let mut text = String::with_capacity(map.iter().map(|(key, value)| key.len() + value.len()).sum());
         let mut push = |part: &str| {
             text.push_str(part);
-            text.len()
+            u32::try_from(text.len()).unwrap_or(u32::MAX)
         };
         let ends = map.iter().map(|(key, value)| (push(key), push(value))).collect();
         Self { text: text.into(), ends }

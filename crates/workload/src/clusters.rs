@@ -26,7 +26,7 @@ const UNUSED: Duration = Duration::from_mins(1);
 const UNUSED_SLOW: Duration = Duration::from_mins(10);
 /// At most so many connections are kept just in case. Each takes some 70 KiB, which the allocator does not give back, and
 /// a thousand clusters may be asked within a minute.
-const MOST_IDLE: usize = 32;
+const MOST_IDLE: usize = 16;
 
 /// The workload clusters of this management cluster. Clones share everything.
 #[derive(Clone)]

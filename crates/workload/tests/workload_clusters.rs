@@ -216,11 +216,11 @@ async fn h62_two_workload_clusters_never_share_a_client() -> Result<()> {
     assert_ne!(open("one", &one).await?, open("two", &two).await?);
     // With another kubeconfig the same cluster gets another connection.
     assert_eq!(open("one", &two).await?, open("two", &two).await?);
-    // Besides the newest one, 32 idle connections are kept.
+    // Besides the newest one, 16 idle connections are kept.
     for number in 0..40 {
         open(&format!("other-{number}"), &one).await?;
     }
-    assert_eq!(format!("{workloads:?}"), "WorkloadClusters(33 open, 0 watched)");
+    assert_eq!(format!("{workloads:?}"), "WorkloadClusters(17 open, 0 watched)");
     context.stop().cancel();
     Ok(())
 }

@@ -276,7 +276,13 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
         let message = announcement.map(|text| text + held).unwrap_or_default();
         return Condition::new(up_to_date::TYPE, true, up_to_date::ALL_REPLICAS_UP_TO_DATE, message);
     }
-    let message = format!("{updated} of {wanted} replicas are up to date{held}");
+    let message = if situation.replicas > wanted {
+        format!(
+            "the only replica restarts as soon as a second pod is Ready, which is removed afterwards{held}"
+        )
+    } else {
+        format!("{updated} of {wanted} replicas are up to date{held}")
+    };
     Condition::new(up_to_date::TYPE, false, up_to_date::NOT_ALL_REPLICAS_UP_TO_DATE, message)
 }
 

@@ -62,6 +62,7 @@ fn h26_the_only_replica_restarts_while_a_second_one_serves() {
     let mut seen = reconciled(changed(settled(SINGLE), &newer(SINGLE)));
     assert_eq!(replicas(&seen), [2, 3]);
     assert!(!plan(&seen).disruptive, "the second pod does not exist yet");
+    assert!(condition(&plan(&seen), "ControlPlaneUpToDate").message.contains("second pod"));
     let [first, second] = running(seen.clone()).pods.try_into().unwrap();
     seen.pods.push(second);
     assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-0"]);

@@ -168,7 +168,8 @@ fn a_patch_may_neither_remove_a_port_nor_change_what_k0s_reads_from_the_workload
             "cannot change spec.workerProfiles of k0s; use spec.k0sConfig",
         ),
     ] {
-        let (_, message) = reconciled(&patched(new(""), target, "merge", &content));
+        let seen = exposed(with_keys(with_spec("version: v1.36.3+k0s.2")));
+        let (_, message) = reconciled(&patched(seen, target, "merge", &content));
         assert!(message.contains(text), "{message}");
     }
     let seen = patched(new(""), ("ConfigMap", "telemetry"), "merge", &json!({"immutable": true}));
