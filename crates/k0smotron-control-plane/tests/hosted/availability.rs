@@ -62,7 +62,9 @@ async fn h26_a_surge_needs_one_more_pod_and_one_restart_also_if_the_manager_is_k
             .await?;
         let version =
             |one: &api::HostedCluster| one.status.as_ref().and_then(|status| status.version.clone());
-        run.reaches("updated", |one| available(one) && version(one).as_deref() == Some("v1.36.3+k0s.2")).await
+        // The version is the new one five seconds before the second pod goes, which is no state to compare.
+        let has_ended = has("ControlPlaneUpToDate", "AllReplicasUpToDate", "");
+        run.reaches("updated", |one| has_ended(one) && version(one).as_deref() == Some("v1.36.3+k0s.2")).await
     })
     .await?;
     for outcome in outcomes {
