@@ -33,8 +33,8 @@ fn for_webhooks() -> Vec<(&'static str, Value)> {
         json!({"version": "v1.34.1"}),
         json!({"storage": {"type": "kine"}}),
         json!({"storage": {"type": "kine", "kine": {"dataSourceURL": "postgres://u:secret@h/d"}}}),
-        json!({"storage": {"etcd": {"defragJob": {"enabled": true}}}, "monitoring": {"enabled": true}}),
-        json!({"remoteHostCluster": {"kubeconfigRef": {"name": "a", "namespace": "b"}}}),
+        json!({"storage": {"etcd": {"defragJob": {"enabled": true, "schedule": "daily", "rule": "size > 1"}}}}),
+        json!({"remoteHostCluster": {"kubeconfigRef": {"name": "../a", "namespace": "b"}}}),
     ];
     let file = |more: Value| json!({"files": [{"path": "/a", "content": "x"}, more]});
     let worker = [
