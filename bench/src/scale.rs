@@ -6,6 +6,7 @@ mod keys;
 mod population;
 mod report;
 mod scenario;
+mod unchanged;
 
 use std::path::PathBuf;
 use std::time::Duration;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use anyhow::Result;
 
 use super::population::{Created, Population};
+use super::unchanged::Snapshot;
 use super::{Storage, ingress};
 use crate::environment::Environment;
 use crate::manager::{Counters, Manager, Start};
@@ -112,6 +113,7 @@ pub async fn run(plan: &Plan) -> Result<Outcome> {
     tokio::time::sleep(*idle).await;
     let idle = phase.end(&environment, &simulated, &manager).await?;
 
+    let before = Snapshot::take(&environment.admin).await?;
     let (requests, workload_requests) = (environment.requests()?.len(), simulated.request_count());
     let ended = manager.stop();
     let start = Start { program: next.clone(), ..start };
@@ -127,6 +129,7 @@ pub async fn run(plan: &Plan) -> Result<Outcome> {
         counters: Counters::default(),
     };
     let restart = restart.end(&environment, &simulated, &manager).await?;
+    before.ensure_unchanged(&environment.admin).await?;
 
     // The keys of the new cluster would be most of the cost of that restart, so it gets one of its own.
     manager.stop();
