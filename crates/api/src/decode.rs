@@ -3,7 +3,7 @@
 //! The schema allows a quantity to be an integer (`cpu: 2`), and the API server stores it as one. A single object
 //! that cannot be decoded would stop the watch of its whole kind, so such values are converted to strings first.
 
-use serde::{Deserialize, Deserializer, de::DeserializeOwned, de::Error as _};
+use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned, de::Error as _};
 use serde_json::Value;
 
 use crate::size::Size;
@@ -18,7 +18,7 @@ const QUANTITY_FIELDS: [&str; 2] = ["sizeLimit", "divisor"];
 const MOST_ITEMS: usize = 1000;
 const MOST_VALUES: usize = 5000;
 
-/// Refuses a part of a pod or a PVC that would need too much memory.
+/// Refuses a part of a spec that would need too much memory.
 pub(crate) fn check_size(json: &str) -> Result<(), String> {
     match Size::of(json) {
         Size { items, .. } if items > MOST_ITEMS => {
@@ -31,12 +31,20 @@ pub(crate) fn check_size(json: &str) -> Result<(), String> {
     }
 }
 
+/// Decodes a part of a spec unless it is too large.
+pub(crate) fn limited<'de, D: Deserializer<'de>, T: DeserializeOwned + Serialize>(
+    deserializer: D,
+) -> Result<T, D::Error> {
+    let value = T::deserialize(deserializer)?;
+    check_size(&serde_json::to_string(&value).map_err(D::Error::custom)?).map_err(D::Error::custom)?;
+    Ok(value)
+}
+
 /// Decodes a part of a pod or a PVC, in which quantities may be integers.
 pub(crate) fn quantities<'de, D: Deserializer<'de>, T: DeserializeOwned>(
     deserializer: D,
 ) -> Result<T, D::Error> {
-    let mut value = Value::deserialize(deserializer)?;
-    check_size(&value.to_string()).map_err(D::Error::custom)?;
+    let mut value = limited(deserializer)?;
     quantities_to_text(&mut value);
     serde_json::from_value(value).map_err(D::Error::custom)
 }

@@ -9,7 +9,7 @@ use serde_json::{Map, Value};
 /// A JSON object that is kept as it is. `Debug` names its fields and hides their values, which may be secrets.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(transparent)]
-pub struct FreeForm(pub Map<String, Value>);
+pub struct FreeForm(#[serde(deserialize_with = "crate::decode::limited")] pub Map<String, Value>);
 
 impl fmt::Debug for FreeForm {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

@@ -26,12 +26,16 @@ pub enum Feature {
     RawArgs,
     /// Workers of control planes behind an ingress.
     IngressWorkers,
-    /// The agents of konnectivity connect to `konnectivity.externalAddress`, which is ignored before.
+    /// The agents of konnectivity connect to `konnectivity.externalAddress`, which not all earlier versions honour.
     KonnectivityAddress,
     /// Windows workers.
     WindowsWorkers,
     /// `K0S_TOKEN` and `install --start`.
     TokenFromEnvironment,
+    /// k0s applies the CRDs of autopilot directly, not through its folder of manifests.
+    AutopilotWithoutFiles,
+    /// The same for Helm charts and their CRD.
+    ChartsWithoutFiles,
     /// New etcd members start as learners.
     Learners,
     /// A controller that leaves etcd stops its own etcd first; see [`crate::LeaveLevel::L2`].
@@ -65,12 +69,12 @@ impl Feature {
             Self::UpdateProber => &[(32, 10, 0), (33, 6, 0), (34, 0, 0)],
             Self::RawArgs => &[(34, 0, 0)],
             Self::IngressWorkers => &[(34, 1, 0)],
-            Self::KonnectivityAddress => &[(35, 1, 0)],
+            Self::KonnectivityAddress | Self::AutopilotWithoutFiles => &[(35, 1, 0)],
             Self::WindowsWorkers => &[(34, 2, 0)],
             Self::TokenFromEnvironment => &[(35, 0, 0)],
             Self::Learners | Self::LeaveRemovesItself => &[(35, 5, 0), (36, 1, 0)],
             Self::LeaveStopsTarget => &[(34, 4, 0), (35, 1, 0)],
-            Self::Patches => &[(36, 0, 0)],
+            Self::Patches | Self::ChartsWithoutFiles => &[(36, 0, 0)],
             Self::AnonymousProbes => &[(36, 3, 1)],
             Self::AnyEtcdCaName => &[(37, 0, 0)],
         }
@@ -118,6 +122,8 @@ mod tests {
             (Feature::KonnectivityAddress, "1.35.1", Some("1.34.10")),
             (Feature::WindowsWorkers, "1.34.2+k0s.0", Some("1.34.1+k0s.3")),
             (Feature::TokenFromEnvironment, "1.35.1", Some("1.34.10")),
+            (Feature::AutopilotWithoutFiles, "1.35.1", Some("1.34.10")),
+            (Feature::ChartsWithoutFiles, "1.36.1", Some("1.35.7")),
             (Feature::Learners, "1.35.5", Some("1.35.4")),
             (Feature::Learners, "1.36.1", Some("1.36.0")),
             (Feature::Patches, "1.36.1", Some("1.35.7")),

@@ -44,7 +44,7 @@ struct Inner {
     scope: Scope,
     metrics: Metrics,
     reporter: Reporter,
-    recorders: Mutex<HashMap<String, (Recorder, Instant, usize)>>,
+    recorders: Mutex<HashMap<String, UsedRecorder>>,
     stop: CancellationToken,
     tasks: TaskTracker,
     shutdown_grace: Duration,
@@ -74,6 +74,13 @@ impl fmt::Debug for Context {
 /// How long a process that stops may go on with the reconciles under way (P-32), if `--shutdown-grace` does not say
 /// otherwise. The termination grace period of the manager's pod, 10 s, leaves time to release the Lease, too.
 pub const SHUTDOWN_GRACE: Duration = Duration::from_secs(3);
+
+/// A recorder, with the time of its last event and the number of all.
+struct UsedRecorder {
+    recorder: Recorder,
+    last: Instant,
+    events: usize,
+}
 
 /// If an event is published again within this time, kube's recorder increases the count of the first one.
 const EVENT_SERIES: Duration = Duration::from_mins(6);
@@ -172,13 +179,17 @@ impl Context {
     pub(crate) fn recorder(&self, note: &str) -> Recorder {
         let now = clock::instant();
         let mut recorders = self.0.recorders.lock().unwrap_or_else(PoisonError::into_inner);
-        recorders.retain(|_, (_, used, events)| {
-            now.saturating_duration_since(*used) < EVENT_SERIES && *events < EVENTS_PER_RECORDER
+        recorders.retain(|_, used| {
+            now.saturating_duration_since(used.last) < EVENT_SERIES && used.events < EVENTS_PER_RECORDER
         });
-        let new = || Recorder::new(self.0.client.clone(), self.0.reporter.clone());
-        let (recorder, used, events) = recorders.entry(note.to_owned()).or_insert_with(|| (new(), now, 0));
-        (*used, *events) = (now, *events + 1);
-        recorder.clone()
+        let used = recorders.entry(note.to_owned()).or_insert_with(|| UsedRecorder {
+            recorder: Recorder::new(self.0.client.clone(), self.0.reporter.clone()),
+            last: now,
+            events: 0,
+        });
+        used.last = now;
+        used.events += 1;
+        used.recorder.clone()
     }
 
     pub(crate) fn shutdown_grace(&self) -> Duration {

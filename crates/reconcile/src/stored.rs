@@ -1,7 +1,7 @@
-//! Decoding of objects that the API server stores, but that do not fit our types or are nested too deeply.
+//! Decoding of objects that the API server stores, but that do not fit our types, are nested too deeply or are too large.
 //!
 //! A list or a watch fails as a whole if one object cannot be decoded, and no other object of that kind would be
-//! reconciled any more. So every object is decoded. What is nested too deeply is left out, and only that object is not
+//! reconciled any more. So every object is decoded. What exceeds a limit is left out, and only that object is not
 //! reconciled.
 
 use std::borrow::Cow;
@@ -21,6 +21,8 @@ use crate::owned::Owned;
 /// The number of levels of an object that are read. serde_json refuses to read more than 127, and some of these are
 /// needed for the list that contains the object.
 const LEVELS: u8 = 100;
+/// The number of values that are read of a field such as `spec.k0sConfig`. Each needs up to 300 bytes, even if its text has two.
+const VALUES: usize = 50_000;
 /// The number of names in a path that a message shows. They are enough to find the field.
 const NAMED: usize = 4;
 
@@ -30,23 +32,21 @@ pub(crate) struct Stored {
     /// Without its managed fields.
     object: DynamicObject,
     owned: Owned,
-    /// The path of the field that is nested too deeply. In `object` its lower levels are null.
-    too_deep: Option<String>,
+    /// Which field exceeds which limit. What was left out is null in `object`.
+    excess: Option<String>,
 }
 
 impl Stored {
     /// The whole object, or an error if something was left out. For an object that is being deleted this is no error,
-    /// because its controller must clean up, and needs nothing that is nested so deeply.
+    /// because its controller must clean up, and needs nothing that is so deep or so large.
     pub(crate) fn whole(self) -> anyhow::Result<DynamicObject> {
-        match self.too_deep {
-            Some(field) if !deleting(&self.object.metadata) => {
-                bail!("{field} is nested more than {LEVELS} levels deep")
-            }
+        match self.excess {
+            Some(excess) if !deleting(&self.object.metadata) => bail!("{excess}"),
             _ => Ok(self.object),
         }
     }
 
-    /// The object without what is nested too deeply.
+    /// The object without what exceeds a limit.
     pub(crate) fn object(&self) -> &DynamicObject {
         &self.object
     }
@@ -137,7 +137,7 @@ impl<'de> Deserialize<'de> for Stored {
             metadata: serde_json::from_value(metadata).map_err(D::Error::custom)?,
             data: Value::Object(fields),
         };
-        Ok(Self { object, owned, too_deep: cut.field() })
+        Ok(Self { object, owned, excess: cut.excess() })
     }
 }
 
@@ -147,14 +147,30 @@ struct Cut {
     times: usize,
     /// The path to the last place, beginning with the innermost name.
     path: Vec<String>,
+    /// That place was too large, and not too deep.
+    too_large: bool,
+    /// The values so far in the field that is being read.
+    values: usize,
 }
 
 impl Cut {
-    /// The path of the field that was cut, except if that is in the metadata: managed fields repeat the levels of the
+    /// The field that was cut, and why, except if that is in the metadata: managed fields repeat the levels of the
     /// object and add a few. If some are missing, an apply may be sent that changes nothing, and that does no harm.
-    fn field(&self) -> Option<String> {
+    fn excess(&self) -> Option<String> {
         self.path.last().filter(|outermost| *outermost != "metadata")?;
-        Some(self.path.iter().rev().take(NAMED).map(String::as_str).collect::<Vec<_>>().join("."))
+        let field = self.path.iter().rev().take(NAMED).map(String::as_str).collect::<Vec<_>>().join(".");
+        Some(if self.too_large {
+            format!("{field} has more than {VALUES} values")
+        } else {
+            format!("{field} is nested more than {LEVELS} levels deep")
+        })
+    }
+
+    fn leave_out(&mut self, too_large: bool) -> Value {
+        self.times += 1;
+        self.path.clear();
+        self.too_large = too_large;
+        Value::Null
     }
 
     /// Reads one member. If something in it was left out, its name is added to the path.
@@ -182,13 +198,16 @@ impl<'de> DeserializeSeed<'de> for Levels<'_> {
     type Value = Value;
 
     fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Value, D::Error> {
-        if self.left > 0 {
-            return deserializer.deserialize_any(self);
+        let Self { left, cut } = self;
+        if left == 0 || cut.values > VALUES {
+            IgnoredAny::deserialize(deserializer)?;
+            return Ok(cut.leave_out(left > 0));
         }
-        IgnoredAny::deserialize(deserializer)?;
-        self.cut.times += 1;
-        self.cut.path.clear();
-        Ok(Value::Null)
+        cut.values += 1;
+        let value = deserializer.deserialize_any(Levels { left, cut })?;
+        // Each field has a limit of its own, so that a deletion still knows the others.
+        let is_field = left >= LEVELS - 2;
+        Ok(if is_field && std::mem::take(&mut cut.values) > VALUES { cut.leave_out(true) } else { value })
     }
 }
 
@@ -228,6 +247,7 @@ impl<'de> Visitor<'de> for Levels<'_> {
         loop {
             let next = |cut: &mut Cut| items.next_element_seed(Levels { left, cut });
             match self.cut.within(all.len(), next)? {
+                Some(_) if self.cut.values > VALUES => {}
                 Some(item) => all.push(item),
                 None => return Ok(Value::Array(all)),
             }
@@ -238,7 +258,9 @@ impl<'de> Visitor<'de> for Levels<'_> {
         let (left, mut all) = (self.left - 1, Map::new());
         while let Some(name) = members.next_key::<String>()? {
             let value = self.cut.within(&name, |cut| members.next_value_seed(Levels { left, cut }))?;
-            all.insert(name, value);
+            if self.cut.values <= VALUES {
+                all.insert(name, value);
+            }
         }
         Ok(Value::Object(all))
     }
@@ -288,6 +310,15 @@ mod tests {
         assert!(error.starts_with("spec.replicas: invalid type: string \"three\""), "{error}");
         written["metadata"]["deletionTimestamp"] = "2026-01-01T00:00:00Z".into();
         assert_eq!(read(&written).unwrap().spec.unwrap().paused, Some(true));
+    }
+
+    #[test]
+    fn a_field_with_too_many_values_is_named_and_only_that_is_left_out() {
+        let (large, allowed) = (vec![[0]; VALUES], vec![0; VALUES - 10]);
+        let spec = json!({"before": allowed, "config": {"list": large}, "later": allowed});
+        let stored = read(&json!({"metadata": {"name": "t"}, "spec": spec}).to_string());
+        assert!(stored.object().data["spec"] == json!({"before": allowed, "config": null, "later": allowed}));
+        assert_eq!(stored.whole().unwrap_err().to_string(), "spec.config has more than 50000 values");
     }
 
     #[test]

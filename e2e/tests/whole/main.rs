@@ -6,6 +6,7 @@
 #![allow(clippy::unwrap_used, clippy::print_stderr, reason = "a test")]
 
 mod availability;
+mod charts;
 mod databases;
 mod dual_stack;
 mod etcd;
@@ -136,6 +137,7 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
             availability::NAME,
             observed::NAME,
             hosting::NAME,
+            charts::NAME,
         ];
         for name in machines::LONG.into_iter().chain(sites::LONG).chain(others) {
             long_scenarios(run, &[name]).await?;
@@ -193,30 +195,20 @@ async fn edge(shared: &TestRun) -> Result<()> {
 /// Runs them at the same time. One that fails does not end the others.
 async fn long_scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
     let each = names.iter().map(async |name| {
-        let result = if sites::LONG.contains(name) {
-            Box::pin(sites::long_scenario(run, name)).await
-        } else if *name == trials::NAME {
-            Box::pin(trials::the_host_of_an_expired_cluster_joins_another(run)).await
-        } else if *name == plug_in::INTERRUPTED {
-            Box::pin(plug_in::interrupted_jobs_leave_nothing(run)).await
-        } else if *name == private_images::NAME {
-            Box::pin(private_images::run_with_a_pull_secret(run)).await
-        } else if *name == one_address::NAME {
-            Box::pin(one_address::is_shared_by_clusters(run)).await
-        } else if *name == databases::NAME {
-            Box::pin(databases::keep_the_data_of_their_clusters(run)).await
-        } else if *name == availability::NAME {
-            Box::pin(availability::clusters_hibernate_surge_and_scale(run)).await
-        } else if *name == observed::NAME {
-            Box::pin(observed::metrics_are_found_and_strangers_are_kept_out(run)).await
-        } else if *name == hosting::NAME {
-            Box::pin(hosting::a_control_plane_runs_in_another_cluster(run)).await
-        } else if *name == dual_stack::NAME {
-            Box::pin(dual_stack::a_service_is_reached_by_both_families(run)).await
-        } else if *name == workers_in_pods::NAME {
-            Box::pin(workers_in_pods::run_a_deployment(run)).await
-        } else {
-            Box::pin(machines::long_scenario(run, name)).await
+        let result = match *name {
+            trials::NAME => Box::pin(trials::the_host_of_an_expired_cluster_joins_another(run)).await,
+            plug_in::INTERRUPTED => Box::pin(plug_in::interrupted_jobs_leave_nothing(run)).await,
+            private_images::NAME => Box::pin(private_images::run_with_a_pull_secret(run)).await,
+            one_address::NAME => Box::pin(one_address::is_shared_by_clusters(run)).await,
+            databases::NAME => Box::pin(databases::keep_the_data_of_their_clusters(run)).await,
+            availability::NAME => Box::pin(availability::clusters_hibernate_surge_and_scale(run)).await,
+            observed::NAME => Box::pin(observed::metrics_are_found_and_strangers_are_kept_out(run)).await,
+            hosting::NAME => Box::pin(hosting::a_control_plane_runs_in_another_cluster(run)).await,
+            charts::NAME => Box::pin(charts::survive_a_restart(run)).await,
+            dual_stack::NAME => Box::pin(dual_stack::a_service_is_reached_by_both_families(run)).await,
+            workers_in_pods::NAME => Box::pin(workers_in_pods::run_a_deployment(run)).await,
+            _ if sites::LONG.contains(name) => Box::pin(sites::long_scenario(run, name)).await,
+            _ => Box::pin(machines::long_scenario(run, name)).await,
         };
         result.inspect_err(|error| run.log(&format!("scenario {name} has failed: {error:#}")))
     });

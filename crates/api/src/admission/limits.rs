@@ -15,7 +15,9 @@ const MOST_VALUES: usize = 50_000;
 /// Why controllers could not read an object with this spec.
 pub(super) fn exceeded_limit(spec: &str) -> Option<ValidationError> {
     #[derive(Deserialize)]
-    struct Volumes<'a> {
+    struct Limited<'a> {
+        #[serde(borrow, rename = "k0sConfig")]
+        config: Option<&'a RawValue>,
         #[serde(borrow)]
         manifests: Option<&'a RawValue>,
         #[serde(borrow)]
@@ -26,12 +28,13 @@ pub(super) fn exceeded_limit(spec: &str) -> Option<ValidationError> {
         let remedy = format!("is nested {depth} levels deep; use at most {DEEPEST}");
         return Some(ValidationError::new("spec", "", remedy));
     }
-    let Volumes { manifests, mounts } = serde_json::from_str(spec).ok()?;
-    [("spec.manifests", manifests), ("spec.mounts", mounts)]
+    let Limited { config, manifests, mounts } = serde_json::from_str(spec).ok()?;
+    [("spec.k0sConfig", config), ("spec.manifests", manifests), ("spec.mounts", mounts)]
         .into_iter()
         .find_map(|(path, list)| Some(ValidationError::new(path, "", check_size(list?.get()).err()?)))
 }
 
-pub(super) fn is_too_large_to_decode(object: &str) -> bool {
+/// Whether a JSON text would need too much memory when it is decoded.
+pub fn is_too_large_to_decode(object: &str) -> bool {
     Size::of(object).values > MOST_VALUES
 }

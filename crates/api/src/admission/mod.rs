@@ -14,7 +14,8 @@ use serde_json::value::RawValue;
 use crate::conversion::with_names_of;
 use crate::kinds::{Kind, Version};
 use crate::{HostedCluster, K0sControlPlane, K0sWorkerConfig, K0smotronControlPlane, RemoteMachineTemplate};
-use limits::{exceeded_limit, is_too_large_to_decode};
+use limits::exceeded_limit;
+pub use limits::is_too_large_to_decode;
 
 /// Nobody reads more refusals or warnings.
 const MOST_TEXTS: usize = 20;
@@ -155,13 +156,14 @@ mod tests {
     }
 
     #[test]
-    fn too_many_volumes_or_sources_of_one_are_refused_and_not_decoded() {
+    fn fields_with_too_many_items_or_values_are_refused_and_not_decoded() {
         let many = vec![json!({"name": "a", "path": "/a"}); 1001];
         let nested =
             vec![json!({"name": "a", "path": "/a", "projected": {"sources": vec![json!({}); 2997]}})];
         for (field, list, remedy) in [
-            ("manifests", many, "has 1001 items; use at most 1000"),
-            ("mounts", nested, "has 5999 values; use at most 5000"),
+            ("k0sConfig", json!({"spec": vec![0; 5000]}), "has 5001 values; use at most 5000"),
+            ("manifests", json!(many), "has 1001 items; use at most 1000"),
+            ("mounts", json!(nested), "has 5999 values; use at most 5000"),
         ] {
             let object = json!({"metadata": {"name": "c"}, "spec": {field: list}});
             let refusals = review_of_cluster(&object).refusals;

@@ -25,6 +25,10 @@ pub const PROMETHEUS_PORT: u16 = 9090;
 pub const METRICS_PORT: u16 = 8090;
 /// The port at which the replicas of NATS reach each other.
 pub const NATS_PORT: u16 = 6222;
+/// The largest number of etcd members, or of replicas with NATS. The configuration of each names all others.
+pub const MOST_MEMBERS: i32 = 7;
+/// The largest number of replicas of a StatefulSet. Its controller allocates memory for each before any quota applies.
+pub const MOST_REPLICAS: i32 = 100;
 /// Default port of the API.
 pub const API_PORT: u16 = 30443;
 /// Default port of konnectivity.
@@ -251,10 +255,7 @@ impl HostedControlPlaneSpec {
     /// replicas, rounded up to an odd number.
     pub fn etcd_replicas(&self) -> i32 {
         let written = self.etcd().and_then(|etcd| etcd.replicas).filter(|replicas| *replicas > 0);
-        written.unwrap_or_else(|| match self.effective_replicas() {
-            1 => 1,
-            replicas => (replicas | 1).min(7),
-        })
+        written.unwrap_or(self.effective_replicas() | 1).min(MOST_MEMBERS)
     }
 
     /// Size and storage class of each etcd volume; a stored size of 0 means unset.

@@ -8,7 +8,9 @@ use serde_json::Value;
 
 use crate::{
     Image,
-    defaults::{Backend, METRICS_PORT, NATS_PORT, PROMETHEUS_PORT, PersistenceType},
+    defaults::{
+        Backend, METRICS_PORT, MOST_MEMBERS, MOST_REPLICAS, NATS_PORT, PROMETHEUS_PORT, PersistenceType,
+    },
     hosted::{
         HostedControlPlaneSpec, KubeconfigRef, PortAllocation, ServiceSpec, ServiceType,
         former_service_annotations,
@@ -126,6 +128,16 @@ fn size(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {
             replicas,
             "must be 1 with storage kine and no data source, because each pod would have its own database; set \
              storage.kine.dataSourceSecretName",
+        ));
+    }
+    if spec.backend() == Backend::Nats && replicas > MOST_MEMBERS {
+        let remedy = format!("must be at most {MOST_MEMBERS} with storage nats");
+        errors.push(ValidationError::new("spec.replicas", replicas, remedy));
+    } else if replicas > MOST_REPLICAS {
+        errors.push(ValidationError::new(
+            "spec.replicas",
+            replicas,
+            format!("must be at most {MOST_REPLICAS}"),
         ));
     }
     if let Some(members) = spec.etcd().and_then(|etcd| etcd.replicas)

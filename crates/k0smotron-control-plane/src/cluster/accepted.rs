@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use api::defaults::Backend;
+use api::defaults::{Backend, MOST_MEMBERS};
 use api::{HostedCluster, HostedControlPlaneSpec};
 use cluster_api::{Validate as _, ValidationError};
 use k0s::sorted;
@@ -101,7 +101,7 @@ pub fn follow(seen: &mut Observed, accepted: HostedControlPlaneSpec, errors: Vec
     if recorded.backend() == Backend::Members && (members > wanted || seen.spec.etcd_replicas() != wanted) {
         let etcd = seen.spec.storage.get_or_insert_default().etcd.get_or_insert_default();
         // While etcd grows, the number of its pods may be even, which a spec must not ask for.
-        etcd.replicas = Some((members.max(wanted) | 1).min(7));
+        etcd.replicas = Some((members.max(wanted) | 1).min(MOST_MEMBERS));
     }
     // No user has written this spec, so it has not been validated yet.
     if !seen.spec.errors().is_empty() || validation::wanted(seen).is_err() {
@@ -151,7 +151,8 @@ pub fn record(wanted: &Wanted<'_>) -> DynamicObject {
 
 /// The spec in such a Secret.
 pub fn read(secret: &Secret) -> Option<HostedControlPlaneSpec> {
-    serde_json::from_slice(&secret.data.as_ref()?.get(KEY)?.0).ok()
+    let text = str::from_utf8(&secret.data.as_ref()?.get(KEY)?.0).ok();
+    serde_json::from_str(text.filter(|text| !api::admission::is_too_large_to_decode(text))?).ok()
 }
 
 fn text(spec: &HostedControlPlaneSpec) -> String {

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 
 use super::claims::claims_of;
 use super::facts::{ClaimFact, Seen, SetFact};
-use super::observe::Observed;
+use super::observe::{Observed, RefusedExpansion};
 use super::quantity::{differ, is_less};
 use super::volumes::{Size, sizes};
 use super::wanted::Wanted;
@@ -61,7 +61,17 @@ pub fn of<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<Growth<'a>> {
         let small: Vec<_> = claims_of(seen, &size.template, &size.set.name).filter(too_small).collect();
         (!small.is_empty() || size.differs()).then_some(Growth { size, small })
     };
-    sizes(seen, wanted).into_iter().filter(|size| !size.shrinks(seen)).filter_map(growth).collect()
+    let mut all: Vec<_> =
+        sizes(seen, wanted).into_iter().filter(|size| !size.shrinks(seen)).filter_map(growth).collect();
+    // The successor of a StatefulSet gets the sizes of all its volumes, and one that no provider has could not be corrected then.
+    let growing: Vec<_> = all.iter().filter(|it| !it.small.is_empty()).map(|it| &it.set().name).collect();
+    all.retain(|it| {
+        !it.small.is_empty()
+            || it.set().fact.recorded
+            || it.set().deleting
+            || !growing.contains(&&it.set().name)
+    });
+    all
 }
 
 impl<'a> Growth<'a> {
@@ -87,6 +97,12 @@ impl<'a> Growth<'a> {
     /// What it waits for.
     pub fn stage(&self) -> Stage {
         self.slowest().map_or(Stage::ReplacingStatefulSet, |claim| self.stage_of(claim))
+    }
+
+    /// The other volume of a pod still grows, but the successor of their StatefulSet would have both sizes.
+    pub fn is_held_up_by(&self, refused: &RefusedExpansion) -> bool {
+        refused.field == self.size.field
+            || (refused.set == self.set().name && self.stage() == Stage::ReplacingStatefulSet)
     }
 
     fn slowest(&self) -> Option<&'a Seen<ClaimFact>> {

@@ -36,7 +36,7 @@ use super::labels::{CLUSTER_UID, Origin};
 use super::names::Names;
 use super::routing::Routes;
 use super::wanted::Operator;
-use super::{Clusters, Hosted, accepted, claims, exposure, replacement};
+use super::{Clusters, Hosted, accepted, claims, exposure, replacement, validation};
 
 pub(super) use members::targets;
 
@@ -172,6 +172,8 @@ pub struct ForeignObject {
 pub struct RefusedExpansion {
     /// The name of the StatefulSet.
     pub set: String,
+    /// The field with the size of the volumes.
+    pub field: String,
     /// Cause and remedy.
     pub message: String,
 }
@@ -291,10 +293,16 @@ pub(super) async fn observe(
     hosted.check_prefix(&reconcile.object, &mut seen);
     hosted.replace_invalid_spec(&mut seen, reconcile).await?;
     read_nodes(hosted, &mut seen).await;
+    let cached = seen.secrets.len();
     hosted.read_secrets(reconcile, &mut seen, &names).await?;
-    if seen.refused.is_empty() && matches!(seen.source, Source::InPod(_)) {
+    if seen.refused.is_empty()
+        && matches!(seen.source, Source::InPod(_))
+        && validation::wanted(&seen).is_err()
+    {
         // Only now is it known that another data volume would lose the database.
         hosted.replace_invalid_spec(&mut seen, reconcile).await?;
+        // Only those that it reads itself are watched afterwards.
+        seen.secrets.truncate(cached);
         hosted.read_secrets(reconcile, &mut seen, &names).await?;
     }
     hosted.read_foreign_objects(reconcile, &mut seen, &names).await?;

@@ -324,7 +324,7 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
             (format!("finalizers of others remain: {}", seen.other_finalizers.join(", ")), Vec::new())
         }
     };
-    if seen.hosting != Hosting::Here && seen.has_finalizer {
+    if seen.hosting != Hosting::Here && seen.has_finalizer && *deletion != Deletion::Orphan {
         let remedy = format!(
             "; if the hosting cluster refuses that, set the annotation {}: \"true\"",
             hosting::ABANDON

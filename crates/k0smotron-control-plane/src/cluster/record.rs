@@ -9,6 +9,11 @@ use serde::{Deserialize, Serialize};
 
 use super::names::ordinal;
 
+/// Far more members than any etcd has. Users can edit the record, and its files grow with the square of this number.
+pub const MOST_RECORDED: usize = 32;
+/// They also repeat each name many times.
+const LONGEST_TEXT: usize = 32 * 1024;
+
 /// Whether the etcd cluster exists already.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Phase {
@@ -88,7 +93,9 @@ impl Record {
 
     /// Reads a record. One that cannot be read counts as lost.
     pub fn parse(text: &str) -> Option<Self> {
-        serde_json::from_str(text).ok()
+        let record: Self =
+            serde_json::from_str(Some(text).filter(|text| text.len() <= LONGEST_TEXT)?).ok()?;
+        (record.members.len() <= MOST_RECORDED).then_some(record)
     }
 
     /// The text of key `members.json`.
@@ -141,6 +148,12 @@ mod tests {
         let all = "kmc-a-etcd-0=https://kmc-a-etcd-0.kmc-a-etcd:2380,kmc-a-etcd-1=https://kmc-a-etcd-1.kmc-a-etcd:2380";
         assert_eq!(files["kmc-a-etcd-1"], format!("new\n{all}\n"));
         assert_eq!(files.len(), 2);
+    }
+
+    #[test]
+    fn a_record_with_too_many_members_or_huge_names_counts_as_lost() {
+        assert!(Record::parse(&Record::of_new_cluster("e", 100).text()).is_none());
+        assert!(Record::parse(&Record::of_new_cluster(&"e".repeat(20_000), 3).text()).is_none());
     }
 
     /// H-30.

@@ -81,8 +81,7 @@ impl<'a> Situation<'a> {
         let mut growths = growth::of(seen, &wanted);
         // A quota may have been enough for some of the volumes.
         let remounts = growths.iter().flat_map(Growth::restarts).collect();
-        growths
-            .retain(|growth| seen.refused_expansions.iter().all(|refused| refused.set != growth.set().name));
+        growths.retain(|growth| !seen.refused_expansions.iter().any(|refused| growth.is_held_up_by(refused)));
         let mut situation = Self {
             seen,
             wanted,

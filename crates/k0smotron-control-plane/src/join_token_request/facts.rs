@@ -125,9 +125,9 @@ impl From<&Entry<HostedCluster>> for ClusterFacts {
             deleting: entry.deleting(),
             paused: entry.annotation(reconcile::PAUSED_ANNOTATION).is_some(),
             // The spec may ask for that in vain, and `Available` has another reason while a hosting cluster is away.
-            hibernated: (entry.fact.status.iter().flat_map(|status| &status.conditions)).any(|condition| {
-                condition.type_ == functional::TYPE && condition.reason == functional::HIBERNATED
-            }),
+            hibernated: (entry.fact.status.as_ref())
+                .and_then(|status| cluster_api::conditions::find(&status.conditions, functional::TYPE))
+                .is_some_and(|condition| condition.reason == functional::HIBERNATED),
             ca_secret: if remote {
                 format!("{name}-kubeconfig")
             } else {

@@ -118,7 +118,7 @@ impl Guard<'_> {
         for name in names {
             let before = match original.get(&name) {
                 Some(value) => changed.insert(name.clone(), value.clone()),
-                None => changed.shift_remove(&name),
+                None => changed.swap_remove(&name),
             };
             if before.as_ref() != original.get(&name) {
                 self.restored.push(format!("{}.{name}", field(pointer)).trim_start_matches('.').to_owned());

@@ -55,7 +55,7 @@ pub fn merge(target: &mut Value, patch: &Value) -> Result<(), String> {
         match (value, keys_of(name)) {
             _ if [DIRECTIVE, RETAIN].contains(&name.as_str()) || name.starts_with(ORDER) => {}
             _ if name.starts_with('$') => return Err(format!("the directive {name} is not supported")),
-            (Value::Null, _) => drop(members.shift_remove(name)),
+            (Value::Null, _) => drop(members.swap_remove(name)),
             (Value::Array(items), Some(keys)) => {
                 let list = members.entry(name).or_insert(Value::Null);
                 *list = merge_list(name, keys, list.as_array().map_or(&[], Vec::as_slice), items)?.into();

@@ -4,6 +4,8 @@ use anyhow::Context as _;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::cluster::record::MOST_RECORDED;
+
 /// A member of etcd.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
@@ -34,6 +36,7 @@ impl MemberList {
     /// From the answers about the members and about the status of one of them, which knows the leader.
     pub(super) fn read(members: Value, status: &Value) -> anyhow::Result<Self> {
         let list: List = serde_json::from_value(members).context("etcd's list of members cannot be read")?;
+        anyhow::ensure!(list.members.len() <= MOST_RECORDED, "etcd lists more than {MOST_RECORDED} members");
         let leader = status["leader"].as_str().unwrap_or_default();
         Ok(Self {
             cluster: hex_id(&list.header.cluster_id),
@@ -137,6 +140,13 @@ mod tests {
     use serde_json::json;
 
     use super::*;
+
+    #[test]
+    fn a_list_with_thousands_of_members_is_refused() {
+        let read =
+            |count| MemberList::read(json!({"header": {}, "members": vec![json!({}); count]}), &Value::Null);
+        assert!(read(8).is_ok() && read(2000).is_err());
+    }
 
     #[test]
     fn a_member_that_never_started_gets_its_name_from_its_peer_url() {

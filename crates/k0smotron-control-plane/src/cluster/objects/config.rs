@@ -93,6 +93,14 @@ pub fn config(
             format!("cannot set {flag} of the API server; use spec.k0sConfig"),
         ));
     }
+    let names_our_file = |config: &k0s::ClusterConfig| {
+        config.text("api.extraArgs.authentication-config") == Some(AUTHENTICATION_FILE)
+    };
+    if !wanted.probes_anonymously() && names_our_file(&patched) && !names_our_file(&wanted.config) {
+        let remedy =
+            format!("the pod has no file {AUTHENTICATION_FILE}; remove authentication-config from the patch");
+        return Err(ValidationError::new(path, "", remedy));
+    }
     patched.merge_spec(Value::Object(own));
     let unknown = k0s::unknown_fields(&patched.spec(), &wanted.version);
     if let Some(error) = unknown.into_iter().chain(k0s::changes_refused(&wanted.config, &patched)).next() {

@@ -1,6 +1,6 @@
 //! The StatefulSet of the control plane.
 
-use api::defaults::{Backend, NATS_PORT};
+use api::defaults::{Backend, MOST_REPLICAS, NATS_PORT};
 use api::hosted::CertificateType;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use kube::api::DynamicObject;
@@ -55,7 +55,7 @@ pub fn stateful_set(
     let claims = (!claims.is_empty()).then(|| json!(claims));
     let retention = wanted.spec.auto_delete_claims().then(|| json!({"whenDeleted": "Delete"}));
     let body = json!({"spec": {
-        "replicas": replicas,
+        "replicas": replicas.min(MOST_REPLICAS),
         "selector": {"matchLabels": wanted.origin.control_plane_selector()},
         "serviceName": service,
         "podManagementPolicy": policy,

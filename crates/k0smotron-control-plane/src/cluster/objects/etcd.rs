@@ -1,6 +1,7 @@
 //! The objects of etcd: two Services, the ConfigMap with the record of its members, and the StatefulSet.
 
 use api::Image;
+use api::defaults::MOST_REPLICAS;
 use api::hosted::CertificateType;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
@@ -91,7 +92,7 @@ pub fn stateful_set(
 ) -> DynamicObject {
     let retention = wanted.spec.auto_delete_etcd_claims().then(|| json!({"whenDeleted": "Delete"}));
     let body = json!({"spec": {
-        "replicas": replicas,
+        "replicas": replicas.min(MOST_REPLICAS),
         "selector": {"matchLabels": wanted.origin.etcd_selector()},
         "serviceName": wanted.names.etcd_peers(),
         "podManagementPolicy": "Parallel",

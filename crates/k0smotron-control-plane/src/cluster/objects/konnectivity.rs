@@ -67,6 +67,7 @@ pub fn agents(wanted: &Wanted<'_>) -> Option<DynamicObject> {
             "template": {"metadata": {"labels": labels}, "spec": {
                 "serviceAccountName": AGENT,
                 "priorityClassName": "system-cluster-critical",
+                "nodeSelector": {"kubernetes.io/os": "linux"},
                 "tolerations": [{"operator": "Exists"}],
                 "securityContext": {"runAsNonRoot": true, "supplementalGroups": [0]},
                 "containers": [container],

@@ -14,4 +14,5 @@ pub mod routes;
 pub mod script;
 pub mod secrets;
 pub mod service;
+mod stacks;
 pub mod worker_proxy;

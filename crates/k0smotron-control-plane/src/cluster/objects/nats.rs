@@ -1,6 +1,6 @@
 //! NATS in the control plane pods: kine runs it as an embedded server.
 
-use api::defaults::{Backend, NATS_PORT};
+use api::defaults::{Backend, MOST_MEMBERS, NATS_PORT};
 use jiff::Timestamp;
 use kube::api::DynamicObject;
 use pki::{Ca, CaKind, KeyKind};
@@ -42,7 +42,7 @@ jetstream {{ store_dir: {DATA:?}, sync_interval: always, max_file_store: 1TB }}
 "
     );
     let (set, domain, replicas) =
-        (wanted.names.control_plane(), domain(wanted), wanted.spec.effective_replicas());
+        (wanted.names.control_plane(), domain(wanted), wanted.spec.effective_replicas().min(MOST_MEMBERS));
     if replicas == 1 {
         return own;
     }

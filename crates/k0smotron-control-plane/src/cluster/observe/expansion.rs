@@ -30,8 +30,8 @@ impl Hosted {
                 },
                 Stage::GrowingVolumes | Stage::GrowingFileSystems => None,
             };
-            refused
-                .extend(message.map(|message| RefusedExpansion { set: growth.set().name.clone(), message }));
+            let (set, field) = (growth.set().name.clone(), growth.size.field.to_owned());
+            refused.extend(message.map(|message| RefusedExpansion { set, field, message }));
         }
         seen.refused_expansions = refused;
         Ok(())

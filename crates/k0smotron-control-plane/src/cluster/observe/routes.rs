@@ -8,7 +8,8 @@ use jiff::SignedDuration;
 use reconcile::{Key, Reconcile, Served};
 
 use super::{Observed, all};
-use crate::cluster::routing::{self, Attempt, Obstacle};
+use crate::cluster::names::Names;
+use crate::cluster::routing::{self, Attempt, Obstacle, Port};
 use crate::cluster::{Hosted, accepted};
 
 /// A host name may be held by the route of a deleted cluster, whose removal triggers no other cluster.
@@ -43,7 +44,10 @@ impl Hosted {
                     .to_owned(),
             ),
         };
-        routes.objects.retain(|route| seen.origin.controls(route));
+        let names = Names::new(name);
+        let generated =
+            [names.ingress(), names.tls_route(Port::Api.name()), names.tls_route(Port::Konnectivity.name())];
+        routes.objects.retain(|route| generated.contains(&route.name) && seen.origin.controls(route));
         routes.obstacle =
             missing.map(|why| Obstacle::GatewayApiMissing(ValidationError::new("spec.gateway", "", why)));
         let mut hosts = seen.spec.routing().into_iter().flat_map(|routing| routing.hosts());

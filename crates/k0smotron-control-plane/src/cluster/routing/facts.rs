@@ -7,6 +7,9 @@ use serde_json::Value;
 
 use crate::cluster::names::Names;
 
+/// Users can edit routes, and each host name is compared with all others. Those in use come first.
+const MOST_HOSTS: usize = 32;
+
 /// A port of the Service.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Port {
@@ -71,7 +74,10 @@ pub fn route(object: DynamicObject) -> anyhow::Result<RouteFact> {
     });
     let cluster = object.labels().get("cluster").map_or("", String::as_str);
     let to_api = object.name_any() == Names::new(cluster).tls_route(Port::Api.name());
-    let hosts = of_rules.chain(list(&spec["hostnames"]).filter_map(|name| host(name, to_api))).collect();
+    let hosts = of_rules
+        .chain(list(&spec["hostnames"]).filter_map(|name| host(name, to_api)))
+        .take(MOST_HOSTS)
+        .collect();
     let mut fact = RouteFact { is_ingress, hosts, ..RouteFact::default() };
     // A controller that has stopped leaves its answer behind.
     let is_wanted = |parent: &&Value| {
@@ -98,4 +104,18 @@ pub fn route(object: DynamicObject) -> anyhow::Result<RouteFact> {
 
 fn list(value: &Value) -> impl Iterator<Item = &Value> {
     value.as_array().into_iter().flatten()
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    #[test]
+    fn only_the_first_host_names_of_a_huge_route_are_kept() {
+        let object = json!({"metadata": {"name": "a"}, "spec": {"rules": vec![json!({"host": "a"}); 1000]}});
+        assert_eq!(
+            super::route(serde_json::from_value(object).unwrap()).unwrap().hosts.len(),
+            super::MOST_HOSTS
+        );
+    }
 }

@@ -19,7 +19,7 @@ use crate::cluster::exposure::Exposure;
 use crate::cluster::facts::pod_problem;
 use crate::cluster::hosting::Hosting;
 use crate::cluster::membership::{MemberStep, Membership, Pod};
-use crate::cluster::objects::config::dynamic_part;
+use crate::cluster::objects::{config::dynamic_part, script};
 use crate::cluster::observe::{Observed, Source, count};
 use crate::cluster::record::{Phase, Record};
 use crate::cluster::rollout::{Restart, Rollout};
@@ -389,17 +389,24 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
     }
     let mut remarks = preview::remarks(situation.seen, &situation.wanted);
     remarks.extend(volumes::larger(situation.seen, &situation.wanted));
-    remarks.extend(cautions(situation.seen).map(str::to_owned));
+    remarks.extend(cautions(situation).map(str::to_owned));
     Condition::new(type_, true, reconciled::RECONCILED, remarks.join("; "))
 }
 
 /// What is valid, but rarely what users want.
-fn cautions(seen: &Observed) -> impl Iterator<Item = &'static str> {
+fn cautions(situation: &Situation<'_>) -> impl Iterator<Item = &'static str> {
+    let seen = situation.seen;
     let (spec, in_pod) = (&seen.spec, matches!(seen.source, Source::InPod(_)));
     let all = [
         (
             in_pod,
             "the data source names no server, so each pod has its own data, and loses it without a volume",
+        ),
+        (
+            situation.wanted.loses_data_with_its_pod()
+                && seen.control_plane.as_ref().is_some_and(|set| !script::restarts_itself(set)),
+            "the certificates of k0s expire a year after its start; restart the container before then, but not the pod, which \
+             has the data",
         ),
         (
             in_pod && spec.surges(),

@@ -257,3 +257,14 @@ fn patches_of_the_configuration_and_the_script_restart_the_pods_and_others_do_no
         template(("ConfigMap", "entrypoint"), json!({"data": {"k0smotron-entrypoint.sh": "echo $$"}}));
     assert_eq!(script["spec"]["containers"][0]["args"][2], "echo $$$$", "the kubelet halves these");
 }
+
+#[test]
+fn a_copied_configuration_may_not_name_the_authentication_file_if_the_pod_lacks_it() {
+    let text = "spec: {api: {extraArgs: {authentication-config: /etc/k0s/authentication.yaml}}}";
+    let oidc = "k0sConfig: {spec: {api: {extraArgs: {oidc-client-id: a}}}}";
+    for (spec, reason) in [("", "Reconciled"), (oidc, "InvalidPatch")] {
+        let seen = exposed(with_keys(with_spec(&format!("version: v1.36.3+k0s.2\n{spec}"))));
+        let content = json!({"data": {"K0SMOTRON_K0S_YAML": text}});
+        assert_eq!(reconciled(&patched(seen, ("ConfigMap", "cluster-config"), "merge", &content)).0, reason);
+    }
+}

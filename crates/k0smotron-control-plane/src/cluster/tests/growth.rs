@@ -156,7 +156,11 @@ fn the_file_system_of_a_former_replica_is_not_waited_for() {
 fn a_file_system_grows_although_the_quota_is_too_small_for_the_other_volumes() {
     let mut seen = changed("3Gi", "2Gi", "2Gi");
     (seen.claims[0].fact.requested, seen.claims[0].fact.file_system_pending) = ("3Gi".into(), Some(seen.now));
-    seen.refused_expansions.push(RefusedExpansion { set: "kmc-one-etcd".into(), message: "quota".into() });
+    seen.refused_expansions.push(RefusedExpansion {
+        set: "kmc-one-etcd".into(),
+        field: "spec.storage.etcd.persistence.size".into(),
+        message: "quota".into(),
+    });
     assert_eq!(patched(&seen), 0);
     seen.now += SignedDuration::from_mins(3);
     assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-etcd-0"]);

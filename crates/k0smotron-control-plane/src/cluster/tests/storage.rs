@@ -1,15 +1,19 @@
 //! NATS in the pods, and an external etcd.
 
+use cluster_api::Validate as _;
 use k8s_openapi::ByteString;
 use serde_json::json;
 
 use super::settled::{condition, settled};
 use super::world::{applied, changed, effects, running, with_spec};
+use crate::cluster::decide::{Step, decide};
 use crate::cluster::facts::{ClaimFact, Seen};
 use crate::cluster::objects::config::{Credentials, config_secret};
-use crate::cluster::observe::Source;
+use crate::cluster::objects::nats;
+use crate::cluster::observe::{Observed, RefusedExpansion, Source};
 use crate::cluster::plan::plan;
 use crate::cluster::situation::Situation;
+use crate::cluster::validation;
 
 const NATS: &str = "version: v1.36.3+k0s.2\nreplicas: 3\nstorage: {type: nats}\n\
     persistence: {type: pvc, persistentVolumeClaim: {spec: {resources: {requests: {storage: 1Gi}}}}}";
@@ -25,8 +29,7 @@ fn the_service_of_nats_is_not_taken_for_one_of_a_former_type() {
     assert_eq!(applied(&seen, ("StatefulSet", "kmc-one"))["spec"]["serviceName"], "kmc-one-nats");
 }
 
-#[test]
-fn h35_the_volumes_of_nats_grow_apart_from_the_data_volumes() {
+fn with_both_volumes() -> Observed {
     let mut seen = settled(NATS);
     let fact = ClaimFact {
         phase: "Bound".into(),
@@ -37,13 +40,39 @@ fn h35_the_volumes_of_nats_grow_apart_from_the_data_volumes() {
     for name in ["nats-data-kmc-one-0", "kmc-one-kmc-one-0"] {
         seen.claims.push(Seen { name: name.into(), fact: fact.clone(), ..Seen::default() });
     }
-    let seen = changed(seen, &NATS.replace("type: nats", "type: nats, nats: {persistence: {size: 2Gi}}"));
-    let patched: Vec<_> =
-        effects(&plan(&seen)).into_iter().filter(|effect| effect.starts_with("Patch")).collect();
-    assert!(
-        matches!(&patched[..], [one] if one.contains("nats-data-kmc-one-0") && one.contains("2Gi")),
-        "{patched:?}"
-    );
+    seen
+}
+
+#[test]
+fn h35_a_stateful_set_is_replaced_only_when_both_its_volumes_have_grown() {
+    let larger =
+        NATS.replace("type: nats", "type: nats, nats: {persistence: {size: 1Gi}}").replace("1Gi", "2Gi");
+    let mut seen = changed(with_both_volumes(), &larger);
+    for index in 0..2 {
+        let claim = &mut seen.claims[index].fact;
+        (claim.requested, claim.capacity) = ("2Gi".into(), "2Gi".into());
+        assert_eq!(matches!(decide(&Situation::of(&seen).unwrap()), Step::Replace(..)), index == 1);
+    }
+}
+
+#[test]
+fn h35_the_volumes_of_nats_grow_apart_from_the_data_volumes() {
+    let seen = with_both_volumes();
+    let larger = NATS.replace("type: nats", "type: nats, nats: {persistence: {size: 2Gi}}");
+    let mut other_is_refused = changed(seen.clone(), &larger.replace("1Gi", "3Gi"));
+    other_is_refused.refused_expansions.push(RefusedExpansion {
+        set: "kmc-one".into(),
+        field: "spec.persistence.persistentVolumeClaim.spec.resources.requests.storage".into(),
+        message: "its class cannot grow".into(),
+    });
+    for seen in [changed(seen, &larger), other_is_refused] {
+        let patched: Vec<_> =
+            effects(&plan(&seen)).into_iter().filter(|effect| effect.starts_with("Patch")).collect();
+        assert!(
+            matches!(&patched[..], [one] if one.contains("nats-data-kmc-one-0") && one.contains("2Gi")),
+            "{patched:?}"
+        );
+    }
 }
 
 #[test]
@@ -119,4 +148,45 @@ fn h12_a_pod_whose_data_source_is_inside_it_is_not_deleted_for_its_certificates(
     assert!(applied(&seen, ("StatefulSet", "kmc-one")).to_string().contains("exec timeout"));
     seen.source = Source::Missing(String::new());
     assert!(!plan(&seen).disruptive);
+}
+
+#[test]
+fn h12_no_value_of_the_user_is_taken_for_the_time_limit_of_the_container() {
+    let mut seen = settled(&format!("{EXTERNAL}\nserviceAccount: team-26352000"));
+    seen.pods[0].fact.running_since = Some(seen.now - jiff::SignedDuration::from_hours(306 * 24));
+    assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-0"]);
+}
+
+#[test]
+fn the_charts_of_a_k0s_before_1_36_are_held_at_its_start() {
+    for (version, is_held) in [("v1.35.7", true), ("v1.36.3", false)] {
+        let set = applied(&settled(&EXTERNAL.replace("v1.36.3", version)), ("StatefulSet", "kmc-one"));
+        assert_eq!(set.to_string().contains("manifests/helm"), is_held, "{version}");
+    }
+}
+
+#[test]
+fn h12_a_container_that_nothing_restarts_is_named() {
+    let mut seen = settled("version: v1.36.3+k0s.2\nstorage: {type: kine}");
+    let is_named = |seen: &_| condition(&plan(seen), "Reconciled").message.contains("restart the container");
+    assert!(!is_named(&seen));
+    let template = &mut seen.control_plane.as_mut().unwrap().fact.template;
+    *template = template.replace("timeout 26352000 ", "");
+    assert!(is_named(&seen));
+}
+
+#[test]
+fn huge_numbers_of_replicas_are_refused_and_cost_no_memory() {
+    let mut seen = settled(NATS);
+    seen.spec.replicas = Some(100_000);
+    assert!(seen.spec.errors().iter().any(|error| error.to_string().contains("at most 7")));
+    // A recorded spec is followed without validation, and its owner can edit the record.
+    assert!(nats::config(&validation::wanted(&seen).unwrap()).len() < 2000);
+    assert_eq!(with_spec("storage: {etcd: {replicas: 100000}}").spec.etcd_replicas(), 7);
+
+    let mut seen = settled(EXTERNAL);
+    seen.spec.replicas = Some(100_000);
+    seen.refused = seen.spec.errors();
+    assert!(seen.refused[0].to_string().contains("at most 100"));
+    assert_eq!(applied(&seen, ("StatefulSet", "kmc-one"))["spec"]["replicas"], 100);
 }
