@@ -18,8 +18,8 @@ const QUANTITY_FIELDS: [&str; 2] = ["sizeLimit", "divisor"];
 const MOST_ITEMS: usize = 1000;
 const MOST_VALUES: usize = 5000;
 
-/// Refuses a part of a spec that would need too much memory.
-pub(crate) fn check_size(json: &str) -> Result<(), String> {
+/// Refuses the JSON text of a part of a spec, or of an object built from it, that would need too much memory.
+pub fn check_size(json: &str) -> Result<(), String> {
     match Size::of(json) {
         Size { items, .. } if items > MOST_ITEMS => {
             Err(format!("has {items} items; use at most {MOST_ITEMS}"))

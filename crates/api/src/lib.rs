@@ -40,6 +40,7 @@ pub use control_plane::{
     K0sControlPlane, K0sControlPlaneSpec, K0sControlPlaneStatus, K0sControlPlaneTemplate,
 };
 pub use controller_config::{K0sConfigSpec, K0sControllerConfig, K0sControllerConfigSpec};
+pub use decode::check_size;
 pub use free_form::FreeForm;
 pub use hosted::{
     HostedCluster, HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlane,

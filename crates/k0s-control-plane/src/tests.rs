@@ -356,3 +356,16 @@ fn r4_no_remote_machine_is_created_whose_database_would_survive_its_clean_up() {
     assert_eq!((plan.step, plan.effects.len()), ("InvalidSpec", 0));
     assert!(plan.message.contains("extraArgs.data-dir: \"/mnt/etcd\""), "{}", plan.message);
 }
+
+#[test]
+fn a_configuration_that_is_too_large_is_named_and_does_not_prevent_the_deletion() {
+    let mut object = json!({"metadata": {"name": "a"}, "spec": K0sControlPlaneSpec::default()});
+    object["spec"]["k0sConfigSpec"]["k0s"] = json!({"spec": vec![0; 5000]});
+    let read = |object: &Value| reconcile::typed::<api::K0sControlPlane>(from_value(object.clone()).unwrap());
+    assert_eq!(
+        read(&object).unwrap_err().to_string(),
+        "spec.k0sConfigSpec: has 5001 values; use at most 5000"
+    );
+    object["metadata"]["deletionTimestamp"] = CREATED.into();
+    assert!(read(&object).is_ok());
+}

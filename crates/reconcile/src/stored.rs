@@ -80,12 +80,16 @@ where
     }
 }
 
-/// The field of the spec without which the object can be decoded, and the object without it.
+/// The field of the spec without which the object can be decoded, and the object without it. A required one is emptied.
 fn without_one_field<K: DeserializeOwned>(object: &Value) -> Option<(String, K)> {
     object.get("spec")?.as_object()?.keys().find_map(|field| {
         let mut rest = object.clone();
         rest.get_mut("spec")?.as_object_mut()?.shift_remove(field);
-        Some((field.clone(), K::deserialize(&rest).ok()?))
+        let decoded = K::deserialize(&rest).or_else(|_| {
+            rest["spec"][field] = Value::Object(Map::new());
+            K::deserialize(&rest)
+        });
+        Some((field.clone(), decoded.ok()?))
     })
 }
 

@@ -127,6 +127,8 @@ pub fn apply(wanted: &Wanted<'_>, generated: DynamicObject) -> Result<Customised
     {
         pod.insert(FORMER_SERVICE_ACCOUNT.to_owned(), account);
     }
+    // Caches could not read a much larger one, so it could be neither corrected nor deleted.
+    api::check_size(&changed.to_string()).map_err(|why| error(&sources, format!("the result {why}")))?;
     let mut object = serde_json::from_value(changed).map_err(|why| error(&sources, why.to_string()))?;
     reconcile::stored_differently(&mut object);
     Ok(Customised { object, restored })

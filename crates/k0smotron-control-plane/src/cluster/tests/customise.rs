@@ -268,3 +268,12 @@ fn a_copied_configuration_may_not_name_the_authentication_file_if_the_pod_lacks_
         assert_eq!(reconciled(&patched(seen, ("ConfigMap", "cluster-config"), "merge", &content)).0, reason);
     }
 }
+
+#[test]
+fn a_patch_may_not_make_an_object_too_large_for_the_caches() {
+    let sidecar = json!({"name": "sidecar", "image": "s", "args": vec![""; 26_000]});
+    let operations = json!([{"op": "add", "path": "/spec/template/spec/containers/-", "value": sidecar}]);
+    let (reason, message) =
+        reconciled(&patched(new(""), ("StatefulSet", "control-plane"), "json", &operations));
+    assert!(reason == "InvalidPatch" && message.contains("values; use at most 5000"), "{message}");
+}
