@@ -26,6 +26,9 @@ pub struct Args {
     /// Types of storage, with one run for each
     #[arg(long, value_enum, value_delimiter = ',', default_value = "kine,etcd")]
     storage: Vec<Storage>,
+    /// The runs that have targets: 100 clusters with etcd, and 100 and 1,000 with kine
+    #[arg(long, conflicts_with_all = ["clusters", "storage"])]
+    targets: bool,
     /// Seconds for which the idle manager is observed
     #[arg(long, default_value_t = 300)]
     idle: u64,
@@ -47,6 +50,15 @@ pub struct Args {
     /// The program already runs in its own network namespace
     #[arg(long, hide = true)]
     isolated: bool,
+}
+
+impl Args {
+    fn runs(&self) -> Vec<(Storage, usize)> {
+        if self.targets {
+            return vec![(Storage::Etcd, 100), (Storage::Kine, 100), (Storage::Kine, 1000)];
+        }
+        self.storage.iter().flat_map(|storage| self.clusters.iter().map(|count| (*storage, *count))).collect()
+    }
 }
 
 /// Type of storage.
@@ -105,21 +117,19 @@ pub async fn run(args: Args) -> Result<()> {
     let keys = keys::cost()?;
     let program = manager::program(args.manager.as_deref())?;
     let mut outcomes = Vec::new();
-    for storage in &args.storage {
-        for count in &args.clusters {
-            let plan = scenario::Plan {
-                count: *count,
-                storage: *storage,
-                idle: Duration::from_secs(args.idle),
-                version: args.version.clone(),
-                program: program.clone(),
-                next: args.next_manager.clone().unwrap_or_else(|| program.clone()),
-                audit: args.audit.clone(),
-                ingress: args.ingress,
-            };
-            eprintln!("scale: {} clusters with {}", plan.count, storage.name());
-            outcomes.push(scenario::run(&plan).await?);
-        }
+    for (storage, count) in args.runs() {
+        let plan = scenario::Plan {
+            count,
+            storage,
+            idle: Duration::from_secs(args.idle),
+            version: args.version.clone(),
+            program: program.clone(),
+            next: args.next_manager.clone().unwrap_or_else(|| program.clone()),
+            audit: args.audit.clone(),
+            ingress: args.ingress,
+        };
+        eprintln!("scale: {} clusters with {}", plan.count, storage.name());
+        outcomes.push(scenario::run(&plan).await?);
     }
     report::print(&outcomes, &keys);
     Ok(())
