@@ -6,30 +6,12 @@
 use serde::{Deserialize, Deserializer, Serialize, de::DeserializeOwned, de::Error as _};
 use serde_json::Value;
 
-use crate::size::Size;
+use crate::size::check_size;
 
 /// Maps whose values are quantities, wherever they appear in a pod, a volume or a PVC.
 const QUANTITY_MAPS: [&str; 5] = ["limits", "requests", "overhead", "capacity", "allocatedResources"];
 /// Fields that are quantities.
 const QUANTITY_FIELDS: [&str; 2] = ["sizeLimit", "divisor"];
-
-/// A decoded volume needs 3 KiB, however short its text is, and each of its sources a sixth of that. The schema has no
-/// such limits, because that of the Go implementation has none.
-const MOST_ITEMS: usize = 1000;
-const MOST_VALUES: usize = 5000;
-
-/// Refuses the JSON text of a part of a spec, or of an object built from it, that would need too much memory.
-pub fn check_size(json: &str) -> Result<(), String> {
-    match Size::of(json) {
-        Size { items, .. } if items > MOST_ITEMS => {
-            Err(format!("has {items} items; use at most {MOST_ITEMS}"))
-        }
-        Size { values, .. } if values > MOST_VALUES => {
-            Err(format!("has {values} values; use at most {MOST_VALUES}"))
-        }
-        _ => Ok(()),
-    }
-}
 
 /// Decodes a part of a spec unless it is too large.
 pub(crate) fn limited<'de, D: Deserializer<'de>, T: DeserializeOwned + Serialize>(

@@ -40,7 +40,6 @@ pub use control_plane::{
     K0sControlPlane, K0sControlPlaneSpec, K0sControlPlaneStatus, K0sControlPlaneTemplate,
 };
 pub use controller_config::{K0sConfigSpec, K0sControllerConfig, K0sControllerConfigSpec};
-pub use decode::check_size;
 pub use free_form::FreeForm;
 pub use hosted::{
     HostedCluster, HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlane,
@@ -53,6 +52,7 @@ pub use remote_cluster::{RemoteCluster, RemoteClusterSpec, RemoteClusterStatus, 
 pub use remote_machine::{RemoteMachine, RemoteMachineSpec, RemoteMachineStatus, RemoteMachineTemplate};
 pub use schedule::Schedule;
 pub use sensitive::Sensitive;
+pub use size::{check_size, is_too_large_to_decode};
 pub use size_rule::DatabaseSize;
 pub use validation::patches::read_yaml;
 pub use validation::routing::is_host_name;

@@ -34,6 +34,16 @@ async fn on_a_data_source(run: &TestRun, name: &str, source: &str, replicas: i64
     let all =
         kubectl(&run.kubeconfig(), &["get", "kmc,statefulsets,pods,configmaps,events", "-o", "json"]).await?;
     ensure!(!all.contains(PASSWORD), "the password of {name} is not only in Secrets");
+    let of_cluster = format!("--selector=cluster={name}");
+    for (namespace, selector) in
+        [(&*run.namespace, &*of_cluster), (e2e::bed::NAMESPACE, "--selector=pod-template-hash")]
+    {
+        let logs =
+            kubectl(&run.kubeconfig(), &["logs", "--namespace", namespace, selector, "--tail=-1"]).await?;
+        ensure!(!logs.is_empty(), "there are no logs in {namespace}");
+        let line = logs.lines().find(|line| line.contains(PASSWORD));
+        ensure!(line.is_none(), "the password of {name} is in a log in {namespace}: {line:?}");
+    }
     run.delete(CLUSTER, name).await
 }
 

@@ -4,13 +4,10 @@ use cluster_api::ValidationError;
 use serde::Deserialize;
 use serde_json::value::RawValue;
 
-use crate::decode::check_size;
-use crate::size::Size;
+use crate::size::{Size, check_size};
 
 /// Controllers read 100 levels of an object, of which the object itself is one and a plain value another.
 const DEEPEST: usize = 98;
-/// A decoded value needs about a hundred bytes, however short its text is.
-const MOST_VALUES: usize = 50_000;
 
 /// Why controllers could not read an object with this spec.
 pub(super) fn exceeded_limit(spec: &str) -> Option<ValidationError> {
@@ -32,9 +29,4 @@ pub(super) fn exceeded_limit(spec: &str) -> Option<ValidationError> {
     [("spec.k0sConfig", config), ("spec.manifests", manifests), ("spec.mounts", mounts)]
         .into_iter()
         .find_map(|(path, list)| Some(ValidationError::new(path, "", check_size(list?.get()).err()?)))
-}
-
-/// Whether a JSON text would need too much memory when it is decoded.
-pub fn is_too_large_to_decode(object: &str) -> bool {
-    Size::of(object).values > MOST_VALUES
 }

@@ -13,9 +13,9 @@ use serde_json::value::RawValue;
 
 use crate::conversion::with_names_of;
 use crate::kinds::{Kind, Version};
+use crate::size::is_too_large_to_decode;
 use crate::{HostedCluster, K0sControlPlane, K0sWorkerConfig, K0smotronControlPlane, RemoteMachineTemplate};
 use limits::exceeded_limit;
-pub use limits::is_too_large_to_decode;
 
 /// Nobody reads more refusals or warnings.
 const MOST_TEXTS: usize = 20;

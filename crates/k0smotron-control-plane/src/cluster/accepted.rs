@@ -89,7 +89,8 @@ impl Hosted {
 pub fn follow(seen: &mut Observed, accepted: HostedControlPlaneSpec, errors: Vec<ValidationError>) {
     let live = |set: &Option<Seen<SetFact>>| set.as_ref().map_or(0, |set| set.fact.replicas);
     let (replicas, members) = (live(&seen.control_plane), live(&seen.etcd));
-    // An error in the spec neither wakes a cluster nor keeps it asleep.
+    seen.refused_has_other_source = seen.spec.kine_source() != accepted.kine_source();
+    // An error in the spec by itself neither wakes a cluster nor keeps it asleep.
     let accepted = HostedControlPlaneSpec { hibernate: seen.spec.hibernate, ..accepted };
     (seen.spec, seen.refused) = (accepted, errors);
     // The record may be older than the last change of the size, and an error in the spec must not remove replicas.
@@ -151,8 +152,11 @@ pub fn record(wanted: &Wanted<'_>) -> DynamicObject {
 
 /// The spec in such a Secret.
 pub fn read(secret: &Secret) -> Option<HostedControlPlaneSpec> {
-    let text = str::from_utf8(&secret.data.as_ref()?.get(KEY)?.0).ok();
-    serde_json::from_str(text.filter(|text| !api::admission::is_too_large_to_decode(text))?).ok()
+    let text = str::from_utf8(&secret.data.as_ref()?.get(KEY)?.0).ok()?;
+    if api::is_too_large_to_decode(text) {
+        return None;
+    }
+    serde_json::from_str(text).ok()
 }
 
 fn text(spec: &HostedControlPlaneSpec) -> String {

@@ -3,11 +3,14 @@
 //! The record of etcd's members stays as it is, and etcd is not asked. Both directions follow from the sizes of the
 //! StatefulSets, so a manager that has restarted goes on where it was.
 
-use k0s::quorum;
+use api::defaults::Backend;
+use k0s::{digest, quorum};
+use serde_json::json;
 
 use super::facts::{PodFact, Seen};
 use super::membership::Membership;
 use super::observe::{Observed, Source};
+use super::template::{DATA_SOURCE, Template};
 
 /// Why the cluster stays awake although its spec asks for hibernation.
 pub fn obstacle(seen: &Observed) -> Option<&'static str> {
@@ -47,4 +50,23 @@ pub fn waits_for_etcd(seen: &Observed, membership: &Membership) -> bool {
     let members = membership.record.as_ref().map_or(1, |record| record.members.len());
     let ready = membership.pods.iter().filter(|pod| pod.ready && !pod.deleting).count();
     is_stopped(seen) && ready < quorum(members)
+}
+
+/// Whether a control plane stays asleep, because this template may have a former data source. Users hibernate a cluster to
+/// move its database, and what it wrote to the former one afterwards would be lost.
+pub fn waits_for_data_source(seen: &Observed, template: Option<&Template>) -> bool {
+    if !is_stopped(seen) || applies(seen) || seen.spec.backend() != Backend::DataSource {
+        return false;
+    }
+    let built_for = template.and_then(|template| template.annotations.get(DATA_SOURCE));
+    seen.refused_has_other_source
+        || built_for.is_some_and(|former| data_source(seen).as_ref() != Some(former))
+}
+
+/// The value of the annotation [`DATA_SOURCE`]. It does not show which clusters have the same one.
+pub fn data_source(seen: &Observed) -> Option<String> {
+    let Source::Known(source) = &seen.source else { return None };
+    let origin = &seen.origin;
+    (seen.spec.backend() == Backend::DataSource)
+        .then(|| digest(&json!([origin.namespace, origin.name, source])))
 }

@@ -27,7 +27,8 @@ pub(super) use clusters::HostingClusters;
 
 /// Annotation of a Cluster: the uid in the label of its root owner.
 pub const HOSTED_AS: &str = "k0smotron.io/hosted-as";
-/// Annotation by users: the uid of the Cluster whose control plane this one takes over.
+/// Annotation by users: the uid of the Cluster whose control plane this one takes over, or that of a root owner
+/// without the label.
 pub const TAKE_OVER: &str = "k0smotron.io/take-over";
 
 /// What is known of the cluster in which the pods run.

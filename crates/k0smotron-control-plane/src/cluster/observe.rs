@@ -73,6 +73,8 @@ pub struct Observed {
     pub errors: Vec<ValidationError>,
     /// All errors of the user's spec, if `spec` is the last valid one.
     pub refused: Vec<ValidationError>,
+    /// The user's spec names another data source than the last valid one, which is followed.
+    pub refused_has_other_source: bool,
     /// When to try the user's spec again, although it has not changed.
     pub retry: Option<Timestamp>,
     /// The status that was written last.
@@ -297,9 +299,9 @@ pub(super) async fn observe(
     hosted.read_secrets(reconcile, &mut seen, &names).await?;
     if seen.refused.is_empty()
         && matches!(seen.source, Source::InPod(_))
-        && validation::wanted(&seen).is_err()
+        && !validation::errors(&seen).is_empty()
     {
-        // Only now is it known that another data volume would lose the database.
+        // Only now is it known that another data volume or more replicas would lose data.
         hosted.replace_invalid_spec(&mut seen, reconcile).await?;
         // Only those that it reads itself are watched afterwards.
         seen.secrets.truncate(cached);

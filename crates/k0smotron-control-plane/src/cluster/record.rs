@@ -93,8 +93,10 @@ impl Record {
 
     /// Reads a record. One that cannot be read counts as lost.
     pub fn parse(text: &str) -> Option<Self> {
-        let record: Self =
-            serde_json::from_str(Some(text).filter(|text| text.len() <= LONGEST_TEXT)?).ok()?;
+        if text.len() > LONGEST_TEXT {
+            return None;
+        }
+        let record: Self = serde_json::from_str(text).ok()?;
         (record.members.len() <= MOST_RECORDED).then_some(record)
     }
 

@@ -180,6 +180,7 @@ impl<'a> Situation<'a> {
                     has_both_families: self.has_both_families(),
                     trusted_cas: trusted_cas.clone(),
                     network: Some(self.wanted.config.network().to_string()),
+                    data_source: hibernation::data_source(self.seen),
                     body: customise::template(&self.wanted, customise::CONTROL_PLANE, body)?,
                     held_back,
                 };
@@ -196,6 +197,7 @@ impl<'a> Situation<'a> {
                 has_both_families: None,
                 trusted_cas,
                 network: None,
+                data_source: None,
                 body: customise::template(
                     &self.wanted,
                     customise::ETCD,
@@ -248,6 +250,7 @@ impl<'a> Situation<'a> {
     fn derive_replicas(&mut self) {
         let seen = self.seen;
         if hibernation::applies(seen)
+            || hibernation::waits_for_data_source(seen, self.template.as_ref())
             || self.membership.as_ref().is_some_and(|etcd| hibernation::waits_for_etcd(seen, etcd))
         {
             self.replicas = 0;

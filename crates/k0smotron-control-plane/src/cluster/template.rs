@@ -23,6 +23,8 @@ pub const RENDERED: &str = "k0smotron.io/template-rendered";
 /// Annotation: the network configuration with which the control plane was created, because k0s cannot change some of it
 /// later.
 pub const NETWORK: &str = "k0smotron.io/network";
+/// Annotation: digest of the data source of kine for which the template was built.
+pub const DATA_SOURCE: &str = "k0smotron.io/template-data-source";
 /// Annotation: the template was built when the load balancer had an address in only one of two IP families.
 const LACKS_A_FAMILY: &str = "k0smotron.io/template-lacks-ip-family";
 /// Annotation: the template was built because the API has a new address, at which older pods do not serve.
@@ -77,6 +79,8 @@ pub struct Candidate {
     pub trusted_cas: String,
     /// The network of the control plane; etcd has none.
     pub network: Option<String>,
+    /// Digest of the data source of kine, if the user has set one.
+    pub data_source: Option<String>,
     /// The template.
     pub body: Value,
     /// It must not be used yet: the template that runs stays.
@@ -85,7 +89,8 @@ pub struct Candidate {
 
 /// The template to use; `None` if there is none yet and the new one is held back.
 pub fn choose(live: Option<&Seen<SetFact>>, candidate: Candidate) -> Option<Template> {
-    let Candidate { inputs, endpoint, has_both_families, trusted_cas, network, body, held_back } = candidate;
+    let Candidate { inputs, endpoint, has_both_families, trusted_cas, network, data_source, body, held_back } =
+        candidate;
     let rendered = digest(&body);
     let written = [
         (INPUTS, Some(&*inputs)),
@@ -95,6 +100,7 @@ pub fn choose(live: Option<&Seen<SetFact>>, candidate: Candidate) -> Option<Temp
         (RENDERED, Some(&*rendered)),
         (LACKS_A_FAMILY, (has_both_families == Some(false)).then_some("true")),
         (NETWORK, network.as_deref()),
+        (DATA_SOURCE, data_source.as_deref()),
     ];
     let mut annotations: BTreeMap<_, _> =
         written.into_iter().filter_map(|(key, value)| Some((key.to_owned(), value?.to_owned()))).collect();
@@ -149,6 +155,7 @@ mod tests {
             has_both_families: None,
             trusted_cas: "a".into(),
             network: None,
+            data_source: None,
             body: body.clone(),
             held_back: false,
         }

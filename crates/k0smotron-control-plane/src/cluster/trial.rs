@@ -4,14 +4,15 @@
 //! the objects were applied one after the other until one is refused, only a part of the new spec would take effect,
 //! such as an address that leads to no pod.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use api::HostedCluster;
 use api::hosted::former_service_annotations;
 use cluster_api::ValidationError;
 use jiff::{SignedDuration, Timestamp};
-use kube::core::Status;
+use kube::core::{DynamicObject, Status};
 use reconcile::{Key, Reconcile};
+use serde_json::Value;
 
 use super::customise::{self, Customised};
 use super::observe::Observed;
@@ -20,7 +21,7 @@ use super::{Hosted, preview};
 
 /// A refused spec is tried again after this time, because a quota or a policy may have changed, which is not watched.
 const RETRY: SignedDuration = SignedDuration::from_mins(5);
-/// The same if the cause often ends soon: a taken node port, or a webhook that does not answer.
+/// The same if the cause often ends soon: a taken node port, a missing pull secret, or a webhook that does not answer.
 const RETRY_SOON: SignedDuration = SignedDuration::from_mins(1);
 
 /// The generation of a spec, and the annotations that add to it.
@@ -67,11 +68,35 @@ impl Hosted {
             if let Some(status) = refusal {
                 return Ok(Some(self.remember_refusal(seen, &status, sources).await));
             }
+            if let Some(error) = self.missing_pull_secret(seen, &object, sources.as_deref()).await? {
+                return Ok(Some(self.remember_trial(seen, Some(error), RETRY_SOON)));
+            }
         }
-        let until = seen.now.checked_add(RETRY).unwrap_or(seen.now);
-        let trial = Trial { of: revision(seen), refusal: None, until };
-        self.remember(&reconcile.key, |memory| memory.trial = Some(trial.clone()));
-        Ok(Some(trial))
+        Ok(Some(self.remember_trial(seen, None, RETRY)))
+    }
+
+    /// The API server accepts pods whose pull secret is missing, but they may not start after the former ones have stopped.
+    async fn missing_pull_secret(
+        &self,
+        seen: &Observed,
+        object: &DynamicObject,
+        sources: Option<&str>,
+    ) -> anyhow::Result<Option<ValidationError>> {
+        let mut sets = seen.control_plane.iter().chain(&seen.etcd);
+        let Some(live) = sets.find(|set| Some(&set.name) == object.metadata.name.as_ref()) else {
+            return Ok(None);
+        };
+        let (namespace, live) = (&seen.origin.namespace, live.fact.template());
+        for name in &pull_secrets(&object.data["spec"]["template"]) - &pull_secrets(&live) {
+            if self.read_secret(namespace, name).await?.is_none() {
+                let place = if self.remote.is_some() { " of the hosting cluster" } else { "" };
+                let remedy = format!(
+                    "the pull secret {name} does not exist; create it in namespace {namespace}{place}"
+                );
+                return Ok(Some(ValidationError::new(sources.unwrap_or("imagePullSecrets"), "", remedy)));
+            }
+        }
+        Ok(None)
     }
 
     /// Remembers that the API server has refused an object that follows from the spec. `sources` are the patches
@@ -98,12 +123,26 @@ impl Hosted {
                 format!("the API server refuses an object generated from it: {}", status.message),
             ),
         };
+        self.remember_trial(seen, Some(error), delay)
+    }
+
+    fn remember_trial(
+        &self,
+        seen: &Observed,
+        refusal: Option<ValidationError>,
+        delay: SignedDuration,
+    ) -> Trial {
         let until = seen.now.checked_add(delay).unwrap_or(seen.now);
-        let trial = Trial { of: revision(seen), refusal: Some(error), until };
-        let key = Key::new(&*origin.namespace, &*origin.name);
+        let trial = Trial { of: revision(seen), refusal, until };
+        let key = Key::new(&*seen.origin.namespace, &*seen.origin.name);
         self.remember(&key, |memory| memory.trial = Some(trial.clone()));
         trial
     }
+}
+
+fn pull_secrets(pod: &Value) -> BTreeSet<&str> {
+    let all = pod["spec"]["imagePullSecrets"].as_array().into_iter().flatten();
+    all.filter_map(|secret| secret["name"].as_str()).filter(|name| !name.is_empty()).collect()
 }
 
 /// Whether the API server, a quota or a policy refuses an object because of its content.

@@ -83,8 +83,22 @@ fn blocked_etcd(seen: &Observed, wanted: &Wanted<'_>, template: Option<&str>) ->
     let lacks_pods = count(seen.etcd_pods.len()) < seen.etcd.as_ref()?.fact.replicas.max(1);
     let images = seen.etcd_pods.iter().map(|pod| &*pod.fact.image).chain(template.filter(|_| lacks_pods));
     let to = minor(&wanted.etcd_image)?;
+    if let Some(former) = images.clone().find_map(|image| other_etcd_version(image, &wanted.etcd_image)) {
+        return Some(format!(
+            "the digest in spec.storage.etcd.image is that of version {former}; set the digest of the new version, or \
+             remove the digest"
+        ));
+    }
     let from = images.filter_map(minor).find(|from| *from != to && (from.0, from.1 + 1) != to)?;
     Some(format!("etcd {}.{} to {}.{}: only the next minor version is supported", from.0, from.1, to.0, to.1))
+}
+
+/// The version of a running image of etcd, if the wanted one has the same digest and claims another version.
+fn other_etcd_version<'a>(running: &'a str, wanted: &'a str) -> Option<&'a str> {
+    let [running, wanted] = [running, wanted].map(Image::of);
+    let version = |image: &Image<'a>| image.tag?.trim_start_matches('v').split('-').next();
+    let same_digest = running.digest? == wanted.digest?;
+    version(&running).filter(|former| same_digest && version(&wanted) != Some(former))
 }
 
 /// The digest decides what runs. With that of the former version, the pods would only claim to run the new one.

@@ -92,6 +92,7 @@ async fn a_running_cluster_is_maintained_even_if_its_spec_is_invalid() -> Result
     world.patch("one", json!({"spec": {"resources": null, "externalAddress": null}})).await?;
     is_reconciled_again(&world).await?;
 
+    keeps_its_pods_while_a_pull_secret_is_missing(&world).await?;
     keeps_its_address_while_a_port_is_taken(&world).await?;
     keeps_its_port_while_its_pods_stay(&world).await?;
     is_created_again_at_once(&world, spec).await?;
@@ -108,6 +109,28 @@ async fn kubeconfig_comes_back(world: &World) -> Result<()> {
             Ok(secrets.get_opt(KUBECONFIG).await?.is_some_and(|found| found.uid() != former))
         })
         .await
+}
+
+async fn keeps_its_pods_while_a_pull_secret_is_missing(world: &World) -> Result<()> {
+    let naming = |name| json!({"spec": {"podTemplate": {"spec": {"imagePullSecrets": [{"name": name}]}}}});
+    let template =
+        async || anyhow::Ok(json!(world.api::<StatefulSet>().get("kmc-one").await?.spec)["template"].take());
+    let before = template().await?;
+    world.kubectl(&["create", "secret", "generic", "registry"])?;
+    let content = "spec: {template: {spec: {imagePullSecrets: [{name: not a name}]}}}";
+    let target = json!({"kind": "StatefulSet", "component": "control-plane"});
+    let patch = json!({"target": target, "patch": {"type": "merge", "content": content}});
+    world.patch("one", json!({"spec": {"patches": [patch]}})).await?;
+    reports(world, "spec.patches[0]: the pull secret not a name does not exist").await?;
+    world.patch("one", json!({"spec": {"patches": null}})).await?;
+    world.patch("one", naming("misspelt")).await?;
+    reports(world, "the pull secret misspelt does not exist").await?;
+    kubeconfig_comes_back(world).await?;
+    ensure!(template().await? == before, "the pods have got another template");
+    world.patch("one", naming("registry")).await?;
+    is_reconciled_again(world).await?;
+    ensure!(template().await?["spec"]["imagePullSecrets"][0]["name"] == "registry");
+    Ok(())
 }
 
 async fn keeps_its_address_while_a_port_is_taken(world: &World) -> Result<()> {
@@ -194,5 +217,11 @@ async fn a_cluster_is_maintained_while_its_spec_would_leave_the_database_in_its_
     world.until("one", "available", available).await?;
     world.patch("one", json!({"spec": {"persistence": {"hostPath": "/b"}}})).await?;
     reports(&world, "hostPath /a").await?;
-    kubeconfig_comes_back(&world).await
+    kubeconfig_comes_back(&world).await?;
+
+    world.patch("one", json!({"spec": {"persistence": persistence, "replicas": 3}})).await?;
+    reports(&world, "an empty database").await?;
+    kubeconfig_comes_back(&world).await?;
+    ensure!(json!(world.api::<StatefulSet>().get("kmc-one").await?.spec)["replicas"] == 1);
+    Ok(())
 }

@@ -7,6 +7,7 @@ use serde_json::{Map, Value, json};
 
 use crate::cluster::labels::{COMPONENT, OURS};
 use crate::cluster::objects::nats;
+use crate::cluster::volumes::SQLITE_DATA;
 
 /// The labels by which objects are found.
 const LABELS: [&str; 6] = [
@@ -155,9 +156,7 @@ impl Guard<'_> {
         let hides = |path: &&str| {
             let path = Path::new(path);
             path == Path::new("/var/lib/k0s")
-                || ["/var/lib/k0s/etcd", "/var/lib/k0s/db", nats::DATA]
-                    .iter()
-                    .any(|data| path.starts_with(data))
+                || ["/var/lib/k0s/etcd", SQLITE_DATA, nats::DATA].iter().any(|data| path.starts_with(data))
         };
         let hidden = added.find_map(|mount| mount["mountPath"].as_str().filter(hides));
         hidden.map_or(Ok(()), |path| Err(format!("a mount at {path} would hide the data of the cluster")))

@@ -28,7 +28,8 @@ use crate::cluster::{accepted, hibernation, preview, routing, volumes};
 
 /// The conditions of a cluster with a valid spec.
 pub(super) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
-    let mut conditions = vec![functional(situation.seen), kubeconfig(situation), exposed(situation)];
+    let functional = kept_asleep(situation).unwrap_or_else(|| functional(situation.seen));
+    let mut conditions = vec![functional, kubeconfig(situation), exposed(situation)];
     conditions.insert(0, available(&conditions));
     conditions.push(certificates(situation));
     conditions.extend(config_applied(situation));
@@ -123,6 +124,13 @@ fn available(parts: &[Condition]) -> Condition {
         }
         Some(part) => Condition::copied(available::TYPE, false, &*part.reason, &*part.message),
     }
+}
+
+fn kept_asleep(situation: &Situation<'_>) -> Option<Condition> {
+    let message = "the cluster stays hibernated, because its pods could only start with the former data source; the \
+        other conditions tell what holds back the new one";
+    hibernation::waits_for_data_source(situation.seen, situation.template.as_ref())
+        .then(|| Condition::new(functional::TYPE, false, functional::HIBERNATED, message))
 }
 
 fn functional(seen: &Observed) -> Condition {

@@ -260,3 +260,36 @@ fn h29_a_budget_that_an_orphaning_deletion_has_left_is_adopted() {
     seen.budgets = vec![Seen { name: "kmc-one".into(), labels, ..Seen::default() }];
     assert!(effects(&plan(&seen)).contains(&"delete PodDisruptionBudget kmc-one".to_owned()));
 }
+
+#[test]
+fn h69_a_cluster_does_not_wake_up_on_its_former_database() {
+    const SQL: &str = "version: v1.36.3+k0s.2\nstorage: {type: kine, kine: {dataSourceSecretName: db}}";
+    let known = |digest: &str| Source::Known(digest.into());
+    let wakes = |seen: &Observed| {
+        let wakes = applied(seen, ("StatefulSet", "kmc-one"))["spec"]["replicas"] == 1;
+        assert_ne!(condition(&plan(seen), "Available").message.contains("former data source"), wakes);
+        wakes
+    };
+    let mut asleep = running(changed(Observed { source: known("a"), ..settled(SQL) }, SQL));
+    asleep.status = plan(&asleep).status.unwrap();
+    asleep = changed(asleep, &format!("{SQL}\nhibernate: true"));
+    asleep.pods.clear();
+    asleep.workload = None;
+
+    let upgrade = SQL.replace("v1.36.3", "v1.37.0");
+    for (spec, source, expected) in [
+        (SQL, known("b"), true),
+        (&upgrade, known("a"), true),
+        (&upgrade, known("b"), false),
+        (SQL, Source::Missing(String::new()), false),
+    ] {
+        let seen = Observed { spec: with_spec(spec).spec, source, ..asleep.clone() };
+        assert_eq!(wakes(&seen), expected, "{spec}: {:?}", seen.source);
+    }
+    for (secret, expected) in [("db", true), ("other", false)] {
+        let invalid = with_spec(&format!("{}\nexternalAddress: 'https://a'", SQL.replace("db", secret)));
+        let mut seen = Observed { spec: invalid.spec, ..asleep.clone() };
+        accepted::follow(&mut seen, with_spec(SQL).spec, invalid.errors);
+        assert_eq!(wakes(&seen), expected, "{secret}");
+    }
+}

@@ -177,3 +177,16 @@ fn h57_a_deletion_there_says_how_it_can_be_ended() {
     let next = plan(&deleted(elsewhere(settled(SQLITE), Some("uid-1"), Some("uid-1"))));
     assert!(condition(&next, "Deleting").message.contains("abandon-hosting-cluster"));
 }
+
+#[test]
+fn h50_a_root_owner_without_our_label_is_taken_over_only_on_request() {
+    let mut seen = elsewhere(with_spec(SQLITE), Some(""), None);
+    seen.config_maps[0].labels.clear();
+    assert!(effects(&plan(&seen)).is_empty());
+    assert!(condition(&plan(&seen), "Reconciled").message.ends_with("take-over: root"));
+    assert_eq!(effects(&plan(&deleted(seen.clone()))), ["RemoveFinalizer"]);
+    for (annotation, value) in [(TAKE_OVER, "root"), (HOSTED_AS, "uid-1")] {
+        seen.origin.annotations = [(annotation.into(), value.into())].into();
+        assert_eq!(effects(&plan(&seen))[1], "apply ConfigMap one-root-owner");
+    }
+}

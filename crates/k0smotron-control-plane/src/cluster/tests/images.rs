@@ -89,3 +89,16 @@ fn only_a_writable_volume_is_mounted_where_the_configuration_is() {
     let errors = with_spec("mounts: [{path: /etc/k0s/, configMap: {name: a}}]").errors;
     assert!(errors[0].remedy.starts_with("must be writable"), "{errors:?}");
 }
+
+#[test]
+fn a_new_version_of_etcd_needs_a_new_digest_too() {
+    let with = |tag, digit| format!("{ETCD}\nstorage: {{etcd: {{image: 'etcd:{tag}@{}'}}}}", digest(digit));
+    let mut seen = settled(&with("v3.5.21", "1"));
+    for (tag, digit, is_blocked) in
+        [("v3.6.5", "1", true), ("v3.5.22", "1", true), ("v3.6.5", "2", false), ("3.5.21-0", "1", false)]
+    {
+        seen.spec = with_spec(&with(tag, digit)).spec;
+        let message = condition(&plan(&seen), "ControlPlaneUpToDate").message.clone();
+        assert_eq!(message.contains("is that of version 3.5.21"), is_blocked, "{tag}: {message}");
+    }
+}

@@ -86,3 +86,22 @@ fn a_data_volume_cannot_become_another_kind_of_volume_or_get_another_name() {
         assert!(message.starts_with(path) && message.contains("set it back"), "{message}");
     }
 }
+
+#[test]
+fn a_new_mount_cannot_hide_the_database() {
+    let nats = "version: v1.36.3+k0s.2\nstorage: {type: nats}";
+    for (spec, path, hides) in [
+        (ON_A_PVC, "/var/lib/k0s/db/", true),
+        (ON_A_PVC, "/var/lib/k0s/dbx", false),
+        (nats, "/nats-data/jetstream", true),
+        (nats, "/var/lib/k0s/db", false),
+    ] {
+        let with_mount = format!("{spec}\nmounts: [{{path: {path}, hostPath: {{path: /a}}}}]");
+        let mut seen = settled(spec);
+        seen.spec = with_spec(&with_mount).spec;
+        let message = condition(&plan(&seen), "Reconciled").message.clone();
+        assert_eq!(message.contains("would hide the database"), hides, "{path}: {message}");
+        let from_the_start = plan(&settled(&with_mount));
+        assert_eq!(condition(&from_the_start, "Reconciled").status, ConditionStatus::True);
+    }
+}
