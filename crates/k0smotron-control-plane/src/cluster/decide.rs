@@ -53,7 +53,7 @@ use super::replacement::{self, Replace};
 use super::retention::{self, Keep};
 use super::rollout::{RESTART_AT_LATEST, Restart, Rollout};
 use super::situation::Situation;
-use super::{hibernation, routing, surge};
+use super::{database_in_pod, hibernation, routing, surge};
 
 /// The next step for a cluster that is not being deleted and has a valid spec.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -282,8 +282,12 @@ fn restart_control_plane(
             all || (urgent && ready >= quorum(size))
         }
     };
-    let restart = Step::RestartControlPlane(PodRestart { name: name.clone(), uid: uid.clone(), why });
-    etcd_is_healthy.then(|| if surge::must_begin(situation) { Step::Surge } else { restart })
+    if surge::must_begin(situation) {
+        return (etcd_is_healthy && !database_in_pod::forbids_second_pod(situation.seen))
+            .then_some(Step::Surge);
+    }
+    etcd_is_healthy
+        .then(|| Step::RestartControlPlane(PodRestart { name: name.clone(), uid: uid.clone(), why }))
 }
 
 /// Rule 10: what must be applied, if the workload cluster answers and has another configuration.

@@ -301,7 +301,7 @@ pub(super) async fn observe(
         && matches!(seen.source, Source::InPod(_))
         && !validation::errors(&seen).is_empty()
     {
-        // Only now is it known that another data volume or more replicas would lose data.
+        // Only now is it known that another data volume would lose the database.
         hosted.replace_invalid_spec(&mut seen, reconcile).await?;
         // Only those that it reads itself are watched afterwards.
         seen.secrets.truncate(cached);

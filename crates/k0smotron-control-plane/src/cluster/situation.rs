@@ -19,7 +19,7 @@ use super::observe::{Observed, Source, count};
 use super::rollout::Rollout;
 use super::template::{self, Candidate, INPUTS, TRUSTED_CAS, Template};
 use super::wanted::Wanted;
-use super::{customise, defragment, hibernation, surge, upgrade, validation, window};
+use super::{customise, database_in_pod, defragment, hibernation, surge, upgrade, validation, window};
 
 /// What the observation of a cluster means that is not being deleted.
 pub struct Situation<'a> {
@@ -256,6 +256,8 @@ impl<'a> Situation<'a> {
             self.replicas = 0;
         } else if surge::goes_on(self) {
             self.replicas = 2;
+        } else if database_in_pod::forbids_second_pod(seen) {
+            self.replicas = 1;
         }
     }
 

@@ -113,7 +113,12 @@ pub fn choose(live: Option<&Seen<SetFact>>, candidate: Candidate) -> Option<Temp
         }
         // A cluster that wakes up has no pod that would restart.
         if held_back || (same && !is(live, RENDERED, &rendered) && live.fact.replicas > 0) {
-            return Some(Template::of(live));
+            let mut kept = Template::of(live);
+            // Former releases have not recorded the data source, which is one of the inputs.
+            if is(live, INPUTS, &inputs) {
+                kept.annotations.extend(annotations.remove_entry(DATA_SOURCE));
+            }
+            return Some(kept);
         }
         // The successor of a StatefulSet owns what others have added, so an apply without that would remove it.
         if same && live.fact.recorded && has_additions(&live.fact.template(), &body) {

@@ -87,13 +87,19 @@ impl Hosted {
             return Ok(None);
         };
         let (namespace, live) = (&seen.origin.namespace, live.fact.template());
-        for name in &pull_secrets(&object.data["spec"]["template"]) - &pull_secrets(&live) {
+        let [new, known] =
+            [&object.data["spec"]["template"], &live].map(|pod| names(&pod["spec"]["imagePullSecrets"]));
+        for name in new.difference(&known) {
             if self.read_secret(namespace, name).await?.is_none() {
                 let place = if self.remote.is_some() { " of the hosting cluster" } else { "" };
                 let remedy = format!(
                     "the pull secret {name} does not exist; create it in namespace {namespace}{place}"
                 );
-                return Ok(Some(ValidationError::new(sources.unwrap_or("imagePullSecrets"), "", remedy)));
+                return Ok(Some(ValidationError::new(
+                    field_with_pull_secret(seen, name).or(sources).unwrap_or("spec"),
+                    "",
+                    remedy,
+                )));
             }
         }
         Ok(None)
@@ -140,8 +146,17 @@ impl Hosted {
     }
 }
 
-fn pull_secrets(pod: &Value) -> BTreeSet<&str> {
-    let all = pod["spec"]["imagePullSecrets"].as_array().into_iter().flatten();
+/// The field that names a pull secret, unless only a patch does.
+fn field_with_pull_secret(seen: &Observed, name: &str) -> Option<&'static str> {
+    let fields = [
+        ("spec.podTemplate.spec.imagePullSecrets", seen.spec.pull_secrets()),
+        ("spec.storage.etcd.podTemplate.spec.imagePullSecrets", seen.spec.etcd_pull_secrets()),
+    ];
+    fields.into_iter().find_map(|(field, secrets)| names(secrets?).contains(name).then_some(field))
+}
+
+fn names(pull_secrets: &Value) -> BTreeSet<&str> {
+    let all = pull_secrets.as_array().into_iter().flatten();
     all.filter_map(|secret| secret["name"].as_str()).filter(|name| !name.is_empty()).collect()
 }
 

@@ -86,11 +86,21 @@ fn blocked_etcd(seen: &Observed, wanted: &Wanted<'_>, template: Option<&str>) ->
     if let Some(former) = images.clone().find_map(|image| other_etcd_version(image, &wanted.etcd_image)) {
         return Some(format!(
             "the digest in spec.storage.etcd.image is that of version {former}; set the digest of the new version, or \
-             remove the digest"
+             remove the digest until the members have restarted"
         ));
     }
-    let from = images.filter_map(minor).find(|from| *from != to && (from.0, from.1 + 1) != to)?;
-    Some(format!("etcd {}.{} to {}.{}: only the next minor version is supported", from.0, from.1, to.0, to.1))
+    let message = |from: (u32, u32), why| format!("etcd {}.{} to {}.{}: {why}", from.0, from.1, to.0, to.1);
+    if let Some(from) = images.filter_map(minor).find(|from| *from != to && (from.0, from.1 + 1) != to) {
+        return Some(message(from, "only the next minor version is supported"));
+    }
+    // If a hibernation has come before the window, the version in the template has never run with the data.
+    let is_down =
+        seen.status.version.is_some() && seen.etcd_pods.iter().all(|pod| pod.fact.ready_since.is_none());
+    let from = template.and_then(minor).filter(|from| is_down && *from < to)?;
+    Some(message(
+        from,
+        "the members start with their former version first; if they need another change for that, set the image back",
+    ))
 }
 
 /// The version of a running image of etcd, if the wanted one has the same digest and claims another version.

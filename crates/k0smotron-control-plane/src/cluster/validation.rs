@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use super::observe::{Observed, Source};
 use super::template::NETWORK;
 use super::wanted::{Running, Wanted, config_error};
-use super::{preview, volumes};
+use super::{database_in_pod, preview, volumes};
 
 /// All errors of the spec.
 pub fn errors(seen: &Observed) -> Vec<ValidationError> {
@@ -35,18 +35,8 @@ pub fn wanted(seen: &Observed) -> Result<Wanted<'_>, Vec<ValidationError>> {
     let wanted = Wanted::of(seen.origin.clone(), &seen.spec, &running, &seen.operator)?;
     let mut errors = changed_network(seen, &wanted);
     errors.extend(volumes::replaced(seen, &wanted));
-    errors.extend(volumes::hidden_database(seen, &wanted));
-    errors.extend(replicas_without_the_data(seen));
+    errors.extend(database_in_pod::changed_mount(seen, &wanted));
     if errors.is_empty() { Ok(wanted) } else { Err(errors) }
-}
-
-/// The schema cannot refuse this, because the data source may be in a Secret.
-fn replicas_without_the_data(seen: &Observed) -> Option<ValidationError> {
-    let (live, wanted) = (seen.control_plane.as_ref()?.fact.replicas, seen.spec.effective_replicas());
-    (matches!(seen.source, Source::InPod(_)) && live == 1 && wanted > 1).then(|| {
-        let remedy = "the data source names no server, so each new pod would serve an empty database; set it back to 1";
-        ValidationError::new("spec.replicas", wanted.to_string(), remedy)
-    })
 }
 
 /// Errors for changes of the network that k0s cannot make in a cluster that exists. They cannot be found if the control

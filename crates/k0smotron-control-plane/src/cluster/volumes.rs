@@ -3,8 +3,6 @@
 //! Kubernetes does not let them change, and refuses an apply with other ones as a whole. So an apply contains the live
 //! ones, and a condition reports what a spec asks for in vain. Only their size can change, see [`super::growth`].
 
-use std::path::Path;
-
 use api::defaults::VOLUME_SIZE;
 use cluster_api::ValidationError;
 use serde_json::{Map, Value};
@@ -16,8 +14,6 @@ use super::observe::Observed;
 use super::quantity::{canonical, differ, is_less};
 use super::wanted::{DataVolume, Wanted};
 
-/// Where k0s keeps its sqlite database.
-pub const SQLITE_DATA: &str = "/var/lib/k0s/db";
 /// Where a claim template has its size.
 const SIZE: &str = "/spec/resources/requests/storage";
 const ETCD_SIZE_FIELD: &str = "spec.storage.etcd.persistence.size";
@@ -223,25 +219,6 @@ pub fn replaced(seen: &Observed, wanted: &Wanted<'_>) -> Option<ValidationError>
         }
         _ => None,
     }
-}
-
-/// An error if a new mount would cover the database. One that the pods have already is where the database was created.
-pub fn hidden_database(seen: &Observed, wanted: &Wanted<'_>) -> Option<ValidationError> {
-    let set = &seen.control_plane.as_ref()?.fact;
-    let database =
-        if wanted.runs_nats() { nats::DATA } else { wanted.database_in_pod.then_some(SQLITE_DATA)? };
-    let is_mounted = |path: &Path| {
-        let template = set.template();
-        let mounts = template["spec"]["containers"][0]["volumeMounts"].as_array().into_iter().flatten();
-        mounts.filter_map(|mount| mount["mountPath"].as_str()).any(|live| Path::new(live) == path)
-    };
-    let mut paths = wanted.spec.mounts.iter().map(|mount| Path::new(&mount.path));
-    let index = paths.position(|path| path.starts_with(database) && !is_mounted(path))?;
-    Some(ValidationError::new(
-        format!("spec.mounts[{index}].path"),
-        &wanted.spec.mounts[index].path,
-        format!("would hide the database; choose a path outside {database}"),
-    ))
 }
 
 /// The volume with the data of k0s.

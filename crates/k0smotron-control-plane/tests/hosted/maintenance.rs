@@ -124,7 +124,7 @@ async fn keeps_its_pods_while_a_pull_secret_is_missing(world: &World) -> Result<
     reports(world, "spec.patches[0]: the pull secret not a name does not exist").await?;
     world.patch("one", json!({"spec": {"patches": null}})).await?;
     world.patch("one", naming("misspelt")).await?;
-    reports(world, "the pull secret misspelt does not exist").await?;
+    reports(world, "spec.podTemplate.spec.imagePullSecrets: the pull secret misspelt does not exist").await?;
     kubeconfig_comes_back(world).await?;
     ensure!(template().await? == before, "the pods have got another template");
     world.patch("one", naming("registry")).await?;

@@ -5,9 +5,9 @@ use std::path::Path;
 
 use serde_json::{Map, Value, json};
 
+use crate::cluster::database_in_pod::SQLITE_DATA;
 use crate::cluster::labels::{COMPONENT, OURS};
 use crate::cluster::objects::nats;
-use crate::cluster::volumes::SQLITE_DATA;
 
 /// The labels by which objects are found.
 const LABELS: [&str; 6] = [

@@ -129,17 +129,14 @@ fn refusal(seen: &Observed) -> Option<ClusterPlan> {
         let had_one = seen.origin.annotations.contains_key(HOSTED_AS) || seen.status.version.is_some();
         return had_one.then(|| report(seen, reconciled::ROOT_OWNER_LOST, &message));
     };
-    let annotation = |key| seen.origin.annotations.get(key);
-    let holder = match root.labels.get(CLUSTER_UID) {
-        Some(holder) if *holder == seen.origin.uid => return None,
-        Some(holder) => holder,
-        // Somebody has removed the label.
-        None if annotation(HOSTED_AS) == Some(&seen.origin.uid) => return None,
-        None if annotation(TAKE_OVER) == Some(&root.uid) => return None,
-        // The Go implementation sets none, and may use the same hosting cluster from another management cluster.
-        None => &root.uid,
-    };
-    let message = if seen.origin.root_owner.is_some() {
+    // The Go implementation sets no label, and may use the same hosting cluster from another management cluster.
+    let holder = root.labels.get(CLUSTER_UID).unwrap_or(&root.uid);
+    if *holder == seen.origin.uid {
+        return None;
+    }
+    let message = if seen.origin.root_owner.is_some()
+        || seen.origin.annotations.get(TAKE_OVER) == Some(holder)
+    {
         let storage = handover::other_storage(seen)?;
         format!(
             "the control plane to take over stores its data in {storage}; create this Cluster again with that"

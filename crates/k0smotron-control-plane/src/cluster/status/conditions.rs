@@ -24,7 +24,7 @@ use crate::cluster::observe::{Observed, Source, count};
 use crate::cluster::record::{Phase, Record};
 use crate::cluster::rollout::{Restart, Rollout};
 use crate::cluster::situation::Situation;
-use crate::cluster::{accepted, hibernation, preview, routing, volumes};
+use crate::cluster::{accepted, database_in_pod, hibernation, preview, routing, volumes};
 
 /// The conditions of a cluster with a valid spec.
 pub(super) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
@@ -382,6 +382,14 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
             reconciled::INVALID_SPEC,
             format!("spec.hibernate: {why}; remove it"),
         );
+    }
+    let replicas = situation.seen.spec.effective_replicas();
+    if replicas > 1 && database_in_pod::forbids_second_pod(situation.seen) {
+        let message = format!(
+            "spec.replicas: {replicas}: the data source names no server, so each new pod would serve an empty \
+             database; set it back to 1"
+        );
+        return Condition::new(type_, false, reconciled::INVALID_SPEC, message);
     }
     if let Some(problem) = routing::why_not_move(situation.seen) {
         let message = format!("{problem}; meanwhile the cluster keeps its address");

@@ -5,11 +5,11 @@ use serde_json::json;
 
 use super::settled::{ETCD, SQLITE, condition, settled, three_members};
 use super::world::{applied, changed, effects, reconciled, running, with_spec};
-use crate::cluster::accepted;
 use crate::cluster::budgets::BudgetFact;
 use crate::cluster::facts::Seen;
 use crate::cluster::observe::{Observed, Source};
 use crate::cluster::plan::plan;
+use crate::cluster::{accepted, template};
 
 const WINDOW: &str = "rollout: {window: {schedule: 0 2 * * *, durationMinutes: 60}}";
 const SINGLE: &str = "version: v1.36.3+k0s.2\nstorage: {etcd: {replicas: 3}}\nrollout: {surge: true}";
@@ -271,6 +271,8 @@ fn h69_a_cluster_does_not_wake_up_on_its_former_database() {
         wakes
     };
     let mut asleep = running(changed(Observed { source: known("a"), ..settled(SQL) }, SQL));
+    // The former release has not set it.
+    asleep.control_plane.as_mut().unwrap().annotations.remove(template::DATA_SOURCE);
     asleep.status = plan(&asleep).status.unwrap();
     asleep = changed(asleep, &format!("{SQL}\nhibernate: true"));
     asleep.pods.clear();
@@ -292,4 +294,20 @@ fn h69_a_cluster_does_not_wake_up_on_its_former_database() {
         accepted::follow(&mut seen, with_spec(SQL).spec, invalid.errors);
         assert_eq!(wakes(&seen), expected, "{secret}");
     }
+}
+
+#[test]
+fn h27_etcd_wakes_up_before_it_gets_the_next_minor_version() {
+    let with = |minor: u8| format!("{ETCD}\n{WINDOW}\nstorage: {{etcd: {{image: 'etcd:v3.{minor}.0'}}}}");
+    let image = |seen: &Observed| reconciled(seen.clone()).etcd.unwrap().fact.image().unwrap();
+    let mut seen = changed(settled(&with(5)), &with(6));
+    seen.status = plan(&seen).status.unwrap();
+    seen = changed(seen, &format!("{}\nhibernate: true", with(6)));
+    (seen.pods, seen.etcd_pods) = (Vec::new(), Vec::new());
+    seen = changed(reconciled(seen), &with(7));
+    assert_eq!((replicas(&seen)[1], &*image(&seen)), (3, "etcd:v3.6.0"));
+    seen = running(seen);
+    assert_eq!(image(&seen), "etcd:v3.7.0");
+    seen.etcd_pods.iter_mut().for_each(|pod| pod.fact.ready_since = None);
+    assert_eq!(image(&seen), "etcd:v3.6.0");
 }

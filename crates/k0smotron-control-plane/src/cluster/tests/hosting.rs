@@ -185,8 +185,9 @@ fn h50_a_root_owner_without_our_label_is_taken_over_only_on_request() {
     assert!(effects(&plan(&seen)).is_empty());
     assert!(condition(&plan(&seen), "Reconciled").message.ends_with("take-over: root"));
     assert_eq!(effects(&plan(&deleted(seen.clone()))), ["RemoveFinalizer"]);
-    for (annotation, value) in [(TAKE_OVER, "root"), (HOSTED_AS, "uid-1")] {
-        seen.origin.annotations = [(annotation.into(), value.into())].into();
-        assert_eq!(effects(&plan(&seen))[1], "apply ConfigMap one-root-owner");
-    }
+    // Its kubeconfig has been replaced by that of another hosting cluster.
+    seen.origin.annotations.insert(HOSTED_AS.into(), "uid-1".into());
+    assert!(effects(&plan(&seen)).is_empty());
+    seen.origin.annotations.insert(TAKE_OVER.into(), "root".into());
+    assert_eq!(effects(&plan(&seen))[1], "apply ConfigMap one-root-owner");
 }

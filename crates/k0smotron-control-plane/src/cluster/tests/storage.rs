@@ -190,3 +190,24 @@ fn huge_numbers_of_replicas_are_refused_and_cost_no_memory() {
     assert!(seen.refused[0].to_string().contains("at most 100"));
     assert_eq!(applied(&seen, ("StatefulSet", "kmc-one"))["spec"]["replicas"], 100);
 }
+
+#[test]
+fn a_data_source_that_may_be_in_the_pod_gets_no_second_pod() {
+    const SPEC: &str = "version: v1.36.3+k0s.2\nstorage: {type: kine, kine: {dataSourceSecretName: db}}";
+    let scaled = format!("{SPEC}\nreplicas: 2");
+    let surging = format!("{SPEC}\nrollout: {{surge: true, after: '2026-06-01T11:59:59Z'}}");
+    for spec in [scaled, surging] {
+        let mut seen = settled(SPEC);
+        seen.spec = with_spec(&spec).spec;
+        let (in_pod, missing) = (Source::InPod(String::new()), Source::Missing(String::new()));
+        for (source, replicas) in [(seen.source.clone(), 2), (missing, 1), (in_pod, 1)] {
+            seen.source = source;
+            assert_eq!(
+                applied(&seen, ("StatefulSet", "kmc-one"))["spec"]["replicas"],
+                replicas,
+                "{spec}: {:?}",
+                seen.source
+            );
+        }
+    }
+}

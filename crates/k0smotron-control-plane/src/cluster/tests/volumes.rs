@@ -105,3 +105,18 @@ fn a_new_mount_cannot_hide_the_database() {
         assert_eq!(condition(&from_the_start, "Reconciled").status, ConditionStatus::True);
     }
 }
+
+#[test]
+fn the_mount_that_holds_the_database_stays() {
+    let on = |claim| {
+        format!(
+            "{ON_A_PVC}\nmounts: [{{path: /var/lib/k0s/db, persistentVolumeClaim: {{claimName: {claim}}}}}]"
+        )
+    };
+    for spec in [ON_A_PVC, &on("b")] {
+        let mut seen = settled(&on("a"));
+        seen.spec = with_spec(spec).spec;
+        let message = condition(&plan(&seen), "Reconciled").message.clone();
+        assert!(message.contains("restore the mount of PVC a at /var/lib/k0s/db"), "{message}");
+    }
+}
