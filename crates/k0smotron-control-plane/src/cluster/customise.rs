@@ -120,8 +120,7 @@ pub fn apply(wanted: &Wanted<'_>, generated: DynamicObject) -> Result<Customised
             .and_then(|()| guard::main_container_first(&mut changed, &original))
             .map_err(|why| error(&path, why))?;
     }
-    let restored =
-        guard::restore(&mut changed, &original, &wanted.data_name).map_err(|why| error(&sources, why))?;
+    let restored = guard::restore(&mut changed, &original).map_err(|why| error(&sources, why))?;
     if let Some(pod) = changed.pointer_mut("/spec/template/spec").and_then(Value::as_object_mut)
         && let Some(account) = pod.get("serviceAccountName").cloned()
     {

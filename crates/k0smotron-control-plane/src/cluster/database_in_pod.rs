@@ -27,7 +27,12 @@ pub fn changed_mount(seen: &Observed, wanted: &Wanted<'_>) -> Option<ValidationE
     let database =
         if wanted.runs_nats() { nats::DATA } else { wanted.database_in_pod.then_some(SQLITE_DATA)? };
     // The last valid spec must stay valid, even if somebody has edited the StatefulSet.
-    let template = seen.control_plane.as_ref().filter(|_| seen.refused.is_empty())?.fact.template();
+    if !seen.refused.is_empty() || !(seen.has_served() || seen.status.version.is_some()) {
+        return None;
+    }
+    // Few clusters have such a mount, and decoding the template is a large part of the cost of a reconcile.
+    let set = &seen.control_plane.as_ref()?.fact;
+    let template = if set.template.contains(database) { set.template() } else { Value::Null };
     let live = below(database, mounts(&template["spec"]));
     let new = below(database, wanted.volumes.iter().map(|it| (&*it.path, &it.volume)));
     let remedy =
@@ -48,17 +53,21 @@ fn mounts(pod: &Value) -> impl Iterator<Item = (&str, &Value)> {
     })
 }
 
-/// The mounts at or below a directory. Volumes are described by the place of their data, because the API server adds
-/// defaults to their other fields.
+/// The mounts at or below a directory.
 fn below<'a>(
     directory: &str,
     mounts: impl Iterator<Item = (&'a str, &'a Value)>,
 ) -> BTreeMap<&'a Path, String> {
-    let describe = |volume: &Value| {
-        let claim = volume["persistentVolumeClaim"]["claimName"].as_str().map(|name| format!("PVC {name}"));
-        let host_path = volume["hostPath"]["path"].as_str().map(|path| format!("hostPath {path}"));
-        claim.or(host_path).unwrap_or_else(|| "the volume".to_owned())
-    };
     let inside = mounts.filter(|(path, _)| Path::new(path).starts_with(directory));
     inside.map(|(path, volume)| (Path::new(path), describe(volume))).collect()
+}
+
+/// The kind of a volume and the place of its data. To the other fields the API server adds defaults.
+fn describe(volume: &Value) -> String {
+    let mut words = Vec::new();
+    for (kind, source) in volume.as_object().into_iter().flatten().filter(|(_, value)| value.is_object()) {
+        words.push(kind.as_str());
+        words.extend(["claimName", "server", "path"].iter().filter_map(|field| source[field].as_str()));
+    }
+    words.join(" ")
 }

@@ -94,12 +94,11 @@ fn blocked_etcd(seen: &Observed, wanted: &Wanted<'_>, template: Option<&str>) ->
         return Some(message(from, "only the next minor version is supported"));
     }
     // If a hibernation has come before the window, the version in the template has never run with the data.
-    let is_down =
-        seen.status.version.is_some() && seen.etcd_pods.iter().all(|pod| pod.fact.ready_since.is_none());
-    let from = template.and_then(minor).filter(|from| is_down && *from < to)?;
+    let all_ready = !lacks_pods && seen.etcd_pods.iter().all(|pod| pod.fact.ready_since.is_some());
+    let from = template.and_then(minor).filter(|from| *from < to && seen.has_served() && !all_ready)?;
     Some(message(
         from,
-        "the members start with their former version first; if they need another change for that, set the image back",
+        "all members must be Ready first; if they need another change for that, set the image back",
     ))
 }
 

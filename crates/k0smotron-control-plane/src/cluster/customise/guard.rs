@@ -30,9 +30,9 @@ const OF_SETS: [&str; 8] = [
     "persistentVolumeClaimRetentionPolicy",
 ];
 
-/// Restores all that in `changed`, and returns the fields that differed. `data` is the name of the data volume of control
-/// plane pods. It is an error if pods would lose their data or their configuration.
-pub(super) fn restore(changed: &mut Value, original: &Value, data: &str) -> Result<Vec<String>, String> {
+/// Restores all that in `changed`, and returns the fields that differed. It is an error if pods would lose their data
+/// or their configuration.
+pub(super) fn restore(changed: &mut Value, original: &Value) -> Result<Vec<String>, String> {
     let mut guard = Guard { changed, original, restored: Vec::new() };
     guard.members("", |name| ["apiVersion", "kind", "status", "immutable"].contains(&name))?;
     guard.metadata("/metadata")?;
@@ -41,7 +41,11 @@ pub(super) fn restore(changed: &mut Value, original: &Value, data: &str) -> Resu
             guard.members("/spec", |name| OF_SETS.contains(&name))?;
             guard.metadata("/spec/template/metadata")?;
             guard.members("/spec/template/spec/containers/0", |name| name == "image")?;
-            guard.volumes(&[data, nats::CLAIM, "etcd-data", "k0s-config", "members"])?;
+            let mounts = list(&original["spec"]["template"]["spec"]["containers"][0]["volumeMounts"]);
+            let with_data = mounts.filter(|mount| mount["mountPath"].as_str().is_some_and(has_data));
+            let mut needed = vec!["k0s-config", "members"];
+            needed.extend(with_data.filter_map(|mount| mount["name"].as_str()));
+            guard.volumes(&needed)?;
             guard.nothing_hides_the_data()?;
         }
         "Service" => {
@@ -153,12 +157,7 @@ impl Guard<'_> {
         let [changed, original] = [&*self.changed, self.original]
             .map(|set| &set["spec"]["template"]["spec"]["containers"][0]["volumeMounts"]);
         let mut added = list(changed).filter(|mount| !list(original).any(|known| known == *mount));
-        let hides = |path: &&str| {
-            let path = Path::new(path);
-            path == Path::new("/var/lib/k0s")
-                || ["/var/lib/k0s/etcd", SQLITE_DATA, nats::DATA].iter().any(|data| path.starts_with(data))
-        };
-        let hidden = added.find_map(|mount| mount["mountPath"].as_str().filter(hides));
+        let hidden = added.find_map(|mount| mount["mountPath"].as_str().filter(|path| has_data(path)));
         hidden.map_or(Ok(()), |path| Err(format!("a mount at {path} would hide the data of the cluster")))
     }
 
@@ -176,6 +175,13 @@ impl Guard<'_> {
         }
         Ok(())
     }
+}
+
+/// Whether data of the cluster would be on a volume that is mounted at this path.
+fn has_data(path: &str) -> bool {
+    let path = Path::new(path);
+    path == Path::new("/var/lib/k0s")
+        || ["/var/lib/k0s/etcd", SQLITE_DATA, nats::DATA].iter().any(|data| path.starts_with(data))
 }
 
 fn field(pointer: &str) -> String {

@@ -141,6 +141,11 @@ fn refusal(seen: &Observed) -> Option<ClusterPlan> {
         format!(
             "the control plane to take over stores its data in {storage}; create this Cluster again with that"
         )
+    } else if *holder == root.uid {
+        format!(
+            "ConfigMap {name} in the hosting cluster lacks the label {CLUSTER_UID}, so another management cluster may use \
+             it; check the kubeconfig and the name, or take over its control plane with the annotation {TAKE_OVER}: {holder}"
+        )
     } else {
         format!(
             "ConfigMap {name} in the hosting cluster is owned by another Cluster; rename this one, or if the other one no \

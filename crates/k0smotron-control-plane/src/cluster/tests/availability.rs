@@ -308,6 +308,6 @@ fn h27_etcd_wakes_up_before_it_gets_the_next_minor_version() {
     assert_eq!((replicas(&seen)[1], &*image(&seen)), (3, "etcd:v3.6.0"));
     seen = running(seen);
     assert_eq!(image(&seen), "etcd:v3.7.0");
-    seen.etcd_pods.iter_mut().for_each(|pod| pod.fact.ready_since = None);
+    seen.etcd_pods[2].fact.ready_since = None;
     assert_eq!(image(&seen), "etcd:v3.6.0");
 }

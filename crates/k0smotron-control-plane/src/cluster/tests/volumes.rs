@@ -5,6 +5,7 @@ use serde_json::Value;
 
 use super::settled::{condition, settled};
 use super::world::{effects, kind, with_spec};
+use crate::cluster::observe::Observed;
 use crate::cluster::plan::{ClusterPlan, plan};
 
 const ON_A_PVC: &str = "version: v1.36.3+k0s.2\nstorage: {type: kine}\npersistence: {type: pvc, persistentVolumeClaim: {metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}}";
@@ -108,15 +109,46 @@ fn a_new_mount_cannot_hide_the_database() {
 
 #[test]
 fn the_mount_that_holds_the_database_stays() {
-    let on = |claim| {
-        format!(
-            "{ON_A_PVC}\nmounts: [{{path: /var/lib/k0s/db, persistentVolumeClaim: {{claimName: {claim}}}}}]"
-        )
-    };
+    let on = |claim| with_database_on(&format!("persistentVolumeClaim: {{claimName: {claim}}}"));
     for spec in [ON_A_PVC, &on("b")] {
         let mut seen = settled(&on("a"));
         seen.spec = with_spec(spec).spec;
         let message = condition(&plan(&seen), "Reconciled").message.clone();
-        assert!(message.contains("restore the mount of PVC a at /var/lib/k0s/db"), "{message}");
+        assert!(
+            message.contains("restore the mount of persistentVolumeClaim a at /var/lib/k0s/db"),
+            "{message}"
+        );
     }
+}
+
+fn with_database_on(volume: &str) -> String {
+    format!("{ON_A_PVC}\nmounts: [{{path: /var/lib/k0s/db, {volume}}}]")
+}
+
+fn is_followed(mut seen: Observed, spec: &str) -> bool {
+    seen.spec = with_spec(spec).spec;
+    condition(&plan(&seen), "Reconciled").status == ConditionStatus::True
+}
+
+#[test]
+fn a_database_stays_on_other_kinds_of_volumes_too() {
+    let seen = settled(&with_database_on("nfs: {server: a, path: /a}"));
+    for other in ["emptyDir: {}", "nfs: {server: b, path: /a}"] {
+        assert!(!is_followed(seen.clone(), &with_database_on(other)), "{other}");
+    }
+}
+
+#[test]
+fn a_pod_template_cannot_replace_the_volume_of_the_database() {
+    let spec = with_database_on("hostPath: {path: /a}");
+    let volumes = "[{name: var-lib-k0s-db, hostPath: {path: /b}}]";
+    assert!(!is_followed(settled(&spec), &format!("{spec}\npodTemplate: {{spec: {{volumes: {volumes}}}}}")));
+}
+
+#[test]
+fn the_mount_of_the_database_can_be_corrected_until_a_pod_has_served() {
+    let mut seen = settled(&with_database_on("hostPath: {path: /misspelt}"));
+    seen.pods[0].fact.ready_since = None;
+    seen.secrets.retain(|secret| secret.name != "one-kubeconfig");
+    assert!(is_followed(seen, &with_database_on("hostPath: {path: /a}")));
 }
