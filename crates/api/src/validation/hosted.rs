@@ -1,6 +1,7 @@
 //! Validation of the spec of hosted control planes (H-3).
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::Path;
 
 use cluster_api::{Validate, ValidationError};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
@@ -384,7 +385,7 @@ fn volumes(spec: &HostedControlPlaneSpec, errors: &mut Vec<ValidationError>) {
             ));
             continue;
         }
-        if OWN_MOUNTS.contains(&mount_path) || mount_path.is_empty() {
+        if OWN_MOUNTS.map(Path::new).contains(&Path::new(mount_path)) || mount_path.is_empty() {
             errors.push(
                 ValidationError::new(
                     path,

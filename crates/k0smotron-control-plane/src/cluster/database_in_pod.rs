@@ -27,12 +27,13 @@ pub fn changed_mount(seen: &Observed, wanted: &Wanted<'_>) -> Option<ValidationE
     let database =
         if wanted.runs_nats() { nats::DATA } else { wanted.database_in_pod.then_some(SQLITE_DATA)? };
     // The last valid spec must stay valid, even if somebody has edited the StatefulSet.
-    if !seen.refused.is_empty() || !(seen.has_served() || seen.status.version.is_some()) {
+    if !seen.refused.is_empty() || !seen.has_served() {
         return None;
     }
-    // Few clusters have such a mount, and decoding the template is a large part of the cost of a reconcile.
+    // Few clusters have such a mount, so the others are spared decoding their template in each reconcile.
     let set = &seen.control_plane.as_ref()?.fact;
-    let template = if set.template.contains(database) { set.template() } else { Value::Null };
+    let last_part = &database[database.rfind('/')?..];
+    let template = if set.template.contains(last_part) { set.template() } else { Value::Null };
     let live = below(database, mounts(&template["spec"]));
     let new = below(database, wanted.volumes.iter().map(|it| (&*it.path, &it.volume)));
     let remedy =

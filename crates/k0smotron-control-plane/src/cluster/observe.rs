@@ -232,15 +232,14 @@ impl Observed {
     /// Whether pods may have run. None can have before there was a StatefulSet. That may be missing too, for example
     /// after a restore of only the custom resources, so the other traces count as well.
     pub fn has_run(&self) -> bool {
-        self.has_served()
-            || claims::any_used(self)
-            || self.status.version.is_some()
-            || self.control_plane.is_some()
+        self.has_served() || claims::any_used(self) || self.control_plane.is_some()
     }
 
     /// Whether a pod is or has been Ready.
     pub fn has_served(&self) -> bool {
-        self.ready() > 0 || self.secret(&Names::new(&self.origin.name).secret("kubeconfig")).is_some()
+        self.ready() > 0
+            || self.status.version.is_some()
+            || self.secret(&Names::new(&self.origin.name).secret("kubeconfig")).is_some()
     }
 
     /// Whether nothing shows that a cluster of this name has run. Only then are objects created without looking for

@@ -179,7 +179,7 @@ impl Guard<'_> {
 
 /// Whether data of the cluster would be on a volume that is mounted at this path.
 fn has_data(path: &str) -> bool {
-    let path = Path::new(path);
+    let path = Path::new("/").join(path);
     path == Path::new("/var/lib/k0s")
         || ["/var/lib/k0s/etcd", SQLITE_DATA, nats::DATA].iter().any(|data| path.starts_with(data))
 }

@@ -126,7 +126,7 @@ fn for_pods(situation: &Situation<'_>, step: &Step) -> Vec<Effect<Action>> {
         effects.push(Effect::apply(control_plane::stateful_set(wanted, replicas, &claims, template)));
     }
     // An invalid spec is replaced by the recorded one only to maintain a cluster that has served.
-    let served = seen.has_served();
+    let served = seen.ready() > 0 || seen.secret(&wanted.names.secret("kubeconfig")).is_some();
     // While a template is held back or lacks the address of the API, the API server may still refuse it later.
     let applied = !situation.templates_held_back && situation.endpoint().is_some();
     let is_inherited = accepted::record_of(seen).is_some_and(|record| record.controller.is_none())

@@ -304,6 +304,7 @@ fn h27_etcd_wakes_up_before_it_gets_the_next_minor_version() {
     seen.status = plan(&seen).status.unwrap();
     seen = changed(seen, &format!("{}\nhibernate: true", with(6)));
     (seen.pods, seen.etcd_pods) = (Vec::new(), Vec::new());
+    seen.secrets.retain(|secret| secret.name != "one-kubeconfig");
     seen = changed(reconciled(seen), &with(7));
     assert_eq!((replicas(&seen)[1], &*image(&seen)), (3, "etcd:v3.6.0"));
     seen = running(seen);

@@ -152,3 +152,16 @@ fn the_mount_of_the_database_can_be_corrected_until_a_pod_has_served() {
     seen.secrets.retain(|secret| secret.name != "one-kubeconfig");
     assert!(is_followed(seen, &with_database_on("hostPath: {path: /a}")));
 }
+
+#[test]
+fn paths_of_mounts_are_compared_as_the_kubelet_reads_them() {
+    let at = |path| format!("{ON_A_PVC}\nmounts: [{{path: {path}, hostPath: {{path: /a}}}}]");
+    let container = "{name: controller, volumeMounts: [{name: certs, mountPath: var/lib/k0s/db}]}";
+    let relative = format!("{ON_A_PVC}\npodTemplate: {{spec: {{containers: [{container}]}}}}");
+    let accepted = [
+        is_followed(settled(&at("/var/lib/k0s//db")), &at("/var/lib/k0s//db")),
+        with_spec(&at("/var/lib//k0s")).errors.is_empty(),
+        is_followed(settled(ON_A_PVC), &relative),
+    ];
+    assert_eq!(accepted, [true, false, false]);
+}
