@@ -365,6 +365,12 @@ reasons! {
             next: "Until it is corrected, the controller follows the last valid spec, if there is one.",
             remedy: "Correct or remove what the message names.",
         }
+        NOT_TAKEN_OVER "NotTakenOver" {
+            meaning: "A StatefulSet of the cluster was not created by this manager, but for example by the Go \
+                      implementation.",
+            next: "The controller writes only the status. The pods keep running, and the cluster can be deleted.",
+            remedy: "Manage the cluster with the k0smotron release that created it.",
+        }
         ROOT_OWNER_LOST "RootOwnerLost" {
             meaning: "The hosting cluster lacks the ConfigMap that owns the objects of this control plane.",
             next: "Nothing is created, because the control plane may still run in another cluster.",

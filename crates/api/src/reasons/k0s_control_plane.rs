@@ -370,6 +370,11 @@ reasons! {
             next: "The controller creates no Machine until then.",
             remedy: "Delete or rename that object.",
         }
+        NOT_TAKEN_OVER "NotTakenOver" {
+            meaning: "The Go implementation created the tunnel.",
+            next: "The controller leaves its objects alone, and creates no Machine while the tunnel is enabled.",
+            remedy: "Manage the cluster with the k0smotron release that created it.",
+        }
         CREDENTIALS_LOST "CredentialsLost" {
             meaning: "The Secret lacks the token or the certificates that the controllers have.",
             next: "The controller creates no Machine until then.",

@@ -251,6 +251,29 @@ fn what_would_lock_clients_out_or_harm_others_is_reported_and_nothing_is_written
 }
 
 #[test]
+fn a_tunnel_of_the_go_implementation_is_kept_even_when_it_is_disabled() {
+    let meta = ObjectMeta { annotations: None, ..tunnelled(&json!({})).tunnel.server.unwrap().meta() };
+    for (enabled, is_server_found) in [(true, true), (false, true), (false, false)] {
+        let mut observed = with_controllers(3);
+        set(&mut observed, &json!({"enabled": enabled}));
+        observed.tunnel.server = is_server_found.then(|| entry(&meta, true));
+        observed.tunnel.secret = Some(entry(&meta, SecretFact::default()));
+        assert_eq!(tunnel::effects(&observed), []);
+        assert_eq!(tunnel::obstacle(&observed).is_some(), enabled);
+        assert_condition(&observed, "NotTakenOver", "Deployment cp-frps");
+    }
+}
+
+#[test]
+fn the_removal_of_our_tunnel_goes_on_without_its_record() {
+    let mut observed = tunnelled(&json!({}));
+    set(&mut observed, &json!({"enabled": false}));
+    replace_machines(&mut observed);
+    (observed.tunnel.secret, observed.tunnel.record) = (None, None);
+    assert_eq!(tunnel::effects(&observed).len(), 4);
+}
+
+#[test]
 fn a_tunnel_without_a_client_names_what_is_missing() {
     let mut observed = with_controllers(0);
     edit(

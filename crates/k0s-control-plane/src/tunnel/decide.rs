@@ -11,6 +11,7 @@ use kube::api::ObjectMeta;
 use serde_json::json;
 
 use super::record::{Record, Server};
+use super::server::INPUTS;
 use super::status::is_overdue;
 use super::{CLIENT_PAIR, FIELD, SERVER, SERVER_PAIR, TOKEN, kubeconfigs, name, service};
 use crate::annotations::{TUNNEL, TUNNEL_ENDPOINT};
@@ -34,7 +35,8 @@ pub enum Step<'a> {
 
 /// The rules, in order:
 ///
-/// 1. The spec is invalid, the Cluster has no endpoint, or either is being deleted: keep everything.
+/// 1. The spec is invalid, the Cluster has no endpoint, or either is being deleted: keep everything. A tunnel of the Go
+///    implementation is kept too, and no Machine is created while it is enabled.
 /// 2. The tunnel is disabled: refuse that while the managers use it. Remove it when no Machine has a client any more.
 /// 3. One of its names belongs to an object of somebody else: refuse.
 /// 4. Controllers have credentials that the Secret has lost or changed: refuse, because others would lock their clients out.
@@ -48,6 +50,9 @@ pub fn decide(observed: &Observed) -> Step<'_> {
     let Some(endpoint) = endpoint.filter(|_| observed.errors.is_empty() && !observed.is_deleting()) else {
         return Step::Keep;
     };
+    if not_taken_over(observed).is_some() {
+        return Step::Keep;
+    }
     let Some(tunnel) = observed.object.spec.k0s_config_spec.tunnel() else {
         return disabled(observed);
     };
@@ -59,8 +64,7 @@ pub fn decide(observed: &Observed) -> Step<'_> {
     let have_changed = observed.tunnel.record.as_ref().is_some_and(|it| it.credentials != credentials);
     if (have_changed || !has_credentials(observed)) && !may_generate_credentials(observed) {
         let message = format!(
-            "Secret {} lacks the token or the certificates that the controllers have; restore it. A tunnel of the Go \
-             implementation cannot be taken over yet",
+            "Secret {} lacks the token or the certificates that the controllers have; restore it",
             tunnel_secret(observed.cluster_name())
         );
         return Step::Refuse(reasons::CREDENTIALS_LOST, message);
@@ -104,6 +108,28 @@ pub fn decide(observed: &Observed) -> Step<'_> {
     Step::Serve(tunnel, record)
 }
 
+/// The message for a tunnel of the Go implementation. A missing record alone does not show that: ours has none either when
+/// its Secret is lost, and in the middle of its removal.
+pub(super) fn not_taken_over(observed: &Observed) -> Option<String> {
+    let facts = &observed.tunnel;
+    let is_of_go = if let Some(server) = &facts.server {
+        is_ours(observed, &server.meta()) && server.annotation(INPUTS).is_none()
+    } else {
+        // The server of a disabled tunnel is found only if it has the label that is watched.
+        observed.object.spec.k0s_config_spec.tunnel().is_none()
+            && facts.secret.as_ref().is_some_and(|it| is_ours(observed, &it.meta()))
+            && !has_key(observed, TUNNEL_MANIFEST)
+    };
+    (is_of_go && facts.record.is_none() && !has_clients(observed)).then(|| {
+        format!(
+            "the tunnel was not created by this manager, which leaves it alone; manage the cluster with the k0smotron \
+             release that created it, or if nothing uses the tunnel, delete Deployment {} and Secret {}",
+            name(observed, SERVER),
+            tunnel_secret(observed.cluster_name())
+        )
+    })
+}
+
 /// A client can only test whether the endpoint accepts connections. Clients for one that does so without being the API would
 /// replace those that work, and the correction could not reach the cluster.
 fn unconfirmed_endpoint(observed: &Observed, endpoint: &ApiEndpoint) -> Option<String> {
@@ -135,7 +161,8 @@ fn disabled(observed: &Observed) -> Step<'_> {
 /// Why a new Machine would not get the client that the spec asks for.
 pub fn obstacle(observed: &Observed) -> Option<String> {
     match decide(observed) {
-        Step::Keep | Step::Remove => None,
+        Step::Keep => observed.object.spec.k0s_config_spec.tunnel().and(not_taken_over(observed)),
+        Step::Remove => None,
         Step::Refuse(_, why) | Step::Expose(_, why) => Some(why),
         Step::Serve(_, wanted) => (!has_manifest(observed, &wanted))
             .then(|| format!("waiting for Secret {}", tunnel_secret(observed.cluster_name()))),

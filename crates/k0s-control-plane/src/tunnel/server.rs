@@ -45,7 +45,7 @@ fn settings() -> Value {
 }
 
 /// Annotations of the Deployment: digests of what users have decided, and of what a release has made of that.
-const INPUTS: &str = "k0smotron.io/template-inputs";
+pub(super) const INPUTS: &str = "k0smotron.io/template-inputs";
 const OUTPUT: &str = "k0smotron.io/template-output";
 
 /// None if another release has made them from the same inputs. An upgrade of the manager would otherwise restart all

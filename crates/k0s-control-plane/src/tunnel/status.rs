@@ -7,7 +7,7 @@ use cluster_api::conditions::find;
 use jiff::{SignedDuration, Timestamp};
 use reconcile::{Condition, Effect};
 
-use super::decide::{Step, awaits_clients, decide, has_clients};
+use super::decide::{Step, awaits_clients, decide, has_clients, not_taken_over};
 use super::record::Record;
 use super::{FIELD, SERVER, kubeconfigs, name};
 use crate::annotations::TUNNEL;
@@ -18,6 +18,9 @@ const USUAL_START: SignedDuration = SignedDuration::from_mins(5);
 
 /// `None` without a tunnel.
 pub fn condition(observed: &Observed) -> Option<Condition> {
+    if let Some(message) = not_taken_over(observed) {
+        return Some(Condition::new(reasons::TYPE, false, reasons::NOT_TAKEN_OVER, message));
+    }
     let is_enabled = observed.object.spec.k0s_config_spec.tunnel().is_some();
     let (reason, message) = match decide(observed) {
         Step::Keep if !is_enabled && has_clients(observed) => (

@@ -27,6 +27,7 @@ pub mod inputs;
 pub mod labels;
 pub mod membership;
 pub mod names;
+mod not_taken_over;
 pub mod objects;
 pub mod observe;
 pub mod plan;

@@ -36,7 +36,7 @@ use super::labels::{CLUSTER_UID, Origin};
 use super::names::Names;
 use super::routing::Routes;
 use super::wanted::Operator;
-use super::{Clusters, Hosted, accepted, claims, exposure, replacement, validation};
+use super::{Clusters, Hosted, accepted, claims, exposure, not_taken_over, replacement, validation};
 
 pub(super) use members::targets;
 
@@ -279,6 +279,9 @@ pub(super) async fn observe(
     read_objects(hosted, reconcile, &mut seen).await?;
     if hosted.remote.is_some() {
         hosted.read_hosting(reconcile, &mut seen).await?;
+    }
+    if not_taken_over::unknown_set(&seen).is_some() {
+        return Ok(seen);
     }
     former::set_aside(&mut seen);
     if seen.deleting {

@@ -31,7 +31,7 @@ use super::rollout::Rollout;
 use super::routing::former;
 use super::situation::Situation;
 use super::upgrade::needs_kubelets;
-use super::{customise, events, status, validation};
+use super::{customise, events, not_taken_over, status, validation};
 use objects::{declare, open};
 
 pub use prune::FORMER_SERVICE;
@@ -44,7 +44,7 @@ const SOON: Next = Next::In(Duration::from_secs(1));
 
 /// The plan for an observation.
 pub fn plan(seen: &Observed) -> ClusterPlan {
-    if let Some(plan) = hosting::plan(seen) {
+    if let Some(plan) = not_taken_over::plan(seen).or_else(|| hosting::plan(seen)) {
         return plan;
     }
     if seen.deleting {

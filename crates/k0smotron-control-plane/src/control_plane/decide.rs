@@ -1,6 +1,8 @@
 //! What to do about a K0smotronControlPlane: the rules, in their order.
 
-use super::observe::Observed;
+use api::reasons::cluster::reconciled::NOT_TAKEN_OVER;
+
+use super::observe::{HostedFacts, Observed};
 
 /// The decision of a reconcile.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,6 +24,8 @@ pub enum Step {
     RejectForeign,
     /// The former `k0smotron.io` Cluster is being deleted. A new one is created after that.
     WaitForFormerHosted,
+    /// The Go implementation created the `k0smotron.io` Cluster, so only conditions are written.
+    LeaveAlone,
     /// Apply everything that should exist.
     Declare,
 }
@@ -40,7 +44,8 @@ pub enum Step {
 /// 4. No Cluster owns the control plane: wait, and write nothing (K-8).
 /// 5. The `k0smotron.io` Cluster belongs to somebody else: do not write it (H-7).
 /// 6. It is being deleted, or belongs to a former control plane of this name: wait until it is gone.
-/// 7. Apply everything that should exist (H-44).
+/// 7. The Go implementation created it: do not write it, because back there any change would restart its pods.
+/// 8. Apply everything that should exist (H-44).
 pub fn decide(observed: &Observed) -> Step {
     let ours = observed.hosted.as_ref().filter(|hosted| hosted.ours);
     if observed.deleting {
@@ -61,6 +66,14 @@ pub fn decide(observed: &Observed) -> Step {
         Some(hosted) if hosted.former => Step::WaitForFormerHosted,
         Some(hosted) if !hosted.ours => Step::RejectForeign,
         Some(hosted) if hosted.deleting => Step::WaitForFormerHosted,
+        Some(hosted) if is_not_taken_over(hosted) => Step::LeaveAlone,
         _ => Step::Declare,
     }
+}
+
+/// The annotation decides until the controller of that Cluster has seen the StatefulSets, which may be in a hosting
+/// cluster that does not answer.
+fn is_not_taken_over(hosted: &HostedFacts) -> bool {
+    hosted.status.conditions.iter().any(|it| it.reason == NOT_TAKEN_OVER)
+        || (hosted.annotated_by_go && hosted.status.template.is_none())
 }

@@ -19,6 +19,8 @@ use super::{ControlPlanes, KIND};
 
 /// On a K0smotronControlPlane: delete it although its Cluster still has workers (H-57).
 const DELETE_WITHOUT_WORKERS: &str = "k0smotron.io/delete-without-workers";
+/// On each `k0smotron.io` Cluster that the Go implementation creates for a control plane.
+const GO_SPEC_HASH: &str = "k0smotron.io/cluster-spec-hash";
 
 /// The facts of a reconcile.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -103,6 +105,8 @@ pub struct HostedFacts {
     pub ours: bool,
     /// Its owner is a deleted K0smotronControlPlane of the same name, so garbage collection will delete it.
     pub former: bool,
+    /// It has the annotation of the Go implementation.
+    pub annotated_by_go: bool,
     /// Whether it deletes the PVC with its data, and the PVCs of its etcd, when it is deleted.
     pub auto_delete: (bool, bool),
     /// `spec.replicas`, if it is not that of this control plane.
@@ -140,6 +144,7 @@ pub(super) async fn observe(
                 deleting: entry.deleting(),
                 ours,
                 former: !ours && owners.next().is_some(),
+                annotated_by_go: entry.fact.annotations().contains_key(GO_SPEC_HASH),
                 auto_delete: auto_delete(&entry.fact.spec),
                 other_replicas: Some(entry.fact.spec.effective_replicas())
                     .filter(|it| *it != object.spec.effective_replicas()),

@@ -38,12 +38,13 @@ pub(super) fn plan(observed: &Observed) -> Plan<K0smotronControlPlaneStatus> {
         | Step::WaitForHostedGone
         | Step::WaitForCluster
         | Step::RejectForeign
+        | Step::LeaveAlone
         | Step::WaitForFormerHosted => Vec::new(),
     };
     Plan {
         effects,
         independent,
-        status: has_status.then(|| status::status(observed)),
+        status: has_status.then(|| status::status(observed, &step)),
         conditions,
         next: Next::OnChange,
         step: step_name(&step, observed),

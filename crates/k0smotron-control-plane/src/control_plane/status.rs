@@ -28,6 +28,7 @@ impl Step {
             Self::WaitForCluster => Some(available::WAITING_FOR_CLUSTER),
             Self::RejectForeign => Some(available::APPLY_FAILED),
             Self::WaitForFormerHosted => Some(available::WAITING_FOR_FORMER_HOSTED_CLUSTER),
+            Self::LeaveAlone => Some(cluster::reconciled::NOT_TAKEN_OVER),
             Self::Declare => None,
         }
     }
@@ -51,13 +52,21 @@ impl Step {
             Self::WaitForFormerHosted => {
                 format!("Waiting for the former k0smotron.io Cluster {cluster} to be deleted")
             }
+            Self::LeaveAlone => format!(
+                "k0smotron.io Cluster {cluster} was not created by this manager, which leaves it alone; manage it \
+                 with the k0smotron release that created it"
+            ),
             Self::Declare => String::new(),
         }
     }
 }
 
 /// The status without conditions.
-pub fn status(observed: &Observed) -> K0smotronControlPlaneStatus {
+pub fn status(observed: &Observed, step: &Step) -> K0smotronControlPlaneStatus {
+    if *step == Step::LeaveAlone {
+        // Nobody observes the pods, and Cluster API takes a control plane without a version for a new one.
+        return K0smotronControlPlaneStatus { conditions: Vec::new(), ..observed.status.clone() };
+    }
     let hosted = observed.hosted.as_ref().filter(|hosted| hosted.ours).map(|hosted| &hosted.status);
     let count = |of: fn(&HostedClusterStatus) -> Option<i32>| Some(hosted.and_then(of).unwrap_or(0));
     let ready = hosted.and_then(|hosted| hosted.ready_replicas).unwrap_or(0);
@@ -110,6 +119,13 @@ fn versions(observed: &Observed, hosted: Option<&HostedClusterStatus>) -> Vec<Ve
 
 /// All conditions.
 pub fn conditions(observed: &Observed, step: &Step) -> Vec<Condition> {
+    if *step == Step::LeaveAlone {
+        let (reason, message) = (cluster::reconciled::NOT_TAKEN_OVER, step.message(observed));
+        return vec![
+            Condition::new(available::TYPE, ConditionStatus::Unknown, reason, &message),
+            Condition::new(reconciled::TYPE, false, reason, message),
+        ];
+    }
     let hosted = observed.hosted.as_ref().filter(|hosted| hosted.ours);
     let hosted = hosted.map(|hosted| hosted.status.conditions.as_slice()).unwrap_or_default();
     let certificates = find(hosted, cluster::certificates_available::TYPE);

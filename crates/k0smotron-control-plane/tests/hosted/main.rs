@@ -14,6 +14,7 @@ mod lifecycle;
 mod maintenance;
 mod members;
 mod names;
+mod not_taken_over;
 mod pruning;
 mod routing;
 mod runs;

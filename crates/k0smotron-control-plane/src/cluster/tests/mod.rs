@@ -16,6 +16,7 @@ mod hosting;
 mod images;
 mod members;
 mod model;
+mod not_taken_over;
 mod plans;
 mod pruning;
 mod retention;

@@ -1,0 +1,55 @@
+//! Clusters of the Go implementation.
+
+use super::settled::{SQLITE, condition, settled};
+use super::world::{effects, serving, with_spec};
+use crate::cluster::facts::{Seen, SetFact};
+use crate::cluster::hosting::{Hosting, TAKE_OVER};
+use crate::cluster::labels::CLUSTER_UID;
+use crate::cluster::not_taken_over::unknown_set;
+use crate::cluster::observe::Observed;
+use crate::cluster::plan::plan;
+
+fn unmark(set: &mut Seen<SetFact>) {
+    set.annotations.clear();
+    set.labels.remove(CLUSTER_UID);
+}
+
+fn of_go(owner: Option<&str>) -> Observed {
+    let mut seen = settled(SQLITE);
+    let set = seen.control_plane.as_mut().unwrap();
+    unmark(set);
+    set.controller = owner.map(Into::into);
+    seen
+}
+
+#[test]
+fn a_statefulset_that_we_have_not_written_stops_all_other_rules() {
+    let mut only_etcd = serving("version: v1.36.3+k0s.2");
+    unmark(only_etcd.etcd.as_mut().unwrap());
+    let Observed { spec, errors, .. } = with_spec("version: none");
+    let invalid = Observed { spec, errors, ..of_go(Some("uid-1")) };
+    let mut remote = Observed { hosting: Hosting::Reached, ..of_go(Some("root")) };
+    remote.config_maps.push(Seen { name: "one-root-owner".into(), uid: "root".into(), ..Seen::default() });
+    remote.origin.annotations.insert(TAKE_OVER.into(), "root".into());
+    for seen in [of_go(Some("uid-1")), of_go(None), only_etcd, invalid, remote] {
+        let next = plan(&seen);
+        assert_eq!(effects(&next), [""; 0]);
+        assert_eq!(condition(&next, "Reconciled").reason, "NotTakenOver");
+    }
+}
+
+#[test]
+fn such_a_cluster_can_be_deleted() {
+    let seen = Observed { deleting: true, ..of_go(Some("uid-1")) };
+    assert_eq!(effects(&plan(&seen)), ["delete StatefulSet kmc-one"]);
+}
+
+#[test]
+fn statefulsets_of_others_and_damaged_ones_of_ours_are_left_to_the_other_rules() {
+    let (mut without_annotations, mut without_labels) = (settled(SQLITE), settled(SQLITE));
+    without_annotations.control_plane.as_mut().unwrap().annotations.clear();
+    without_labels.control_plane.as_mut().unwrap().labels.clear();
+    for seen in [without_annotations, without_labels, of_go(Some("another"))] {
+        assert_eq!(unknown_set(&seen), None);
+    }
+}
