@@ -14,5 +14,6 @@ jobs:
     timeout-minutes: 120
     steps:
     - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
-      with: {persist-credentials: false}
+      # The upgrade test builds a manager from the history.
+      with: {persist-credentials: false, fetch-depth: 0}
     - run: .github/as-root hack/test

@@ -14,9 +14,9 @@ use crate::support::{Fleet, MACHINE, PlugIn, REMOTE_MACHINE, TestRun, eventually
 
 /// The name of the Machine, its K0sWorkerConfig and its RemoteMachine.
 const NAME: &str = "faulty";
-const BOOTSTRAP: &str = "BootstrapExecSucceeded";
+pub const BOOTSTRAP: &str = "BootstrapExecSucceeded";
 /// The bootstrap waits until this file exists on the host, so that it can be interrupted.
-const CONTINUE: &str = "/run/continue";
+pub const CONTINUE: &str = "/run/continue";
 
 /// A worker on the second host, whose SSH key is wrong at first.
 pub async fn the_errors_of_a_host_are_reported_and_it_recovers(
@@ -138,7 +138,7 @@ async fn skip_clean_up(run: &TestRun, name: &str) -> Result<()> {
 }
 
 /// The objects of a worker whose first command waits.
-fn worker(run: &TestRun, fleet: &Fleet, demo: &Demo, name: &str, ssh_key: &str) -> Result<Vec<Value>> {
+pub fn worker(run: &TestRun, fleet: &Fleet, demo: &Demo, name: &str, ssh_key: &str) -> Result<Vec<Value>> {
     let Demo { name: cluster, namespace } = demo;
     let metadata = |annotations: Value| {
         let labels = json!({"cluster.x-k8s.io/cluster-name": cluster});

@@ -10,6 +10,7 @@ mod charts;
 mod databases;
 mod dual_stack;
 mod etcd;
+mod from_base;
 mod hosting;
 mod hosts;
 mod joining;
@@ -54,6 +55,7 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
         "machines" => Box::pin(on_machines(run)).await?,
         "faults" => with_other_namespaces_left_alone(run, &[], Box::pin(faults(run))).await?,
         "upgrade" => Box::pin(upgrade(run)).await?,
+        from_base::NAME => Box::pin(from_base::pods_and_hosts_outlive_the_upgrade(run)).await?,
         "defaults" => Box::pin(defaults(run)).await?,
         "operation" => Box::pin(operation(run)).await?,
         "plug-in" => Box::pin(plug_in::serves_jobs_and_developers(run)).await?,

@@ -9,6 +9,8 @@ use serde_json::{Value, json};
 #[derive(Clone)]
 pub struct Objects {
     pub client: Client,
+    /// The client of the workload cluster, which may be the same API server.
+    pub workload: Client,
     pub namespace: String,
 }
 
@@ -28,9 +30,11 @@ impl Objects {
             _ => ("infrastructure.cluster.x-k8s.io", "v1beta2", own),
         };
         let resource = ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind));
+        let is_of_k0s = group.ends_with("k0sproject.io") || kind == "Lease";
+        let client = if is_of_k0s { &self.workload } else { &self.client };
         let api = match namespace {
-            Some(namespace) => Api::namespaced_with(self.client.clone(), namespace, &resource),
-            None => Api::all_with(self.client.clone(), &resource),
+            Some(namespace) => Api::namespaced_with(client.clone(), namespace, &resource),
+            None => Api::all_with(client.clone(), &resource),
         };
         (api, resource.api_version)
     }

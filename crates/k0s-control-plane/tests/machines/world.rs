@@ -58,7 +58,8 @@ impl<'a> World<'a> {
         replicas: u32,
         version: &str,
     ) -> Result<Self> {
-        let objects = Objects { client: server.client().await?, namespace: namespace.to_owned() };
+        let client = server.client().await?;
+        let objects = Objects { workload: client.clone(), client, namespace: namespace.to_owned() };
         for kind in ["EtcdMember", "ControlNode", "Lease", "ClusterConfig", "Plan"] {
             for name in objects.names(kind).await? {
                 objects.delete(kind, &name).await?;

@@ -12,6 +12,7 @@ mod bootstrap;
 mod controllers;
 mod deletion;
 mod pool;
+mod stored_formats;
 
 use cluster_api::Validate as _;
 use reconcile::ConditionStatus;

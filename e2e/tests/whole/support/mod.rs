@@ -73,7 +73,11 @@ impl TestRun {
             if scenario() == "standalone" || (scenario().is_empty() && testbed::is_long_run()) {
                 crate::standalone::v1beta1_is_served_as_soon_as_it_is_ready(cluster, &progress).await?;
             }
-            crate::versions::store_objects_as_v1beta1(cluster).await
+            crate::versions::store_objects_as_v1beta1(cluster).await?;
+            if scenario() == crate::from_base::NAME {
+                crate::from_base::install(cluster, &progress).await?;
+            }
+            Ok(())
         };
         let bed = Bed::up_after(options, &progress, before_the_providers).await?;
         bed.cluster.share_cpu_with_this_process()?;

@@ -24,5 +24,6 @@ mod rollouts;
 mod routing;
 mod settled;
 mod storage;
+mod stored_formats;
 mod volumes;
 mod world;

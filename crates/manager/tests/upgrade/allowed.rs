@@ -1,0 +1,32 @@
+//! What a manager may write when it takes over settled clusters from another release.
+
+use testbed::control_plane::AuditEntry;
+
+use crate::snapshot::Change;
+
+/// The plural of a kind, and the beginning of the paths of the fields that may change. Each entry needs a comment that says
+/// why it restarts no pod and replaces no Machine.
+const ALLOWED: &[(&str, &str)] = &[];
+
+/// The writes and the changes that the list does not cover. Writes also show changes that were undone later.
+pub fn findings(writes: &[AuditEntry], changes: &[Change]) -> Vec<String> {
+    let is_allowed = |change: &Change| {
+        ALLOWED.iter().any(|(plural, path)| change.object.0 == *plural && change.path.starts_with(path))
+    };
+    let is_explained = |write: &AuditEntry| {
+        changes.iter().any(|it| {
+            let (plural, namespace, name) = &it.object;
+            // The audit log lacks the names that the API server generates.
+            (plural, namespace) == (&write.resource, &write.namespace)
+                && (write.name.is_empty() || write.name == *name)
+                && it.path.starts_with("/status") == (write.subresource == "status")
+        })
+    };
+    let writes = writes.iter().filter(|it| !is_explained(it)).map(|it| format!("{} {}", it.verb, it.uri));
+    let changes = changes.iter().filter(|it| !is_allowed(it));
+    writes
+        .chain(
+            changes.map(|it| format!("{:?} {}: {:.300} -> {:.300}", it.object, it.path, it.before, it.after)),
+        )
+        .collect()
+}

@@ -1,0 +1,110 @@
+//! The upgrade from the manager of the commit in `e2e/upgrade-from`, and the way back (H-22, H-28).
+//!
+//! Both managers are real binaries with their own CRDs, roles and webhooks. API servers and members of etcd are real too.
+//! Kubelets, hosts, k0s and Cluster API are played by the simulators of the controllers' own tests.
+#![allow(clippy::unwrap_used, clippy::print_stderr, reason = "a test")]
+
+mod allowed;
+mod bed;
+mod hosted;
+mod machines;
+mod managers;
+mod operations;
+mod snapshot;
+
+#[path = "../../../k0s-control-plane/tests/machines/actor.rs"]
+mod actor;
+#[path = "../../../k0s-control-plane/tests/machines/autopilot.rs"]
+mod autopilot;
+#[allow(dead_code, reason = "shared with other tests")]
+#[path = "../../../k0smotron-control-plane/tests/hosted/etcds.rs"]
+mod etcds;
+#[allow(dead_code, reason = "shared with other tests")]
+#[path = "../../../k0s-control-plane/tests/machines/objects.rs"]
+mod objects;
+#[allow(dead_code, reason = "shared with other tests")]
+#[path = "../../../k0smotron-control-plane/tests/hosted/world.rs"]
+mod world;
+
+use std::env;
+use std::process::Command;
+
+use anyhow::{Context as _, Result, ensure};
+use testbed::tools::{self, Files, Tool};
+
+use bed::Bed;
+use managers::Release;
+
+/// Set in the process that has its own network.
+const ISOLATED: &str = "K0SMOTRON_TEST_IS_ISOLATED";
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs a manager from the git history; run hack/test upgrade"]
+async fn an_upgrade_and_the_way_back_restart_no_pod_and_replace_no_machine() -> Result<()> {
+    let base =
+        env::var("K0SMOTRON_MANAGER_BASE").context("set K0SMOTRON_MANAGER_BASE, or run hack/test upgrade")?;
+    if env::var_os(ISOLATED).is_none() {
+        return again_in_a_network_namespace();
+    }
+    let (base, new) = (Release::of("base", &base)?, Release::of("new", env!("CARGO_BIN_EXE_manager"))?);
+    // The provisioner of volumes cannot move between threads.
+    tokio::task::LocalSet::new().run_until(Box::pin(there_and_back(base, new))).await
+}
+
+async fn there_and_back(base: Release, new: Release) -> Result<()> {
+    let mut bed = Box::pin(Bed::with_clusters_of(&base)).await?;
+    let mut findings = Vec::new();
+    for release in [&new, &base] {
+        findings.extend(Box::pin(switch(&mut bed, release)).await?);
+    }
+    Box::pin(operations::are_completed_by_another_release(&mut bed, &base, &new)).await?;
+    findings.extend(Box::pin(switch(&mut bed, &base)).await?);
+    ensure!(
+        findings.is_empty(),
+        "allowed.rs does not list {} of the writes and changes above",
+        findings.len()
+    );
+    Ok(())
+}
+
+/// Gives settled clusters to a release, and returns what that does although it may not.
+async fn switch(bed: &mut Bed, release: &Release) -> Result<Vec<String>> {
+    bed.manager.stop();
+    let (before, position) = (bed.snapshot().await?, bed.audit_position()?);
+    bed.manager.start(&bed.world, release).await?;
+    let settled = bed.settles().await;
+    let changes = snapshot::changes(&before, &bed.snapshot().await?);
+    let findings = allowed::findings(&bed.writes_since(&position)?, &changes);
+    eprintln!("the {} manager has taken over", release.name);
+    for finding in &findings {
+        eprintln!("  not allowed: {finding}");
+    }
+    settled.map(|()| findings)
+}
+
+/// There the ports 443 and 6443 are free, and the addresses of simulated hosts lead nowhere. Nothing can be downloaded
+/// there either.
+fn again_in_a_network_namespace() -> Result<()> {
+    testbed::debian::require_root()?;
+    tools::ensure(&[Tool::Etcd, Tool::KubeApiserver, Tool::KubeControllerManager])?;
+    tools::ensure(&[Tool::Etcdctl])?;
+    tools::files(Files::ClusterApi)?;
+    tools::files(Files::GatewayApi)?;
+    let status = Command::new("setpriv")
+        .args([
+            "--pdeathsig",
+            "KILL",
+            "unshare",
+            "--net",
+            "sh",
+            "-ec",
+            "ip link set lo up; exec \"$@\"",
+            "sh",
+        ])
+        .arg(env::current_exe()?)
+        .args(["--ignored", "--nocapture"])
+        .env(ISOLATED, "1")
+        .status()?;
+    ensure!(status.success(), "the test has failed in its network namespace");
+    Ok(())
+}
