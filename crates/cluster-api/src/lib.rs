@@ -10,6 +10,7 @@
 
 pub mod cluster;
 pub mod conditions;
+pub mod contract;
 pub mod machine;
 pub mod names;
 mod object;

@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use cluster_api::ContractVersionedObjectReference as Reference;
+use cluster_api::contract::Contract;
 use k8s_openapi::apiextensions_apiserver::pkg::apis::apiextensions::v1::CustomResourceDefinition;
 use kube::api::{ApiResource, DynamicObject};
 use kube::core::GroupVersionKind;
@@ -45,8 +46,9 @@ pub(crate) enum Changed<F> {
 
 /// What matters of a CRD that fulfils the contract of Cluster API.
 #[derive(Clone, Debug, PartialEq, Eq)]
-struct Contract {
+struct Crd {
     kind: String,
+    contract: Contract,
     /// The version that fulfils it.
     version: String,
 }
@@ -55,7 +57,7 @@ struct Contract {
 pub struct Referred<F> {
     context: Context,
     reduce: fn(DynamicObject) -> anyhow::Result<F>,
-    crds: Cache<Option<Contract>>,
+    crds: Cache<Option<Crd>>,
     /// By the name of the CRD: the cache, and when it was started.
     kinds: Mutex<HashMap<String, (Cache<F>, Instant)>>,
     pub(crate) changes: broadcast::Sender<Changed<F>>,
@@ -70,7 +72,7 @@ impl<F> fmt::Debug for Referred<F> {
 impl<F: Clone + Send + Sync + 'static> Referred<F> {
     /// Watches nothing but CRDs yet. `reduce` returns what is kept of an object besides its metadata.
     pub fn new(context: &Context, reduce: fn(DynamicObject) -> anyhow::Result<F>) -> Self {
-        let crds = context.cluster_cache(ApiResource::erase::<CustomResourceDefinition>(&()), "", contract);
+        let crds = context.cluster_cache(ApiResource::erase::<CustomResourceDefinition>(&()), "", crd);
         let changes = broadcast::channel(CHANGES_KEPT).0;
         let referred = Self { context: context.clone(), reduce, crds, kinds: Mutex::default(), changes };
         referred.forward(&referred.crds, |change| {
@@ -104,10 +106,15 @@ impl<F: Clone + Send + Sync + 'static> Referred<F> {
 
     /// The kind of a reference in the version that fulfils the contract; `None` without such a CRD.
     pub fn resource(&self, reference: &Reference) -> Option<ApiResource> {
-        let Contract { kind, version } = self.crds.get(&Key::new("", crd_name(reference)))?.fact.clone()?;
+        let Crd { kind, version, .. } = self.crds.get(&Key::new("", crd_name(reference)))?.fact.clone()?;
         let gvk = GroupVersionKind::gvk(&reference.api_group, &version, &kind);
         // The name of the CRD is in lower case, so it is found for each spelling of a kind.
         (kind == reference.kind).then(|| ApiResource::from_gvk_with_plural(&gvk, &plural(&kind)))
+    }
+
+    /// The contract by which Cluster API reads that version.
+    pub fn contract(&self, reference: &Reference) -> Option<Contract> {
+        self.crds.get(&Key::new("", crd_name(reference)))?.fact.as_ref().map(|crd| crd.contract)
     }
 
     fn cache(&self, reference: &Reference) -> Option<(Cache<F>, Instant)> {
@@ -185,16 +192,13 @@ fn crd_name(reference: &Reference) -> String {
     format!("{}.{}", plural(&reference.kind), reference.api_group)
 }
 
-/// CRDs list the versions that fulfil a contract in a label. Like Cluster API we prefer the newer contract.
 #[allow(clippy::unnecessary_wraps)] // the signature that a cache needs
-fn contract(crd: DynamicObject) -> anyhow::Result<Option<Contract>> {
-    let labels = crd.metadata.labels.unwrap_or_default();
-    let listed =
-        ["cluster.x-k8s.io/v1beta2", "cluster.x-k8s.io/v1beta1"].iter().find_map(|key| labels.get(*key));
-    let newest = |versions: &String| {
-        let all = versions.split('_').max_by_key(|version| kube::core::Version::parse(version).priority());
-        all.map(ToOwned::to_owned)
-    };
-    let kind = crd.data["spec"]["names"]["kind"].as_str().unwrap_or_default().to_owned();
-    Ok(listed.and_then(newest).map(|version| Contract { kind, version }))
+fn crd(object: DynamicObject) -> anyhow::Result<Option<Crd>> {
+    let labels = object.metadata.labels.unwrap_or_default();
+    let kind = object.data["spec"]["names"]["kind"].as_str().unwrap_or_default().to_owned();
+    Ok(Contract::of_crd(&labels).map(|(contract, version)| Crd {
+        kind,
+        contract,
+        version: version.to_owned(),
+    }))
 }

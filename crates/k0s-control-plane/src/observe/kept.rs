@@ -10,7 +10,7 @@ use std::sync::Arc;
 use api::K0sControllerConfig;
 use api::reasons::remote_machine::bootstrap_exec_succeeded as bootstrap;
 use cluster_api::names::LABEL_CONTROL_PLANE;
-use cluster_api::{Machine, MachineAddress};
+use cluster_api::{Machine, MachineAddress, contract};
 use jiff::Timestamp;
 use k0s::{ClusterConfig, Storage};
 use kube::ResourceExt;
@@ -66,10 +66,10 @@ pub fn config(object: DynamicObject) -> anyhow::Result<Config> {
 }
 
 pub fn infrastructure(object: DynamicObject) -> anyhow::Result<Infrastructure> {
-    let addresses = serde_json::from_value(object.data["status"]["addresses"].clone()).unwrap_or_default();
-    let mut conditions = object.data["status"]["conditions"].as_array().into_iter().flatten();
-    let knows_of_deletion =
-        conditions.any(|it| it["type"] == bootstrap::TYPE && it["reason"] == bootstrap::DELETING.name);
+    let addresses = contract::addresses(&object.data);
+    // Only our RemoteMachine has this condition and `status.run`.
+    let knows_of_deletion = contract::condition(&object.data, bootstrap::TYPE)
+        .is_some_and(|it| it["reason"] == bootstrap::DELETING.name);
     let run = &object.data["status"]["run"];
     let bootstrapping = object.metadata.deletion_timestamp.is_none()
         && run["phase"].as_str().is_some_and(|phase| !matches!(phase, "Done" | "Failed"));
@@ -84,15 +84,14 @@ pub fn infrastructure(object: DynamicObject) -> anyhow::Result<Infrastructure> {
 }
 
 pub fn template(object: DynamicObject) -> anyhow::Result<Value> {
-    Ok(object.data["spec"]["template"].clone())
+    Ok(contract::template(&object.data).clone())
 }
 
 fn problem(object: &DynamicObject) -> Option<String> {
     /// Several of these are quoted in one message.
     const LONGEST: usize = 600;
-    let conditions = object.data["status"]["conditions"].as_array()?;
     let message = |type_: &str, bad: &str| {
-        let found = conditions.iter().find(|it| it["type"] == type_ && it["status"] == bad)?;
+        let found = contract::condition(&object.data, type_).filter(|it| it["status"] == bad)?;
         found["message"].as_str().filter(|message| !message.is_empty())
     };
     let message = message("Deleting", "True").or_else(|| message("Ready", "False"))?;
