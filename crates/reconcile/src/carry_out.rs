@@ -4,15 +4,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
-use cluster_api::{conditions, reason};
+use cluster_api::conditions;
 use kube::ResourceExt;
 use serde_json::Value;
 
 use crate::clock;
 use crate::controller::{Controller, Reconcile};
 use crate::driver::{Driver, Failure};
-use crate::effect::{Condition, ConditionStatus, Effect, Event, Guard, Next, Plan};
+use crate::effect::{Condition, Effect, Guard, Next, Plan};
 use crate::entry::{Entry, Key};
+use crate::errors::{for_users, is_conflict};
 use crate::events::reference;
 use crate::pause;
 use crate::status;
@@ -29,7 +30,7 @@ struct Done {
     /// What has failed, and the condition that explains it, if there is one.
     failures: Vec<(anyhow::Error, Option<Condition>)>,
     /// The plan was based on an object that has changed since.
-    outdated: bool,
+    outdated: Option<anyhow::Error>,
 }
 
 impl<C: Controller> Driver<C> {
@@ -47,15 +48,26 @@ impl<C: Controller> Driver<C> {
         // A uid cannot guard a write to the status, and a version would fail after every edit. So the cache tells whether
         // another object has taken the name during this reconcile.
         let replaced = self.primary.get(key).is_some_and(|now| now.uid() != entry.uid());
-        if outdated || replaced {
+        if replaced {
             return Ok(self.look_again(key));
         }
-        self.remember(key, |memory| memory.outdated = 0);
+        if let Some(conflict) = outdated {
+            self.count_conflict(entry, &conflict, writer).await;
+            return Ok(self.look_again(key));
+        }
+        let failed_before = self.remember(key, |memory| {
+            (memory.outdated, memory.conflicts) = (0, 0);
+            memory.failures > 0
+        });
         let failed = !failures.is_empty();
+        if failed && !failed_before && failures.iter().all(|(error, _)| is_conflict(error)) {
+            // The next attempt usually succeeds, so a condition would only flap.
+            return Err(failures.swap_remove(0).0.into());
+        }
         let step = plan.step;
         // Unchanged objects are among the effects too, so an object waits if its effects have changed nothing.
         self.record_wait(key, (!changed && !failed && step != "Settled").then_some(step));
-        explain_failures(&mut plan, &failures, C::FAILURE_CONDITION);
+        Self::explain_failures(&mut plan, &failures);
         let live = status_of(&entry.fact)?;
         let object = reference::<C::Kind>(&entry.meta());
         self.publish_new(key, &object, &plan).await;
@@ -64,6 +76,9 @@ impl<C: Controller> Driver<C> {
         }
         if !failed && plan.effects.iter().any(|effect| matches!(effect, Effect::RemoveFinalizer)) {
             // If there are no finalizers of others, the object is gone. Otherwise this change triggers a reconcile.
+            if !changed {
+                self.clear_failure(key, &live, writer).await?;
+            }
             return Ok(Next::OnChange);
         }
         // A reconcile that has changed something is followed by one that sees the result and writes the status. So
@@ -71,7 +86,12 @@ impl<C: Controller> Driver<C> {
         let is_slow = C::REPORTS_SLOW_STEPS && plan.disruptive && clock::now() > reconcile.now + SLOW;
         if !changed || failed || is_slow {
             self.publish_conditions(&object, &plan, &live).await;
-            self.write_plan_status(key, entry, &live, &plan, failed, writer).await?;
+            let written = self.write_plan_status(key, entry, &live, &plan, failed, writer).await;
+            let without_status = failures.first().map(|(error, _)| error).filter(|_| plan.status.is_none());
+            if failed_before && let Some(error) = written.as_ref().err().or(without_status) {
+                self.report_alone(entry, for_users(error), writer).await;
+            }
+            written?;
         }
         // Only the first failure is returned. One that no condition explains needs an event, so it comes first.
         failures.sort_by_key(|(_, explained)| explained.is_some());
@@ -101,7 +121,7 @@ impl<C: Controller> Driver<C> {
             }
         }
         for effect in &plan.independent {
-            if done.outdated {
+            if done.outdated.is_some() {
                 break;
             }
             self.try_one(entry, reconcile, observed, effect, writer, &mut done).await;
@@ -127,7 +147,7 @@ impl<C: Controller> Driver<C> {
             Err(error) => error,
         };
         if error.is::<Outdated>() {
-            done.outdated = true;
+            done.outdated = Some(error);
             return false;
         }
         let refusal = error.chain().find_map(|cause| cause.downcast_ref::<kube::Error>());
@@ -191,7 +211,9 @@ impl<C: Controller> Driver<C> {
         failed: bool,
         writer: &Writer,
     ) -> anyhow::Result<()> {
-        let Some(wanted) = &plan.status else { return Ok(()) };
+        let Some(wanted) = &plan.status else {
+            return if failed { Ok(()) } else { self.clear_failure(key, live, writer).await };
+        };
         let mut wanted = serde_json::to_value(wanted).context("cannot serialise the status")?;
         if failed {
             // The spec of this generation does not have its full effect yet.
@@ -229,7 +251,7 @@ impl<C: Controller> Driver<C> {
         self.write_status(key, live, &wanted, writer).await
     }
 
-    async fn write_status(
+    pub(crate) async fn write_status(
         &self,
         key: &Key,
         live: &Value,
@@ -240,29 +262,6 @@ impl<C: Controller> Driver<C> {
             writer.status(&self.resource, key, &patch).await?;
         }
         Ok(())
-    }
-}
-
-/// Adds the conditions that explain failures, with an event for each. The others are reported together in the condition
-/// `general`; the event about them is published by `Driver::after`.
-fn explain_failures<Status, Action>(
-    plan: &mut Plan<Status, Action>,
-    failures: &[(anyhow::Error, Option<Condition>)],
-    general: Option<&'static str>,
-) {
-    let messages =
-        failures.iter().filter(|(_, explained)| explained.is_none()).map(|(error, _)| format!("{error:#}"));
-    let messages: Vec<_> = messages.collect();
-    let rest = general.filter(|_| !messages.is_empty()).map(|type_| {
-        Condition::new(type_, ConditionStatus::False, reason::APPLY_FAILED, messages.join("; "))
-    });
-    let explained: Vec<_> = failures.iter().filter_map(|(_, explained)| explained.clone()).collect();
-    plan.events.extend(explained.iter().map(|condition| Event::of(condition, true)));
-    for new in explained.into_iter().chain(rest) {
-        match plan.conditions.iter_mut().find(|condition| condition.type_ == new.type_) {
-            Some(same) => *same = new,
-            None => plan.conditions.push(new),
-        }
     }
 }
 

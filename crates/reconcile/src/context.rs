@@ -3,7 +3,7 @@
 use std::any::{Any, TypeId};
 use std::collections::HashMap;
 use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, Instant};
 
 use kube::Client;
@@ -48,6 +48,7 @@ struct Inner {
     stop: CancellationToken,
     tasks: TaskTracker,
     shutdown_grace: Duration,
+    sync_period: OnceLock<Duration>,
     clusters: watch::Sender<Option<Cache<bool>>>,
     /// The number of controllers that have begun.
     running: watch::Sender<usize>,
@@ -123,6 +124,7 @@ impl Context {
             stop,
             tasks: TaskTracker::new(),
             shutdown_grace,
+            sync_period: OnceLock::new(),
             clusters: watch::Sender::new(None),
             running: watch::Sender::new(0),
             caches: Mutex::default(),
@@ -190,6 +192,15 @@ impl Context {
         used.last = now;
         used.events += 1;
         used.recorder.clone()
+    }
+
+    /// Has every object reconciled about this often, even if nothing changes. Only the first call counts.
+    pub fn sync_every(&self, period: Duration) {
+        self.0.sync_period.get_or_init(|| period);
+    }
+
+    pub(crate) fn sync_period(&self) -> Option<Duration> {
+        self.0.sync_period.get().copied()
     }
 
     pub(crate) fn shutdown_grace(&self) -> Duration {

@@ -63,7 +63,8 @@ pub trait Controller: Send + Sync + 'static {
     /// The finalizer that [`crate::Effect::AddFinalizer`] adds and [`crate::Effect::RemoveFinalizer`] removes.
     const FINALIZER: Option<&'static str>;
     /// The condition that reports an effect that has failed. It is then False with the reason `ApplyFailed`, and its
-    /// message is the error.
+    /// message is the error. The default is `Reconciled`. If the status belongs to another controller, there is no
+    /// default, and this controller has to set the condition back itself.
     const FAILURE_CONDITION: Option<&'static str> = None;
 
     /// Whether the driver reports a pause in the condition `Paused`, and other obstacles in conditions too. It must not
@@ -159,6 +160,16 @@ impl<K> Reconcile<K> {
     /// Applies an object; `true` if that changed something.
     pub async fn apply(&self, object: &kube::api::DynamicObject) -> anyhow::Result<bool> {
         self.writer.apply(object).await
+    }
+
+    /// A merge patch of the object with this uid; `false` if it is gone.
+    pub async fn patch(
+        &self,
+        what: &crate::ObjectId,
+        uid: &str,
+        patch: &serde_json::Value,
+    ) -> anyhow::Result<bool> {
+        self.writer.patch(what, None, &crate::effect::Guard::Uid(uid.to_owned()), patch).await
     }
 
     /// Why the API server would refuse to apply this object. Nothing is changed.

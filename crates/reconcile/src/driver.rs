@@ -71,9 +71,11 @@ pub(crate) struct Memory {
     /// The uid of the object.
     uid: String,
     /// The number of reconciles that have failed since the last one that has not.
-    failures: u32,
+    pub(crate) failures: u32,
     /// The same for decisions that were based on outdated caches.
     pub(crate) outdated: u32,
+    /// The same for guarded writes that have met a conflict.
+    pub(crate) conflicts: u32,
     applied: Applied,
     /// The failure about which the last event was published.
     pub(crate) reported_failure: Option<String>,
@@ -256,6 +258,9 @@ impl<C: Controller> Driver<C> {
         match result {
             Ok(next) => {
                 self.remember(key, |memory| (memory.failures, memory.reported_failure) = (0, None));
+                if let Some(period) = self.context.sync_period() {
+                    self.enqueue(key.clone(), clock::jittered(period));
+                }
                 match next {
                     Next::OnChange => Outcome::Success,
                     Next::In(Duration::ZERO) => {

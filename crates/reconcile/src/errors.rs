@@ -21,3 +21,15 @@ pub(crate) fn code(error: &kube::Error) -> Option<u16> {
         _ => None,
     }
 }
+
+/// An error with its causes, for a condition or an event. The client's text for a refusal is left out: it is a debug
+/// dump of the answer, which follows as its cause.
+pub(crate) fn for_users(error: &anyhow::Error) -> String {
+    let causes = error.chain().filter(|cause| cause.downcast_ref().and_then(code).is_none());
+    causes.map(ToString::to_string).collect::<Vec<_>>().join(": ")
+}
+
+/// Whether the API server has answered with a conflict.
+pub(crate) fn is_conflict(error: &anyhow::Error) -> bool {
+    error.chain().any(|cause| cause.downcast_ref().and_then(code) == Some(409))
+}

@@ -12,6 +12,7 @@ use crate::controller::Controller;
 use crate::driver::Driver;
 use crate::effect::{Event, Plan, PublishWhen};
 use crate::entry::{Entry, Key};
+use crate::errors::for_users;
 use crate::status;
 
 /// The object that an event is about.
@@ -86,7 +87,7 @@ impl<C: Controller> Driver<C> {
 
     /// Reports a failure, unless the last event was about the same one.
     pub(crate) async fn publish_failure(&self, key: &Key, object: &ObjectReference, error: &anyhow::Error) {
-        let message = format!("{error:#}");
+        let message = for_users(error);
         let last = self.remember(key, |memory| memory.reported_failure.replace(message.clone()));
         if last.as_ref() != Some(&message) {
             self.send(object, "Reconcile", &Event::warning(reason::RECONCILE_FAILED, message)).await;

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use cluster_api::{conditions, reason};
+use cluster_api::reason;
 
 use crate::controller::Controller;
 use crate::driver::{Driver, Failure};
@@ -25,7 +25,7 @@ impl<C: Controller> Driver<C> {
         let Some(live) = self.primary.status_live(key).await? else { return Ok(Next::OnChange) };
         let message =
             format!("the object cannot be read and is left alone until it is corrected: {}", object.fact);
-        let type_ = C::FAILURE_CONDITION.unwrap_or(conditions::RECONCILED);
+        let type_ = Self::failure_type();
         let condition = Condition::new(type_, ConditionStatus::False, reason::INVALID_SPEC, message);
         if status::message_changed(&condition, &live) {
             let reference = crate::events::reference::<C::Kind>(&object.meta());

@@ -24,6 +24,7 @@ use crate::errors::code;
 use crate::field_manager::FieldManager;
 use crate::objects::NO_VERSION;
 use crate::owned::{Digest, Part, STORED_FORM, forms, is_empty, wanted_digest};
+use crate::redact::redacted;
 use crate::stored::Stored;
 
 /// What a cache must show before the next reconcile of the object begins.
@@ -184,7 +185,8 @@ impl Writer {
         let key = Key::of(object);
         let api: Api<DynamicObject> = api(self.context.client(), &resource, &key.namespace);
         let how = PatchParams::apply(self.manager.name()).force().dry_run();
-        refusal_in(api.patch(&key.name, &how, &Patch::Apply(object)).await)
+        let sent = api.patch(&key.name, &how, &Patch::Apply(object)).await;
+        refusal_in(sent.map_err(|error| redacted(error, &resource.kind, &object.data)))
             .with_context(|| format!("cannot try {} {key}", resource.kind))
     }
 
@@ -197,7 +199,8 @@ impl Writer {
         let key = Key::of(object);
         let api: Api<DynamicObject> = api(self.context.client(), &resource, &key.namespace);
         let how = PostParams { dry_run: true, field_manager: Some(self.manager.name().into()) };
-        let refusal = refusal_in(api.create(&how, object).await)
+        let sent = api.create(&how, object).await;
+        let refusal = refusal_in(sent.map_err(|error| redacted(error, &resource.kind, &object.data)))
             .with_context(|| format!("cannot try {} {key}", resource.kind))?;
         Ok(refusal.filter(|status| status.reason != "AlreadyExists"))
     }
@@ -232,21 +235,22 @@ impl Writer {
             Part::Main => api.patch(&key.name, &how, &Patch::Apply(object)).await,
             Part::Status => api.patch_status(&key.name, &how, &Patch::Apply(object)).await,
         };
+        let what = || format!("cannot apply {} {key}", resource.kind);
         let written = match sent {
             Ok(written) => written,
             Err(error)
                 if code(&error) == Some(409) && object.resource_version().as_deref() == Some(NO_VERSION) =>
             {
-                return Err(self.name_is_taken());
+                return Err(self.name_is_taken().context(what()));
             }
             // The object with this uid is gone.
             Err(error)
                 if (code(&error) == Some(409) || is_another(&error)) && object.metadata.uid.is_some() =>
             {
-                return Err(Outdated.into());
+                return Err(Outdated).with_context(what);
             }
             Err(error) => {
-                return Err(error).with_context(|| format!("cannot apply {} {key}", resource.kind));
+                return Err(redacted(error, &resource.kind, &object.data)).with_context(what);
             }
         };
         self.wrote("apply", &resource, &written);
@@ -293,7 +297,8 @@ impl Writer {
                 Ok(true)
             }
             Err(error) if code(&error) == Some(409) => Ok(false),
-            Err(error) => Err(error).with_context(|| format!("cannot create {} {key}", resource.kind)),
+            Err(error) => Err(redacted(error, &resource.kind, &object.data))
+                .with_context(|| format!("cannot create {} {key}", resource.kind)),
         }
     }
 
@@ -339,7 +344,9 @@ impl Writer {
                 }
                 Ok(true)
             }
-            Err(error) if code(&error) == Some(409) && version.is_some() => Err(Outdated.into()),
+            Err(error) if code(&error) == Some(409) && version.is_some() => {
+                Err(Outdated).with_context(|| format!("cannot delete {} {key}", what.resource.kind))
+            }
             // The object with this uid is gone already.
             Err(error) if matches!(code(&error), Some(404 | 409)) => Ok(false),
             Err(error) => Err(error)
@@ -407,9 +414,9 @@ impl Writer {
             // The object is gone already.
             Err(error) if code(&error) == Some(404) || is_another(&error) => Ok(false),
             Err(error) if code(&error) == Some(409) && patch["metadata"]["resourceVersion"].is_string() => {
-                Err(Outdated.into())
+                Err(Outdated).with_context(|| format!("cannot patch {} {key}", resource.kind))
             }
-            Err(error) => Err(error).with_context(|| {
+            Err(error) => Err(redacted(error, &resource.kind, patch)).with_context(|| {
                 format!("cannot patch {} of {} {key}", part.unwrap_or("metadata or spec"), resource.kind)
             }),
         }

@@ -2,6 +2,7 @@
 #![allow(clippy::unwrap_used, reason = "a test")]
 
 mod created_again;
+mod failures;
 mod forbidden;
 mod outage;
 mod outside;
