@@ -28,6 +28,12 @@ reasons! {
             next: "The controller creates a new one after that.",
             remedy: "If that takes long, look for the cause in the condition Deleting of that Cluster.",
         }
+        INFRASTRUCTURE_NOT_PROVISIONED "InfrastructureNotProvisioned" {
+            meaning: "The API answers, but the infrastructure object that k0smotron manages is not marked as \
+                      provisioned, so the Cluster gets no workers.",
+            next: "The controller tries again to mark it.",
+            remedy: "Remove the cause that the condition Reconciled names.",
+        }
         APPLY_FAILED "ApplyFailed" {
             meaning: "A `k0smotron.io` Cluster with the name that is needed exists and belongs to somebody \
                       else.",
@@ -58,8 +64,21 @@ reasons! {
 
     condition reconciled "Reconciled" {
         tells: "Repeats the condition Reconciled of the `k0smotron.io` Cluster, which reports errors in the \
-                spec.",
+                spec, unless this controller has a problem of its own.",
 
+        ENDPOINT_REFUSED "EndpointRefused" {
+            meaning: "The infrastructure object has another endpoint than the API, and its provider refuses \
+                      to change it.",
+            next: "The Cluster and new workers get the address of the API, and the controller keeps trying.",
+            remedy: "Give the API the address that the infrastructure object has, or create the cluster \
+                     again with an address that stays.",
+        }
+        INFRASTRUCTURE_UNKNOWN "InfrastructureUnknown" {
+            meaning: "The infrastructure object of the Cluster cannot be read, so it gets no endpoint.",
+            next: "The controller writes to it as soon as it can read it.",
+            remedy: "Install its provider, correct spec.infrastructureRef of the Cluster, or grant the \
+                     permission that the message names.",
+        }
         UNKNOWN "ReconciledUnknown" {
             meaning: "The `k0smotron.io` Cluster has not reported it yet.",
             next: "The controller repeats the condition as soon as it exists.",

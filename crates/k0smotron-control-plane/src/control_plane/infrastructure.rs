@@ -1,26 +1,54 @@
-//! The infrastructure objects that Clusters refer to, of whatever provider.
+//! What users read when the infrastructure object of the Cluster, of whatever provider, is not as it should be.
 
-use cluster_api::cluster::ApiEndpoint;
-use kube::api::DynamicObject;
-use serde::{Deserialize, Serialize};
+use api::reasons::control_plane::{available, reconciled};
+use cluster_api::conditions::find;
+use reconcile::{Condition, Effect};
 
-/// What matters of an infrastructure object.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(default)]
-pub struct Infrastructure {
-    /// Its endpoint, if it has one.
-    pub endpoint: Option<ApiEndpoint>,
-    /// Its `status.initialization.provisioned`.
-    pub provisioned: bool,
+use super::observe::Observed;
+
+/// Cluster API creates no worker before the infrastructure is provisioned, and repeats only `Available` in the Cluster.
+pub fn not_provisioned(observed: &Observed) -> Option<Condition> {
+    let infrastructure = observed.cluster.as_ref()?.infrastructure.as_ref().filter(|it| it.waits_for_us())?;
+    let message = format!(
+        "The API answers, but no worker can be created: k0smotron manages {} {} and could not set its {}; see the \
+         condition Reconciled of the control plane",
+        infrastructure.reference.kind,
+        infrastructure.reference.name,
+        infrastructure.contract.provisioned_field()
+    );
+    Some(Condition::new(available::TYPE, false, available::INFRASTRUCTURE_NOT_PROVISIONED, message))
 }
 
-/// Reads an infrastructure object.
-#[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
-pub fn infrastructure(object: DynamicObject) -> anyhow::Result<Infrastructure> {
-    let endpoint =
-        serde_json::from_value::<ApiEndpoint>(object.data["spec"]["controlPlaneEndpoint"].clone()).ok();
-    Ok(Infrastructure {
-        endpoint: endpoint.filter(ApiEndpoint::is_set),
-        provisioned: object.data["status"]["initialization"]["provisioned"] == true,
+/// An object that cannot be read is not written either, so no failed write would tell of it.
+pub fn unknown(observed: &Observed) -> Option<Condition> {
+    let cluster = observed.cluster.as_ref()?;
+    let why = cluster.infrastructure_unknown.as_ref()?;
+    let message = format!("spec.infrastructureRef of Cluster {}: {why}", cluster.name);
+    Some(Condition::new(reconciled::TYPE, false, reconciled::INFRASTRUCTURE_UNKNOWN, message))
+}
+
+/// The providers for AWS, Azure and OpenStack accept only the first endpoint. OpenStack's answer does not name the field.
+pub fn endpoint_refused(observed: &Observed, effect: &Effect, error: &kube::Error) -> Option<Condition> {
+    let (Effect::Apply(object), kube::Error::Api(answer)) = (effect, error) else { return None };
+    let infrastructure = observed.cluster.as_ref()?.infrastructure.as_ref()?;
+    // A webhook may deny with 403, which otherwise means missing permissions.
+    let is_denied = answer.code == 422 || answer.message.contains("denied the request");
+    if !is_denied || object.metadata.uid.as_ref() != Some(&infrastructure.uid) {
+        return None;
+    }
+    let (former, present) = (infrastructure.facts.endpoint.as_ref()?, observed.endpoint()?);
+    let message = format!(
+        "{} {} refuses to change spec.controlPlaneEndpoint from {former} to {present}; make the API reachable at \
+         {former} and set spec.externalAddress and spec.service.apiPort (or the address of its route) to that, or create \
+         the cluster again with an address that stays. The answer was: {}",
+        infrastructure.reference.kind, infrastructure.reference.name, answer.message
+    );
+    // This can last as long as the cluster, and must not hide errors in the spec.
+    let hosted = find(&observed.hosted.as_ref()?.status.conditions, reconciled::TYPE);
+    Some(match hosted.filter(|it| it.status == "False") {
+        Some(it) => {
+            Condition::copied(reconciled::TYPE, false, &*it.reason, format!("{}; {message}", it.message))
+        }
+        None => Condition::new(reconciled::TYPE, false, reconciled::ENDPOINT_REFUSED, message),
     })
 }

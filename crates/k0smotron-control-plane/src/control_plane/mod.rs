@@ -23,17 +23,17 @@ use std::sync::Arc;
 
 use api::hosted::{HostedCluster, K0smotronControlPlane, K0smotronControlPlaneStatus};
 use cluster_api::cluster::Cluster;
+use cluster_api::contract::InfrastructureCluster;
 use cluster_api::names::{LABEL_CLUSTER_NAME, LABEL_CONTROL_PLANE};
 use kube::api::{ApiResource, DynamicObject};
 use kube::core::GroupVersionKind;
 use reconcile::{
-    Cache, Change, Context, Controller, Entry, FieldManager, Key, Plan, Reconcile, Referred, Triggers,
+    Cache, Change, Condition, Context, Controller, Effect, Entry, FieldManager, Key, Plan, Reconcile,
+    Referred, Triggers,
 };
 
 pub use decide::{Step, decide};
 pub use observe::Observed;
-
-use infrastructure::{Infrastructure, infrastructure};
 
 const GROUP: &str = "controlplane.cluster.x-k8s.io";
 const KIND: &str = "K0smotronControlPlane";
@@ -45,7 +45,7 @@ pub struct ControlPlanes {
     /// Of each Machine: whether it belongs to a control plane.
     machines: Cache<bool>,
     machine_pools: Cache<()>,
-    infrastructure: Referred<Infrastructure>,
+    infrastructure: Referred<InfrastructureCluster>,
 }
 
 /// Runs the controller until the context stops.
@@ -56,7 +56,7 @@ pub async fn run(context: Context, concurrency: usize) {
         hosted: context.typed(""),
         machines: context.cache(cluster_api_kind("Machine", "machines"), "", is_control_plane),
         machine_pools: context.cache(cluster_api_kind("MachinePool", "machinepools"), "", reconcile::nothing),
-        infrastructure: Referred::new(&context, infrastructure),
+        infrastructure: Referred::new(&context, |object| Ok(InfrastructureCluster::of(&object.data))),
     });
     let of_cluster = {
         let primary = primary.clone();
@@ -101,6 +101,10 @@ impl Controller for ControlPlanes {
 
     fn plan(&self, observed: &Observed) -> Plan<K0smotronControlPlaneStatus> {
         plan::plan(observed)
+    }
+
+    async fn refused(&self, observed: &Observed, effect: &Effect, error: &kube::Error) -> Option<Condition> {
+        infrastructure::endpoint_refused(observed, effect, error)
     }
 
     /// There are no actions besides Kubernetes writes.

@@ -6,6 +6,7 @@ use api::defaults::Backend;
 use api::hosted::HostedCluster;
 use api::records::CLUSTER_ID;
 use cluster_api::cluster::ApiEndpoint;
+use cluster_api::contract;
 use kube::ResourceExt;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
 use reconcile::{ObjectId, part_of};
@@ -77,7 +78,7 @@ pub fn infrastructure_endpoint(
     infrastructure: &InfrastructureFacts,
     endpoint: &ApiEndpoint,
 ) -> DynamicObject {
-    infrastructure_part(observed, infrastructure, "spec", &json!({ "controlPlaneEndpoint": endpoint }))
+    infrastructure_part(observed, infrastructure, contract::with_endpoint(endpoint))
 }
 
 /// The status of an infrastructure object that k0smotron manages: it is provisioned.
@@ -85,19 +86,13 @@ pub fn infrastructure_provisioned(
     observed: &Observed,
     infrastructure: &InfrastructureFacts,
 ) -> DynamicObject {
-    infrastructure_part(
-        observed,
-        infrastructure,
-        "status",
-        &json!({ "initialization": { "provisioned": true } }),
-    )
+    infrastructure_part(observed, infrastructure, infrastructure.contract.provisioned())
 }
 
 fn infrastructure_part(
     observed: &Observed,
     infrastructure: &InfrastructureFacts,
-    part: &str,
-    body: &Value,
+    body: Value,
 ) -> DynamicObject {
     let reference = &infrastructure.reference;
     let kind = GroupVersionKind::gvk(&reference.api_group, &infrastructure.version, &reference.kind);
@@ -106,5 +101,5 @@ fn infrastructure_part(
         namespace: Some(observed.namespace.clone()),
         name: reference.name.clone(),
     };
-    part_of(&what, &infrastructure.uid, json!({ part: body }))
+    part_of(&what, &infrastructure.uid, body)
 }

@@ -8,13 +8,13 @@ use api::hosted::{
     HostedClusterStatus, HostedControlPlaneSpec, K0smotronControlPlane, K0smotronControlPlaneStatus,
 };
 use cluster_api::cluster::{ApiEndpoint, ClusterNetwork};
+use cluster_api::contract::{Contract, InfrastructureCluster};
 use cluster_api::names::{ANNOTATION_MANAGED_BY, FINALIZER_ORPHAN, LABEL_CLUSTER_NAME, LABEL_WATCH_FILTER};
 use cluster_api::reference::ContractVersionedObjectReference;
 use kube::ResourceExt;
 use reconcile::{Controller, Key, Lookup, Reconcile};
 use serde::{Deserialize, Serialize};
 
-use super::infrastructure::Infrastructure;
 use super::{ControlPlanes, KIND};
 
 /// On a K0smotronControlPlane: delete it although its Cluster still has workers (H-57).
@@ -58,6 +58,14 @@ pub struct Observed {
     pub hosted: Option<HostedFacts>,
 }
 
+impl Observed {
+    /// The address of the API, once it has one.
+    pub(super) fn endpoint(&self) -> Option<ApiEndpoint> {
+        let endpoint = self.hosted.as_ref()?.status.endpoint.as_ref()?;
+        Some(ApiEndpoint { host: endpoint.host.clone(), port: endpoint.port })
+    }
+}
+
 /// What matters of the Cluster.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -76,6 +84,8 @@ pub struct ClusterFacts {
     pub endpoint: Option<ApiEndpoint>,
     /// Its infrastructure object.
     pub infrastructure: Option<InfrastructureFacts>,
+    /// Why that object cannot be read.
+    pub infrastructure_unknown: Option<String>,
 }
 
 /// What matters of the infrastructure object of the Cluster.
@@ -85,12 +95,22 @@ pub struct InfrastructureFacts {
     pub reference: ContractVersionedObjectReference,
     /// The version of its kind that fulfils the contract of Cluster API.
     pub version: String,
+    /// The version of that contract.
+    #[serde(default)]
+    pub contract: Contract,
     /// Its uid.
     pub uid: String,
     /// It is annotated as managed by k0smotron, so nobody else reports that it is provisioned.
     pub managed_by_us: bool,
     /// Its content.
-    pub facts: Infrastructure,
+    pub facts: InfrastructureCluster,
+}
+
+impl InfrastructureFacts {
+    /// Whether k0smotron still has to mark it as provisioned.
+    pub(super) fn waits_for_us(&self) -> bool {
+        self.managed_by_us && !self.facts.is_provisioned(self.contract)
+    }
 }
 
 /// What matters of the `k0smotron.io` Cluster.
@@ -199,7 +219,7 @@ async fn cluster(
         Some(reference) if reconcile.object.metadata.deletion_timestamp.is_none() => {
             infrastructure(controller, reconcile, reference).await
         }
-        _ => None,
+        _ => Ok(None),
     };
     Ok(Some(ClusterFacts {
         name: entry.name().to_owned(),
@@ -208,7 +228,8 @@ async fn cluster(
         deleting: entry.deleting(),
         network: spec.cluster_network.clone(),
         endpoint: entry.fact.endpoint().cloned(),
-        infrastructure,
+        infrastructure_unknown: infrastructure.as_ref().err().cloned(),
+        infrastructure: infrastructure.ok().flatten(),
     }))
 }
 
@@ -216,15 +237,19 @@ async fn infrastructure(
     controller: &ControlPlanes,
     reconcile: &Reconcile<K0smotronControlPlane>,
     reference: &ContractVersionedObjectReference,
-) -> Option<InfrastructureFacts> {
-    let Lookup::Found(resource, entry) = controller.infrastructure.get(reconcile, reference).await else {
-        return None;
+) -> Result<Option<InfrastructureFacts>, String> {
+    let (resource, entry) = match controller.infrastructure.get(reconcile, reference).await {
+        Lookup::Found(resource, entry) => (resource, entry),
+        // Cluster API reports that itself.
+        Lookup::Absent => return Ok(None),
+        Lookup::NoCrd(why) | Lookup::Unknown(why) => return Err(why),
     };
-    Some(InfrastructureFacts {
+    Ok(controller.infrastructure.contract(reference).map(|contract| InfrastructureFacts {
         reference: reference.clone(),
         version: resource.version,
+        contract,
         uid: entry.uid().to_owned(),
         managed_by_us: entry.annotation(ANNOTATION_MANAGED_BY) == Some("k0smotron"),
         facts: entry.fact.clone(),
-    })
+    }))
 }

@@ -2,7 +2,6 @@
 
 use api::hosted::K0smotronControlPlaneStatus;
 use api::reasons::control_plane::{available, events, reconciled};
-use cluster_api::cluster::ApiEndpoint;
 use kube::api::DynamicObject;
 use reconcile::{ConditionStatus, Effect, Event, Guard, Next, Plan};
 use serde_json::json;
@@ -99,7 +98,7 @@ fn declare(observed: &Observed, events: &mut Vec<Event>) -> Vec<Effect> {
 
 /// Writes the endpoint to the infrastructure object and to the Cluster (K-25).
 fn publish_endpoint(observed: &Observed, events: &mut Vec<Event>) -> Vec<Effect> {
-    let (Some(cluster), Some(endpoint)) = (&observed.cluster, endpoint(observed)) else { return Vec::new() };
+    let (Some(cluster), Some(endpoint)) = (&observed.cluster, observed.endpoint()) else { return Vec::new() };
     let mut effects = Vec::new();
     if let Some(infrastructure) = &cluster.infrastructure
         && infrastructure.facts.endpoint.as_ref() != Some(&endpoint)
@@ -125,18 +124,10 @@ fn apply(object: anyhow::Result<DynamicObject>, events: &mut Vec<Event>) -> Opti
 
 /// An infrastructure object that k0smotron manages is provisioned once the endpoint is known.
 fn provisioned(observed: &Observed, cluster: &ClusterFacts) -> Option<Effect> {
-    let infrastructure = cluster.infrastructure.as_ref()?;
-    if !infrastructure.managed_by_us || infrastructure.facts.provisioned {
-        return None;
-    }
+    let infrastructure = cluster.infrastructure.as_ref().filter(|it| it.waits_for_us())?;
     Some(Effect::ApplyStatus(Box::new(objects::infrastructure_provisioned(observed, infrastructure))))
 }
 
 fn workload_cluster_uid(observed: &Observed) -> Option<&str> {
     observed.hosted.as_ref()?.status.dynamic_config.as_ref()?.workload_uid.as_deref()
-}
-
-fn endpoint(observed: &Observed) -> Option<ApiEndpoint> {
-    let endpoint = observed.hosted.as_ref()?.status.endpoint.as_ref()?;
-    Some(ApiEndpoint { host: endpoint.host.clone(), port: endpoint.port })
 }

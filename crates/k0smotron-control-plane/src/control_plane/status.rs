@@ -15,6 +15,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1;
 use reconcile::{Condition, ConditionStatus};
 
 use super::decide::Step;
+use super::infrastructure;
 use super::observe::Observed;
 
 impl Step {
@@ -138,7 +139,9 @@ pub fn conditions(observed: &Observed, step: &Step) -> Vec<Condition> {
         all.push(copied(etcd_cluster_healthy::TYPE, healthy, etcd_cluster_healthy::UNKNOWN));
     }
     // A control plane stays Available while a field of its spec is invalid, so this condition must report the field.
-    all.push(copied(reconciled::TYPE, find(hosted, cluster::reconciled::TYPE), reconciled::UNKNOWN));
+    let repeated = copied(reconciled::TYPE, find(hosted, cluster::reconciled::TYPE), reconciled::UNKNOWN);
+    let own = infrastructure::unknown(observed).filter(|_| repeated.status != ConditionStatus::False);
+    all.push(own.unwrap_or(repeated));
     let up_to_date = find(hosted, cluster::control_plane_up_to_date::TYPE);
     let outdated = up_to_date.filter(|condition| condition.status == "False");
     let reasons = (rolling_out::ROLLING_OUT, rolling_out::NOT_ROLLING_OUT);
@@ -173,9 +176,8 @@ fn available(observed: &Observed, step: &Step, hosted: &[v1::Condition]) -> Cond
             available::CONTROL_PLANE_DOES_NOT_EXIST,
             "Waiting for the control plane to be created",
         ),
-        Some(condition) if condition.status == "True" => {
-            Condition::new(available::TYPE, true, available::AVAILABLE, "")
-        }
+        Some(condition) if condition.status == "True" => infrastructure::not_provisioned(observed)
+            .unwrap_or_else(|| Condition::new(available::TYPE, true, available::AVAILABLE, "")),
         Some(condition) if condition.status == "Unknown" => Condition::copied(
             available::TYPE,
             ConditionStatus::Unknown,

@@ -5,6 +5,7 @@ use super::plan::plan;
 use super::{Step, decide};
 use api::hosted::{HostedClusterStatus, HostedEndpoint};
 use cluster_api::cluster::{ApiEndpoint, ClusterNetwork, NetworkRanges};
+use cluster_api::contract::{Contract, InfrastructureCluster};
 use cluster_api::reference::ContractVersionedObjectReference;
 use reconcile::{ConditionStatus, Effect};
 use serde_json::json;
@@ -153,8 +154,7 @@ fn an_invalid_field_is_reported_here_too() {
     assert!(plan.events.iter().any(|event| event.warning && event.reason == "InvalidSpec"));
 }
 
-#[test]
-fn the_endpoint_is_written_where_it_differs() {
+fn with_infrastructure(contract: Contract, managed_by_us: bool, body: &serde_json::Value) -> Observed {
     let mut observed = serving();
     observed.cluster.as_mut().unwrap().infrastructure = Some(InfrastructureFacts {
         reference: ContractVersionedObjectReference {
@@ -164,9 +164,62 @@ fn the_endpoint_is_written_where_it_differs() {
         },
         version: "v1beta2".into(),
         uid: "u-rc".into(),
-        managed_by_us: false,
-        facts: super::infrastructure::Infrastructure::default(),
+        contract,
+        managed_by_us,
+        facts: InfrastructureCluster::of(body),
     });
+    observed
+}
+
+fn reports(observed: &mut Observed, type_: &str, status: &str, reason: &str) {
+    let condition = json!({"type": type_, "status": status, "reason": reason, "message": "",
+        "lastTransitionTime": "2026-01-01T00:00:00Z"});
+    observed.hosted.as_mut().unwrap().status.conditions = vec![serde_json::from_value(condition).unwrap()];
+}
+
+#[test]
+fn managed_infrastructure_is_marked_by_its_contract_and_the_control_plane_is_not_available_before() {
+    let (older, newer) = (Contract::V1Beta1, Contract::V1Beta2);
+    for (contract, marked) in [(older, newer), (newer, older), (older, older), (newer, newer)] {
+        let mut observed = with_infrastructure(contract, true, &marked.provisioned());
+        reports(&mut observed, "Available", "True", "Available");
+        let plan = plan(&observed);
+        let written = plan.all_effects().find_map(|effect| match effect {
+            Effect::ApplyStatus(object) => Some(object.data.clone()),
+            _ => None,
+        });
+        assert_eq!(written, (contract != marked).then(|| contract.provisioned()));
+        assert_eq!(plan.conditions[0].status, ConditionStatus::from(contract == marked));
+    }
+}
+
+#[test]
+fn infrastructure_that_cannot_be_read_is_reported() {
+    let mut observed = serving();
+    observed.cluster.as_mut().unwrap().infrastructure_unknown = Some("no CRD".into());
+    assert!(plan(&observed).conditions.iter().any(|it| it.reason == "InfrastructureUnknown"));
+}
+
+#[test]
+fn a_refused_change_of_the_endpoint_is_told_from_other_failures_and_hides_no_invalid_field() {
+    let reason = |observed: &Observed, effect: usize, code, message: &str| {
+        let answer = kube::core::Status { code, message: message.into(), ..Default::default() };
+        let (effect, error) = (&plan(observed).independent[effect], kube::Error::Api(Box::new(answer)));
+        super::infrastructure::endpoint_refused(observed, effect, &error).map(|it| it.reason)
+    };
+    let former = json!({"spec": {"controlPlaneEndpoint": {"host": "former", "port": 1}}});
+    let mut observed = with_infrastructure(Contract::V1Beta1, false, &former);
+    assert_eq!(reason(&observed, 0, 403, "admission webhook denied the request").unwrap(), "EndpointRefused");
+    assert_eq!(reason(&observed, 0, 403, "User cannot patch"), None);
+    assert_eq!(reason(&observed, 0, 500, "failed calling webhook"), None);
+    assert_eq!(reason(&observed, 1, 422, "the Cluster is invalid"), None);
+    reports(&mut observed, "Reconciled", "False", "InvalidSpec");
+    assert_eq!(reason(&observed, 0, 422, "field is immutable").unwrap(), "InvalidSpec");
+}
+
+#[test]
+fn the_endpoint_is_written_where_it_differs() {
+    let mut observed = with_infrastructure(Contract::V1Beta2, false, &json!({}));
     let kinds = |observed: &Observed| {
         applied(observed).iter().map(|o| o["kind"].as_str().unwrap().to_owned()).collect::<Vec<_>>()
     };

@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test")]
 
 mod bed;
+mod data_size;
 mod diagnostics;
 mod examples;
 mod extension;
@@ -10,7 +11,9 @@ mod forbidden;
 mod infrastructure;
 mod late_core;
 mod leadership;
+mod managed_infrastructure;
 mod manual;
+mod oldest;
 mod shutdown;
 mod standalone;
 mod time_to_live;
