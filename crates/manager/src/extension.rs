@@ -1,5 +1,6 @@
 //! The program under its second name, which serves the runtime extension. It runs no controller and needs no Lease.
 
+use std::ffi::OsString;
 use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -14,13 +15,12 @@ use workload::WorkloadClusters;
 
 use crate::flags::{LogFormat, address};
 use crate::log;
+use crate::operator_flags::{health_addresses, is_for_controllers};
 use crate::run::{block_on, config, in_a_pod, own_namespace, stop_on_signal};
 use crate::webhook_flags::WebhookFlags;
 
 /// The second name.
 pub const PROGRAM: &str = "extension-webhook-server";
-/// The usual verbosity of programs of Kubernetes.
-const USUAL_VERBOSITY: i64 = 2;
 
 /// The runtime extension of k0smotron, with which Cluster API updates k0s on workers in place.
 #[derive(Debug, Parser)]
@@ -29,8 +29,11 @@ pub struct Flags {
     /// Address of /healthz and /readyz, which are served without TLS.
     #[arg(long, default_value = ":8081", value_parser = address)]
     health_probe_bind_address: SocketAddr,
+    /// A second address for them. With the same port it replaces the first.
+    #[arg(long, value_parser = address)]
+    health_addr: Option<SocketAddr>,
     /// Verbosity of the log: above 2 means debug, 7 and above trace.
-    #[arg(short, long, default_value_t = USUAL_VERBOSITY)]
+    #[arg(short, long, default_value_t = log::USUAL_VERBOSITY)]
     v: i64,
     /// Format of log lines.
     #[arg(long, value_enum, default_value = "text")]
@@ -49,13 +52,27 @@ pub struct Flags {
     kubeconfig: Option<PathBuf>,
     #[command(flatten)]
     webhook: WebhookFlags,
+    #[arg(skip)]
+    ignored: Vec<OsString>,
+}
+
+impl Flags {
+    /// The arguments of this process. Exits if they are invalid.
+    pub fn of_process() -> Self {
+        let (ignored, rest): (Vec<_>, Vec<_>) =
+            std::env::args_os().partition(|one| one.to_str().is_some_and(is_for_controllers));
+        Self { ignored, ..Self::parse_from(rest) }
+    }
 }
 
 /// Runs until a signal arrives.
 pub fn run(flags: &Flags) -> anyhow::Result<()> {
-    log::start(log::of_number(flags.v.saturating_sub(USUAL_VERBOSITY)), flags.logging_format)?;
+    log::start(log::of_verbosity(flags.v), flags.logging_format)?;
     if !flags.profiler_address.is_empty() {
         tracing::warn!("--profiler-address has no effect");
+    }
+    for flag in &flags.ignored {
+        tracing::warn!("{} has no effect", flag.to_string_lossy());
     }
     block_on(serve(flags))
 }
@@ -74,7 +91,9 @@ async fn serve(flags: &Flags) -> anyhow::Result<()> {
     let (server, mut has_certificate) =
         webhook::start(client, context.metrics(), options, Some(Arc::new(extension)))?;
     let ready = Ready::new(true);
-    reconcile::serve_health(&context, flags.health_probe_bind_address, ready.clone())?;
+    for address in health_addresses(flags.health_probe_bind_address, flags.health_addr) {
+        reconcile::serve_health(&context, address, ready.clone())?;
+    }
     if stop.run_until_cancelled(has_certificate.wait_for(|yes| *yes)).await.is_some() {
         ready.yes();
     }

@@ -11,11 +11,12 @@ use webhook::tls;
 use crate::diagnostics;
 use crate::gates::unquoted;
 use crate::mode::Mode;
+use crate::operator_flags::OperatorFlags;
 use crate::webhook_flags::WebhookFlags;
 
 /// The controllers of k0smotron: k0s clusters for Cluster API.
 #[derive(Debug, Parser)]
-#[command(name = "manager", version = env!("CARGO_PKG_VERSION"), disable_version_flag = true)]
+#[command(name = "manager", version = env!("CARGO_PKG_VERSION"), disable_version_flag = true, args_override_self = true)]
 pub struct CommandLine {
     /// Prints something instead of running the controllers.
     #[command(subcommand)]
@@ -126,7 +127,7 @@ pub struct Flags {
     /// Log level, or a filter for each module (info,reconcile=debug).
     #[arg(long, env = "K0SMOTRON_LOG_LEVEL", default_value = "info")]
     pub log_level: String,
-    /// Name of the Lease. Default: derived from --enable-controller, --watch-filter and --namespace.
+    /// Name of the Lease, or NAMESPACE/NAME. Default: derived from --enable-controller, --watch-filter and --namespace.
     #[arg(long, env = "K0SMOTRON_LEADER_ELECTION_ID")]
     pub leader_election_id: Option<String>,
     /// Namespace of the Lease. Default: that of the pod.
@@ -176,9 +177,26 @@ pub struct Flags {
     /// The flags of the webhook server.
     #[command(flatten)]
     pub webhook: WebhookFlags,
+    /// The flags that the Cluster API operator generates.
+    #[command(flatten)]
+    pub operator: OperatorFlags,
 }
 
 impl Flags {
+    /// Concurrent reconciles of a kind.
+    pub(crate) fn concurrency_of<K: kube::Resource<DynamicType = ()>>(&self) -> usize {
+        self.operator.concurrency(&K::kind(&())).unwrap_or(self.concurrency).into()
+    }
+
+    /// Namespace and name of the Lease, as far as they are given.
+    pub(crate) fn lease_id(&self) -> (Option<&str>, Option<&str>) {
+        let id = self.leader_election_id.as_deref();
+        match id.and_then(|id| id.split_once('/')) {
+            Some((namespace, name)) => (Some(namespace), Some(name)),
+            None => (self.leader_election_namespace.as_deref(), id),
+        }
+    }
+
     /// The namespaces; an empty list means all.
     pub fn namespaces(&self) -> Vec<String> {
         self.namespace
@@ -196,7 +214,9 @@ impl Flags {
 
     /// The options of the diagnostics server; `None` if it is disabled.
     pub fn diagnostics(&self) -> anyhow::Result<Option<diagnostics::Options>> {
-        let text = if self.diagnostics_address == DIAGNOSTICS_ADDRESS {
+        let text = if let Some(text) = &self.operator.metrics_bind_addr {
+            text
+        } else if self.diagnostics_address == DIAGNOSTICS_ADDRESS {
             &self.metrics_bind_address
         } else {
             &self.diagnostics_address
@@ -250,10 +270,10 @@ impl Flags {
         Ok(())
     }
 
-    /// The log filter. `--zap-log-level` overrides `--log-level`.
+    /// The log filter. `--zap-log-level` overrides `--v`, which overrides `--log-level`.
     pub fn log_filter(&self) -> String {
         match self.zap_log_level.as_str() {
-            "" => self.log_level.clone(),
+            "" => self.operator.v.map_or_else(|| self.log_level.clone(), crate::log::of_verbosity),
             "debug" => "debug".into(),
             "info" => "info".into(),
             "error" | "panic" => "error".into(),
@@ -277,13 +297,15 @@ impl Flags {
 /// The default of `--diagnostics-address`. With it, the deprecated flag counts.
 const DIAGNOSTICS_ADDRESS: &str = ":8443";
 
-/// Parses `:8081`, `1.2.3.4:8081` or `[::1]:8081`. Without a host the server listens on all addresses.
+/// Parses `:8081`, `localhost:8081`, `1.2.3.4:8081` or `[::1]:8081`. Without a host the server listens on all addresses.
 pub(crate) fn address(text: &str) -> anyhow::Result<SocketAddr> {
     if let Some(port) = text.strip_prefix(':') {
         let port = port.parse().with_context(|| format!("port {port:?} must be a number from 0 to 65535"))?;
         return Ok(SocketAddr::from((Ipv4Addr::UNSPECIFIED, port)));
     }
-    text.parse().with_context(|| format!("address {text:?} must have the form [HOST]:PORT"))
+    text.replacen("localhost:", "127.0.0.1:", 1)
+        .parse()
+        .with_context(|| format!("address {text:?} must have the form [HOST]:PORT"))
 }
 
 /// Parses a duration as Go writes it: `15s`, `1m30s`, `250ms`.

@@ -14,6 +14,7 @@ pub mod flags;
 mod gates;
 mod log;
 pub mod mode;
+pub mod operator_flags;
 mod run;
 mod versions;
 mod webhook_flags;

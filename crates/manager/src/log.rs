@@ -31,6 +31,14 @@ impl Level {
     }
 }
 
+/// The usual verbosity of programs of Kubernetes.
+pub(crate) const USUAL_VERBOSITY: i64 = 2;
+
+/// The level for the flag `--v`.
+pub(crate) fn of_verbosity(verbosity: i64) -> String {
+    of_number(verbosity.saturating_sub(USUAL_VERBOSITY))
+}
+
 /// The level for a number: above 0 means debug, 5 and above trace.
 pub fn of_number(number: i64) -> String {
     match number {

@@ -5,12 +5,12 @@ use std::process::ExitCode;
 
 use clap::Parser;
 use manager::flags::{CommandLine, Print};
-use manager::{bundle, extension};
+use manager::{bundle, extension, operator_flags};
 
 fn main() -> ExitCode {
     let is_extension =
         std::env::args_os().next().is_some_and(|name| Path::new(&name).ends_with(extension::PROGRAM));
-    let result = if is_extension { extension::run(&extension::Flags::parse()) } else { as_manager() };
+    let result = if is_extension { extension::run(&extension::Flags::of_process()) } else { as_manager() };
     match result {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
@@ -21,7 +21,7 @@ fn main() -> ExitCode {
 }
 
 fn as_manager() -> anyhow::Result<()> {
-    let line = CommandLine::parse();
+    let line = CommandLine::parse_from(std::env::args_os().map(operator_flags::with_fixed_name));
     match &line.print {
         Some(Print::Version) => {
             print(&format!("{}\n", env!("CARGO_PKG_VERSION")));

@@ -20,6 +20,7 @@ use crate::core_api::{CLUSTERS, CoreApi, NEEDED};
 use crate::flags::Flags;
 use crate::log::Level;
 use crate::mode::Mode;
+use crate::operator_flags::health_addresses;
 use crate::{about, diagnostics, gates, log, versions};
 
 /// Two are enough, because most work is waiting (for watches and SSH); decisions take microseconds.
@@ -65,6 +66,9 @@ async fn serve(flags: &Flags, level: Level) -> anyhow::Result<()> {
     for warning in warning.as_deref().into_iter().chain(flags.deprecated()) {
         tracing::warn!("{warning}");
     }
+    for warning in flags.operator.warnings() {
+        tracing::warn!("{warning}");
+    }
     let metrics = Metrics::new();
     let core_present = about::register(&metrics, &gates);
     let fence = Fence::default();
@@ -73,10 +77,15 @@ async fn serve(flags: &Flags, level: Level) -> anyhow::Result<()> {
     let namespaces = flags.namespaces();
     let scope = Scope { namespaces: namespaces.clone(), watch_filter: flags.filter() };
     let context = Context::fenced(client, scope, metrics, stop.clone(), flags.shutdown_grace, fence.clone());
+    if let Some(period) = flags.operator.sync_period.filter(|period| !period.is_zero()) {
+        context.sync_every(period);
+    }
 
     let (server, mut can_be_called) = start_webhooks(flags, config, context.metrics())?.unzip();
     let ready = Ready::new(server.is_some());
-    reconcile::serve_health(&context, flags.health_probe_bind_address, ready.clone())?;
+    for address in health_addresses(flags.health_probe_bind_address, flags.operator.health_addr) {
+        reconcile::serve_health(&context, address, ready.clone())?;
+    }
     diagnostics::serve(&context, flags.diagnostics()?, level)?;
 
     let lease = flags.leader_elect.then(|| lease(flags, &namespaces)).transpose()?;
@@ -189,7 +198,7 @@ async fn start(context: &Context, flags: &Flags, core_present: &Gauge) {
 /// Returns the number of started controllers.
 fn start_hosted(context: &Context, flags: &Flags, workloads: &WorkloadClusters) -> usize {
     use k0smotron_control_plane::{cluster, join_token_request};
-    let concurrency = usize::from(flags.concurrency);
+    let concurrency = flags.concurrency_of::<api::HostedCluster>();
     let cross_namespace_grants = flags.cross_namespace_grants == "required";
     let operator = cluster::Operator {
         cluster_domain: flags.cluster_domain.clone(),
@@ -207,8 +216,11 @@ fn start_hosted(context: &Context, flags: &Flags, workloads: &WorkloadClusters) 
     };
     let options = cluster::Options { operator, workloads: workloads.clone(), concurrency };
     context.spawn(cluster::run(context.of_one_controller(), options));
-    let options =
-        join_token_request::Options { workloads: workloads.clone(), concurrency, cross_namespace_grants };
+    let options = join_token_request::Options {
+        workloads: workloads.clone(),
+        concurrency: flags.concurrency_of::<api::JoinTokenRequest>(),
+        cross_namespace_grants,
+    };
     context.spawn(join_token_request::run(context.of_one_controller(), options));
     context.spawn(time_to_live::run::<api::HostedCluster>(context.of_one_controller(), concurrency));
     3
@@ -218,33 +230,48 @@ fn start_hosted(context: &Context, flags: &Flags, workloads: &WorkloadClusters) 
 fn start_with_core(context: &Context, flags: &Flags, workloads: &WorkloadClusters) -> usize {
     use k0s_bootstrap::{controller, node_link, worker};
     let mode = flags.enable_controller;
-    let concurrency = usize::from(flags.concurrency);
     let mut started = 0;
     if mode.control_plane() {
         started += 3;
+        let concurrency = flags.concurrency_of::<cluster_api::Cluster>();
         context.spawn(time_to_live::run::<cluster_api::Cluster>(context.of_one_controller(), concurrency));
+        let concurrency = flags.concurrency_of::<api::K0sControlPlane>();
         context.spawn(k0s_control_plane::run(context.of_one_controller(), workloads.clone(), concurrency));
+        let concurrency = flags.concurrency_of::<api::K0smotronControlPlane>();
         context.spawn(k0smotron_control_plane::control_plane::run(context.of_one_controller(), concurrency));
     }
     if mode.bootstrap() {
         started += 2;
         let bootstrap_script = flags.bootstrap_script;
+        let concurrency = flags.concurrency_of::<api::K0sControllerConfig>();
         let options = k0s_bootstrap::Options { workloads: workloads.clone(), concurrency, bootstrap_script };
         context.spawn(controller::run(context.of_one_controller(), options.clone()));
-        context.spawn(worker::run(context.of_one_controller(), options));
+        let concurrency = flags.concurrency_of::<api::K0sWorkerConfig>();
+        context.spawn(worker::run(
+            context.of_one_controller(),
+            k0s_bootstrap::Options { concurrency, ..options },
+        ));
     }
     // Each of the two providers can link Nodes. If both run in this process, it is done once.
     if mode.bootstrap() || mode.infrastructure() {
         started += 1;
+        let concurrency = flags.concurrency_of::<cluster_api::Machine>();
         let options = node_link::Options { workloads: workloads.clone(), concurrency };
-        context.spawn(node_link::run(context.of_one_controller(), options));
+        if mode.bootstrap() {
+            context.spawn(node_link::run_with_pools(context.of_one_controller(), options));
+        } else {
+            context.spawn(node_link::run(context.of_one_controller(), options));
+        }
     }
     if mode.infrastructure() {
         started += 3;
+        let concurrency = flags.concurrency_of::<api::RemoteMachine>();
         let options =
             remote_machine::machine::Options { concurrency, hosts: usize::from(flags.remote_concurrency) };
         context.spawn(remote_machine::machine::run(context.of_one_controller(), options));
+        let concurrency = flags.concurrency_of::<api::PooledRemoteMachine>();
         context.spawn(remote_machine::pool::run(context.of_one_controller(), concurrency));
+        let concurrency = flags.concurrency_of::<api::RemoteCluster>();
         context.spawn(remote_machine::cluster::run(
             context.of_one_controller(),
             remote_machine::cluster::Options { concurrency },
@@ -275,9 +302,10 @@ pub(crate) async fn config(kubeconfig: Option<&Path>) -> anyhow::Result<Config> 
 fn lease(flags: &Flags, namespaces: &[String]) -> anyhow::Result<LeaseOptions> {
     flags.lease_times()?;
     let derived = || flags.enable_controller.lease(&flags.filter().unwrap_or_default(), namespaces);
-    let namespace = flags.leader_election_namespace.clone().or_else(own_namespace);
+    let (namespace, name) = flags.lease_id();
+    let namespace = namespace.map(str::to_owned).or_else(own_namespace);
     Ok(LeaseOptions {
-        name: flags.leader_election_id.clone().unwrap_or_else(derived),
+        name: name.map_or_else(derived, str::to_owned),
         namespace: namespace
             .context("--leader-elect outside of a pod requires --leader-election-namespace")?,
         identity: identity(),
