@@ -127,7 +127,9 @@ fn id(files: &[File], steps: &[Step]) -> String {
 /// here-document, so it needs no quoting.
 fn script(steps: &[Step], fail_on_command_error: bool, id: &str) -> Result<SecretBytes, RenderError> {
     let mut text = beginning(steps, id);
-    text.push_str(if fail_on_command_error { USERS_END } else { USERS_WARN });
+    if steps.iter().any(|step| step.phase.field().is_some()) {
+        text.extend([OWN_SHELL, if fail_on_command_error { USERS_END } else { USERS_WARN }]);
+    }
     let templated = steps.iter().any(|step| jinja::uses_instance_data(&posix::text(&step.command)));
     for (index, Step { phase, command }) in steps.iter().enumerate() {
         let mut command = posix::unpiped(command);
@@ -230,9 +232,12 @@ k0smotron_unless_done_before() {
   esac
   k0smotron_ours "$1"
 }
-# Runs its input in a shell of its own, which names the command in its errors and may end itself. What it exports and the
-# directory that it ends in are handed on, also to our commands: they may need its proxy.
-k0smotron_own_shell() {
+"#;
+
+/// Runs its input in a shell of its own, which names the command in its errors and may end itself. What it exports and
+/// the directory that it ends in are handed on, also to our commands: they may need its proxy. Clouds limit the size of
+/// user data, so only a script with commands of the user has this.
+const OWN_SHELL: &str = r#"k0smotron_own_shell() {
   k0smotron_exported=$k0smotron_state/bootstrap.exported /bin/sh -c 'trap "umask 077
 export k0smotron_directory=\"\$PWD\"
 export -p >\"\$k0smotron_exported\"" EXIT

@@ -12,6 +12,7 @@ use crate::host::setup::Ours;
 const START_SECONDS: u32 = 300;
 /// How long `postK0sCommands` wait for that at most. k0s may depend on them, so they run in any case.
 const BEFORE_POST_SECONDS: u32 = 60;
+const ETCD_GUARD: &str = "k0smotron_etcd_guard";
 
 /// Fails if the endpoint answers with a certificate of the CA of the cluster, for example because the host of the first
 /// controller was installed again with its old user data. A host that has run k0s passes: when the bootstrap is
@@ -51,11 +52,14 @@ fi"
 ///
 /// This is done before `postK0sCommands`, which may fail, and again after them, because they may replace the service.
 pub fn require_etcd_data(ours: &mut Ours, data_dir: &str) {
-    ours.start.push(add_condition(data_dir, BEFORE_POST_SECONDS, "break"));
-    ours.last.push(add_condition(data_dir, START_SECONDS, "exit 1"));
+    let function = etcd_guard(data_dir);
+    ours.start.push(step(format!("{function}{ETCD_GUARD} {BEFORE_POST_SECONDS} optional")));
+    ours.last.push(step(format!("{ETCD_GUARD} {START_SECONDS} required")));
+    ours.functions.push_str(&function);
 }
 
-fn add_condition(data_dir: &str, seconds: u32, on_timeout: &str) -> Step {
+/// A shell function. Its arguments are the seconds to wait, and whether etcd must have started by then.
+fn etcd_guard(data_dir: &str) -> String {
     let database = format!("{data_dir}/{ETCD_DATABASE}");
     let check = r#"test -e "$0" || { echo "$0 is missing, so k0s would initialize a second cluster; replace this Machine" >&2; exit 1; }"#;
     let check = ["/bin/sh", "-c", check, &database];
@@ -63,12 +67,14 @@ fn add_condition(data_dir: &str, seconds: u32, on_timeout: &str) -> Step {
     let openrc = quote_posix(&format!("start_pre() {{ {}; }}", check.map(quote_posix).join(" ")));
     let database = quote_posix(&database);
     let unit = names::systemd_unit(CONTROLLER_SERVICE);
-    step(format!(
-        r#"k0smotron_waited=0
+    format!(
+        r#"{ETCD_GUARD}() {{
+k0smotron_waited=0
 until [ -e {database} ] || [ -e {RUN_DIR}/kube-apiserver.pid ]; do
-  if [ "$k0smotron_waited" -ge {seconds} ]; then
-    echo 'k0s has not started etcd within {seconds} seconds; see the log of the service {CONTROLLER_SERVICE}' >&2
-    {on_timeout}
+  if [ "$k0smotron_waited" -ge "$1" ]; then
+    echo "k0s has not started etcd within $1 seconds; see the log of the service {CONTROLLER_SERVICE}" >&2
+    [ "$2" = optional ] || exit 1
+    break
   fi
   sleep 1
   k0smotron_waited=$((k0smotron_waited + 1))
@@ -84,8 +90,10 @@ elif grep -qs openrc-run /etc/init.d/{CONTROLLER_SERVICE}; then
   printf '\n%s\n' {openrc} >>/etc/init.d/{CONTROLLER_SERVICE}
 else
   echo 'this init system cannot keep k0s from starting without the data of etcd'
-fi"#
-    ))
+fi
+}}
+"#
+    )
 }
 
 fn step(text: String) -> Step {

@@ -21,15 +21,24 @@ pub struct Ours {
     pub start: Vec<Step>,
     /// Commands after `postK0sCommands`.
     pub last: Vec<Step>,
+    /// The shell functions that `start` defines and `last` calls again.
+    pub functions: String,
 }
 
 /// The setup of a host. `contents` is the content of each `contentFrom`, by the path of the field.
 pub fn setup(parts: &Parts<'_>, contents: &Data, mut ours: Ours, script: bool) -> anyhow::Result<NodeSetup> {
     let mut files = std::mem::take(&mut ours.files);
     files.extend(files_of_user(parts, contents)?);
-    let steps = steps(parts, ours);
     // Ignition runs no commands itself, and its unit relies on the script to know what is done.
-    let mut setup = if script || parts.spec.ignition().is_some() {
+    let script = script || parts.spec.ignition().is_some();
+    if !script {
+        // Each command may then run in a shell of its own.
+        for step in &mut ours.last {
+            step.command = Command::Script(format!("{}{}", ours.functions, step.command.to_posix()));
+        }
+    }
+    let steps = steps(parts, ours);
+    let mut setup = if script {
         let options = ScriptOptions {
             working_dir: parts.spec.working_dir,
             fail_on_command_error: parts.fail_on_command_error,

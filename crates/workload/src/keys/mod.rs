@@ -96,7 +96,8 @@ impl Keys {
         let namespace = &reconcile.key.namespace;
         match action {
             Action::GenerateCas(purposes) => {
-                let pairs = generate_cas(purposes.clone(), pki::KeyKind::Rsa2048, reconcile.now).await?;
+                // They are in the user data of the first controller, where RSA keys would take 6 KiB more.
+                let pairs = generate_cas(purposes.clone(), pki::KeyKind::EcdsaP256, reconcile.now).await?;
                 let mut changed = false;
                 for (purpose, pair) in purposes.iter().zip(pairs) {
                     let secret = wanted.ca_secret(&purpose.secret(&wanted.cluster), &pair);
