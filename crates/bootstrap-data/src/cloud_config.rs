@@ -106,11 +106,18 @@ pub fn cloud_config(setup: &NodeSetup) -> Result<SecretBytes, RenderError> {
         files.iter().enumerate().map(|(index, file)| write_file(index, file)).collect::<Result<_, _>>()?;
     let runcmd =
         commands.iter().enumerate().map(|(index, command)| run(index, command)).collect::<Result<_, _>>()?;
-    let mut document = Document { write_files, others: Map::new(), runcmd };
+    let document = Document { write_files, others: Map::new(), runcmd };
     match custom.as_ref().map(|custom| user_text::read(&custom.text)).transpose()? {
         None => text(&document),
-        Some(UserText::Mapping(users)) => {
-            append(&mut document, users);
+        Some(UserText::Merged(users)) => {
+            let (scripts, after) = (users.files(), users.commands(false));
+            let mut document =
+                Document { runcmd: [users.commands(true), document.runcmd].concat(), ..document };
+            for script in &scripts {
+                document.write_files.push(write_file(document.write_files.len(), script)?);
+            }
+            append(&mut document, users.mapping);
+            document.runcmd.extend(after);
             text(&document)
         }
         Some(UserText::Other(kind)) => {

@@ -1,7 +1,7 @@
 //! Reading cloud-config, for hosts without cloud-init that are reached over SSH. It may come from our bootstrap
 //! provider, from another one or from a user.
 
-mod mime;
+pub(crate) mod mime;
 
 use std::io::Read as _;
 
@@ -72,7 +72,7 @@ pub fn parse(text: &[u8]) -> Result<NodeSetup, ParseError> {
     let text = std::str::from_utf8(text).map_err(|_| ParseError::NoText)?;
     let mut setup = NodeSetup::default();
     if user_text::is_mime(text) {
-        for (index, part) in mime::parts(text)?.iter().enumerate() {
+        for (index, mime::Part { body: part, .. }) in mime::parts(text)?.iter().enumerate() {
             let kind = part.lines().next().unwrap_or_default();
             if kind.starts_with("#!") || kind.starts_with("#include") || kind.starts_with("#cloud-boothook") {
                 return Err(ParseError::Part { index: index + 1, kind: kind.to_owned() });

@@ -1,12 +1,15 @@
-//! User data of the user (C-13). It is merged into ours if it is cloud-config. Otherwise both become parts of a MIME
-//! message.
+//! User data of the user (C-13). It is merged into ours if cloud-config can express it. Otherwise both become parts of
+//! a MIME message, which the providers for Docker and KubeVirt cannot read.
+
+mod merged;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use pki::SecretBytes;
-use serde_json::{Map, Value};
+use serde_json::Value;
 
 use crate::RenderError;
+pub(crate) use merged::Merged;
 
 /// The line between the parts. No line of our YAML begins like this, and the part of the user is base64 or was checked.
 const BOUNDARY: &str = "==k0smotron-bootstrap-part==";
@@ -14,8 +17,8 @@ const BOUNDARY: &str = "==k0smotron-bootstrap-part==";
 const MERGE_TYPE: &str = "list(append)+dict(recurse_list)+str()";
 
 pub(crate) enum UserText {
-    /// Cloud-config, which is merged into ours.
-    Mapping(Map<String, Value>),
+    /// Cloud-config and scripts, which are merged into ours.
+    Merged(Merged),
     /// Something else, which becomes a part of its own.
     Other(Kind),
 }
@@ -38,17 +41,20 @@ pub(crate) fn read(text: &SecretBytes) -> Result<UserText, RenderError> {
                 format!("it contains the MIME boundary {BOUNDARY:?}, which is reserved; choose another one");
             return Err(RenderError::Custom(why));
         }
-        return Ok(UserText::Other(Kind::Mime));
+        return Ok(Merged::of_message(text).map_or(UserText::Other(Kind::Mime), UserText::Merged));
     }
     if text.trim().is_empty() {
-        return Ok(UserText::Mapping(Map::new()));
+        return Ok(UserText::Merged(Merged::default()));
     }
-    if ["#!", "#include", "#cloud-boothook"].iter().any(|mark| text.starts_with(mark)) {
+    if text.starts_with("#!") {
+        return Ok(UserText::Merged(Merged::of_script(text)));
+    }
+    if ["#include", "#cloud-boothook"].iter().any(|mark| text.starts_with(mark)) {
         return Ok(UserText::Other(Kind::Plain));
     }
     match serde_saphyr::from_str_with_options::<Value>(text, yaml_1_1()) {
-        Ok(Value::Object(mapping)) => Ok(UserText::Mapping(mapping)),
-        Ok(Value::Null) => Ok(UserText::Mapping(Map::new())),
+        Ok(Value::Object(mapping)) => Ok(UserText::Merged(Merged { mapping, ..Merged::default() })),
+        Ok(Value::Null) => Ok(UserText::Merged(Merged::default())),
         _ => Ok(UserText::Other(Kind::Plain)),
     }
 }

@@ -76,13 +76,75 @@ fn c13_cloud_config_of_the_user_is_merged_and_its_lists_follow_ours() {
 
 #[test]
 fn c13_other_user_data_of_the_user_becomes_a_mime_part() {
-    insta::assert_snapshot!(with_custom("#!/bin/sh\necho hi\n"));
+    insta::assert_snapshot!(with_custom("#cloud-boothook\necho hi\n"));
     let mime = with_custom(
-        "Content-Type: multipart/mixed; boundary=u\n\n--u\n\n#cloud-config\nruncmd: [theirs]\n--u--\n",
+        "Content-Type: multipart/mixed; boundary=u\n\n--u\n\n#cloud-config\nruncmd: [theirs]\nlaunch-index: 0\n--u--\n",
     );
+    assert!(mime.starts_with("Content-Type: multipart"));
     let read = parse(mime.as_bytes()).unwrap();
     assert_eq!(read.commands, [Command::Script("true".into()), Command::Script("theirs".into())]);
     assert_eq!(read.files, small().files);
+}
+
+fn with_message(parts: &[&str]) -> String {
+    with_custom(&format!(
+        "Content-Type: multipart/mixed; boundary=u\n\n--u\n{}\n--u--\n",
+        parts.join("\n--u\n")
+    ))
+}
+
+/// The names of the programs that a single cloud-config runs.
+fn programs(text: &str) -> Vec<String> {
+    assert!(text.starts_with("## template: jinja\n#cloud-config\n"), "{text}");
+    let name = |line: String| line.split(' ').next().unwrap().rsplit('/').next().unwrap().to_owned();
+    parse(text.as_bytes()).unwrap().commands.iter().map(Command::to_posix).map(name).collect()
+}
+
+#[test]
+fn c13_a_script_of_the_user_is_no_template_and_runs_before_our_commands() {
+    let text = with_custom("#!/bin/sh\r\necho {{ v1.region }}\r\n");
+    assert_eq!(programs(&text), ["part-002", "true"]);
+    assert!(!text.contains("{{"), "{text}");
+    let read = parse(text.as_bytes()).unwrap();
+    assert_eq!(read.files[1].content.expose(), b"#!/bin/sh\necho {{ v1.region }}\n");
+    assert_eq!(read.files[1].permissions, Permissions::PRIVATE_PROGRAM);
+    let failing = read.commands[0].to_posix().replace(&read.files[1].path, "false");
+    let output = std::process::Command::new("/bin/sh").args(["-c", &failing]).output().unwrap();
+    assert!(output.status.success(), "the Docker provider would stop");
+    assert_eq!(output.stderr, b"false failed with exit code 1\n");
+}
+
+const LATE_SCRIPT: &str = "Content-Disposition: attachment; filename=\"z.sh\"\n\n#!/bin/sh";
+
+#[test]
+fn c13_a_message_of_scripts_and_cloud_config_is_merged_in_the_order_of_cloud_init() {
+    let text = with_message(&[
+        LATE_SCRIPT,
+        "Content-Type: text/x-shellscript\n\n#!/bin/sh",
+        "Content-Type: text/cloud-config; charset=us-ascii\n\nhostname: h",
+        "Content-Disposition: attachment; filename=a.sh\n\n#!/bin/sh",
+    ]);
+    assert_eq!(programs(&text), ["a.sh", "part-003", "true", "z.sh"]);
+    assert!(text.contains("\nhostname: h\n"), "{text}");
+    assert_eq!(programs(&with_message(&["\n#cloud-config\nruncmd: [theirs]"])), ["true", "theirs"]);
+}
+
+#[test]
+fn c13_a_message_that_a_merge_could_change_stays_a_message() {
+    for part in [
+        LATE_SCRIPT,
+        "\n#cloud-config\nruncmd: [again]",
+        "\n#cloud-config\nbootcmd: [[echo, y]]",
+        "\n#cloud-config\nfqdn: '{{ literal }}'",
+        "\n#cloud-config\nmerge_how: dict(replace)",
+        "Merge-Type: list(prepend)\n\n#cloud-config\nhostname: h",
+        "Content-Type: text/x-shellscript-per-boot\n\n#!/bin/sh",
+        "Content-Disposition: attachment; filename=../a\n\n#!/bin/sh",
+        "\n#cloud-boothook\ntrue",
+    ] {
+        let text = with_message(&["\n#cloud-config\nruncmd: [exit]", part]);
+        assert!(text.starts_with("Content-Type: multipart") && text.contains(part), "{text}");
+    }
 }
 
 #[test]

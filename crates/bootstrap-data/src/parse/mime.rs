@@ -5,21 +5,34 @@ use base64::engine::general_purpose::STANDARD;
 
 use super::ParseError;
 
+/// A part that contains no others.
+pub(crate) struct Part {
+    headers: String,
+    /// Its decoded content.
+    pub(crate) body: String,
+}
+
+impl Part {
+    pub(crate) fn header(&self, name: &str) -> Option<String> {
+        header(&self.headers, name)
+    }
+}
+
 /// The decoded parts of a message, in order. Parts may contain parts themselves.
-pub(super) fn parts(message: &str) -> Result<Vec<String>, ParseError> {
+pub(crate) fn parts(message: &str) -> Result<Vec<Part>, ParseError> {
     entity(&message.trim_start().replace("\r\n", "\n"))
 }
 
 /// The parts of a message or of a part. If it has no headers, it begins with the empty line after them.
-fn entity(text: &str) -> Result<Vec<String>, ParseError> {
+fn entity(text: &str) -> Result<Vec<Part>, ParseError> {
     let (headers, body) = match text.strip_prefix('\n') {
         Some(body) => ("", body),
         None => text.split_once("\n\n").unwrap_or((text, "")),
     };
     let kind = header(headers, "content-type").unwrap_or_else(|| "text/plain".to_owned());
     if kind.to_ascii_lowercase().starts_with("multipart/") {
-        let boundary =
-            boundary(&kind).ok_or_else(|| ParseError::Yaml("the MIME message has no boundary".to_owned()))?;
+        let boundary = parameter(&kind, "boundary")
+            .ok_or_else(|| ParseError::Yaml("the MIME message has no boundary".to_owned()))?;
         let mut found = Vec::new();
         for part in between(body, &boundary) {
             found.extend(entity(&part)?);
@@ -42,7 +55,7 @@ fn entity(text: &str) -> Result<Vec<String>, ParseError> {
             )));
         }
     };
-    Ok(vec![decoded])
+    Ok(vec![Part { headers: headers.to_owned(), body: decoded }])
 }
 
 /// The parts between the lines `--boundary`. Text before the first and after the last of these lines is ignored.
@@ -83,10 +96,11 @@ fn header(headers: &str, wanted: &str) -> Option<String> {
     None
 }
 
-fn boundary(content_type: &str) -> Option<String> {
-    content_type.split(';').skip(1).find_map(|parameter| {
+/// A parameter in the value of a header.
+pub(crate) fn parameter(header: &str, wanted: &str) -> Option<String> {
+    header.split(';').skip(1).find_map(|parameter| {
         let (name, value) = parameter.trim().split_once('=')?;
         let value = value.trim().trim_matches('"');
-        (name.trim().eq_ignore_ascii_case("boundary") && !value.is_empty()).then(|| value.to_owned())
+        (name.trim().eq_ignore_ascii_case(wanted) && !value.is_empty()).then(|| value.to_owned())
     })
 }
