@@ -1,10 +1,10 @@
 //! The bootstrap provider: makes the data with which a host becomes a controller or a worker node, and links Nodes to
 //! their Machines.
 //!
-//! Bootstrap data is created once, when everything that it needs exists, and does not change afterwards (C-30). Each
-//! host has a join token of its own, which is valid only while it may be needed (C-34). The provider ID of a Node is
-//! set once and never changed (C-51). Only one controller ever initializes a cluster (C-4). Conditions tell what is
-//! missing.
+//! Bootstrap data is created once, when everything that it needs exists, and only that of a MachinePool changes
+//! afterwards (C-30). Each host has a join token of its own, which is valid only while it may be needed (C-34). The
+//! provider ID of a Node is set once and never changed (C-51). Only one controller ever initializes a cluster (C-4).
+//! Conditions tell what is missing.
 //!
 //! This crate does not know how a host is reached, nor when it is safe to add a controller.
 

@@ -25,6 +25,8 @@ pub struct SecretFact {
     pub validity: Option<(Timestamp, Timestamp)>,
     /// The server in a kubeconfig.
     pub server: Option<String>,
+    /// The size of `value` in bytes.
+    pub value_size: usize,
 }
 
 impl From<&Secret> for SecretFact {
@@ -46,6 +48,7 @@ impl From<&Secret> for SecretFact {
             certificate: certificate.and_then(|pem| pki::certificates_digest(pem).ok()),
             validity: certificate.or(client).and_then(validity),
             server: kubeconfig.map(|kubeconfig| kubeconfig.server),
+            value_size: value("value").map_or(0, <[u8]>::len),
         }
     }
 }

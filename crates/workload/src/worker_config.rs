@@ -23,4 +23,15 @@ impl WorkloadCluster {
         });
         found.await
     }
+
+    /// Whether one of these configurations has the kubelet register its Node with taints.
+    pub async fn worker_config_has_taints(&self, name: &str) -> Reach<bool> {
+        let found = self.ask("read a worker configuration", |client| async move {
+            let api: Api<ConfigMap> = Api::namespaced(client, KUBE_SYSTEM);
+            let data = api.get(&format!("worker-config-{name}")).await?.data.unwrap_or_default();
+            // k0s omits the field when it is empty.
+            Ok(data.get("kubeletConfiguration").is_some_and(|text| text.contains("registerWithTaints")))
+        });
+        found.await
+    }
 }

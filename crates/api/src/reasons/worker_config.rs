@@ -4,10 +4,10 @@ reasons! {
     "K0sWorkerConfig"
 
     condition data_secret_available "DataSecretAvailable" {
-        tells: "Whether the Secret with the bootstrap data exists.",
+        tells: "Whether the Secret with the bootstrap data exists and, for a MachinePool, is up to date.",
 
         AVAILABLE "Available" {
-            meaning: "The bootstrap data exists.",
+            meaning: "The bootstrap data exists. Above 16 KiB, the limit of EC2, the message gives its size.",
             next: "The controller extends the join token in it until the Machine has joined, and then \
                    deletes the token.",
             remedy: "",
@@ -83,7 +83,7 @@ reasons! {
     }
 
     condition ready "Ready" {
-        tells: "Repeats whether the bootstrap data exists, with the message of DataSecretAvailable.",
+        tells: "Repeats whether the bootstrap data exists, with the message of DataSecretAvailable, except for the size.",
 
         READY "Ready" {
             meaning: "The bootstrap data exists, or is no longer needed.",
@@ -91,7 +91,7 @@ reasons! {
             remedy: "",
         }
         NOT_READY "NotReady" {
-            meaning: "The bootstrap data does not exist yet.",
+            meaning: "The bootstrap data does not exist yet, or that of a MachinePool is outdated.",
             next: "The condition DataSecretAvailable tells what is missing.",
             remedy: "",
         }
@@ -115,7 +115,7 @@ reasons! {
 
     events {
         DATA_SECRET_CREATED "DataSecretCreated" {
-            meaning: "The bootstrap data exists now.",
+            meaning: "The bootstrap data exists now, or that of a MachinePool was replaced.",
             next: "The infrastructure provider passes it to the host.",
             remedy: "",
         }

@@ -1,30 +1,25 @@
-//! The actions: the join token in the workload cluster, and the Secret with the data.
+//! The actions: the join token in the workload cluster, and rendering the data.
 
 use std::collections::BTreeMap;
 
 use anyhow::{Context as _, bail};
-use bootstrap_data::{NodeSetup, from_json, to_json};
+use bootstrap_data::from_json;
 use cluster_api::ValidationError;
-use cluster_api::names::{LABEL_CLUSTER_NAME, SECRET_KEY_FORMAT, SECRET_KEY_VALUE, SECRET_TYPE};
+use cluster_api::names::LABEL_CLUSTER_NAME;
 use jiff::Timestamp;
 use k0s::{BootstrapToken, JoinToken, bootstrap_secret};
-use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
-use kube::Resource as _;
-use kube::api::DynamicObject;
-use reconcile::{Key, ObjectId, Reconcile};
+use reconcile::{Key, Reconcile};
 use serde_json::json;
 use workload::{Made, Reach, WorkloadCluster, new_token};
 
 use super::content::{self, contents};
 use super::observe::HostFacts;
 use super::parts::Parts;
+use super::secret::{self, Rendered, SETUP_KEY};
 use super::setup::{Ours, setup, user_data};
 use super::token::{self, TokenRecord};
 use super::{Hosts, Spec};
-
-/// The key of the Secret with the data as JSON, which RemoteMachines run, and in which the join token is found again.
-const SETUP_KEY: &str = "setup";
 
 /// How many ids are tried if somebody else uses them. There are 36^6, so even one that is used is unlikely.
 const ATTEMPTS: u32 = 8;
@@ -43,16 +38,9 @@ pub enum Action<How> {
 /// The join token for new data.
 pub struct NewToken {
     pub join: JoinToken,
-    /// A former attempt has left it in the workload cluster.
+    /// The workload cluster has it already.
     exists: bool,
     workload: WorkloadCluster,
-}
-
-/// Data that is ready to be stored.
-pub struct Rendered {
-    setup: NodeSetup,
-    format: &'static str,
-    text: pki::SecretBytes,
 }
 
 impl NewToken {
@@ -96,6 +84,19 @@ impl Hosts {
         Ok(NewToken { join: JoinToken { role: S::ROLE, server, ca, token }, exists, workload })
     }
 
+    /// The same for data that replaces other data. The token stays, because hosts may be booting with it.
+    pub async fn same_token<S: Spec>(
+        &self,
+        facts: &HostFacts<S>,
+        server: String,
+    ) -> anyhow::Result<NewToken> {
+        let ca = self.ca(&facts.cluster_key()).await?;
+        let workload = self.workload(facts).await?.required()?;
+        let token = self.issued_token(facts).await?;
+        let exists = workload.token(token.id()).await.required()?.is_some();
+        Ok(NewToken { join: JoinToken { role: S::ROLE, server, ca, token }, exists, workload })
+    }
+
     /// Renders the data, with the content that the config refers to.
     pub async fn render<S: Spec>(
         &self,
@@ -109,27 +110,7 @@ impl Hosts {
             .map_err(|errors| anyhow::anyhow!("{}", ValidationError::join(&errors)))?;
         let setup = setup(&parts, &contents, ours(&parts)?, self.bootstrap_script)?;
         let (format, text) = user_data(&parts, &setup)?;
-        Ok(Rendered { setup, format, text })
-    }
-
-    /// Creates the Secret with the data.
-    pub async fn store<S: Spec>(
-        reconcile: &Reconcile<S::Kind>,
-        facts: &HostFacts<S>,
-        data: &Rendered,
-        token: Option<&TokenRecord>,
-    ) -> anyhow::Result<bool> {
-        let config = &facts.config;
-        let object = data_secret(facts, token, data)?;
-        if !reconcile.create(&object).await? {
-            bail!(
-                "Secret {}/{} exists and has no label {LABEL_CLUSTER_NAME}; delete it, or create the config with \
-                 another name",
-                config.namespace,
-                config.name
-            );
-        }
-        Ok(true)
+        Ok(Rendered { setup, format, text, inputs: None })
     }
 
     /// The text of the token does not change, so the data stays as it is. If the workload cluster has removed the token
@@ -179,8 +160,7 @@ impl Hosts {
         record: &TokenRecord,
     ) -> anyhow::Result<bool> {
         let Some(data) = &facts.data else { return Ok(false) };
-        let secret = ObjectId::of::<Secret>(&facts.config.namespace, &facts.config.name);
-        let mut part = reconcile::part_of(&secret, &data.uid, json!({}));
+        let mut part = reconcile::part_of(&secret::id(facts), &data.uid, json!({}));
         part.metadata.annotations = Some(record.annotations());
         reconcile.apply(&part).await
     }
@@ -229,49 +209,6 @@ async fn create_token<S: Spec>(
         Made::New => Ok(()),
         Made::Present => bail!("token {} was created by somebody else in the meantime", token.id()),
     }
-}
-
-/// The Secret with the data. It has the name of the config, so that it is found again after `clusterctl move`.
-fn data_secret<S: Spec>(
-    facts: &HostFacts<S>,
-    record: Option<&TokenRecord>,
-    data: &Rendered,
-) -> anyhow::Result<DynamicObject> {
-    let config = &facts.config;
-    let mut labels = labels(facts);
-    let mut annotations = record.map(TokenRecord::annotations).unwrap_or_default();
-    if let Some(metadata) = config.spec.common().secret_metadata {
-        labels.extend(metadata.labels.clone());
-        annotations.extend(metadata.annotations.clone());
-    }
-    let setup = to_json(&data.setup);
-    let data = [
-        (SECRET_KEY_VALUE, data.text.expose()),
-        (SECRET_KEY_FORMAT, data.format.as_bytes()),
-        (SETUP_KEY, setup.expose()),
-    ];
-    let data: BTreeMap<&str, ByteString> =
-        data.into_iter().map(|(key, bytes)| (key, ByteString(bytes.to_vec()))).collect();
-    let object = json!({
-        "apiVersion": "v1",
-        "kind": "Secret",
-        "metadata": {
-            "name": config.name,
-            "namespace": config.namespace,
-            "labels": labels,
-            "annotations": annotations,
-            "ownerReferences": [{
-                "apiVersion": S::Kind::api_version(&()),
-                "kind": S::Kind::kind(&()),
-                "name": config.name,
-                "uid": config.uid,
-                "controller": true,
-            }],
-        },
-        "type": SECRET_TYPE,
-        "data": data,
-    });
-    Ok(serde_json::from_value(object)?)
 }
 
 /// The labels of the objects that are created for a config.

@@ -13,6 +13,7 @@ pub mod observe;
 pub mod parts;
 pub mod plan;
 mod revocation;
+pub mod secret;
 pub mod setup;
 pub mod status;
 #[cfg(test)]

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use workload::SecretFact;
 
 use super::content::{self, Missing};
+use super::secret::INPUTS_ANNOTATION;
 use super::token::TokenRecord;
 use super::{Hosts, Spec};
 
@@ -128,6 +129,11 @@ pub struct DataFacts {
     pub ours: bool,
     /// It contains data.
     pub complete: bool,
+    /// The size of that data in bytes.
+    pub size: usize,
+    /// The value of [`INPUTS_ANNOTATION`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub inputs: Option<String>,
     /// The token in it, if we created that.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub token: Option<TokenRecord>,
@@ -174,6 +180,8 @@ impl DataFacts {
             uid: secret.uid().to_owned(),
             ours: controller.is_none_or(|owner| owner.uid == config_uid),
             complete: secret.fact.digests.contains_key(SECRET_KEY_VALUE),
+            size: secret.fact.value_size,
+            inputs: secret.annotation(INPUTS_ANNOTATION).map(str::to_owned),
             token: TokenRecord::from_annotations(Some(&secret.annotations().to_map())),
         }
     }

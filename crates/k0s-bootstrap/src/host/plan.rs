@@ -31,7 +31,7 @@ pub fn plan<S: Spec, How>(facts: &HostFacts<S>, step: HostStep) -> HostPlan<How>
         HostStep::Ownerless => {
             Plan::nothing("Wait", "waiting for a Machine or MachinePool to own this config")
         }
-        HostStep::Settled { next } => Plan { next, ..report(facts, "Settled", status::available()) },
+        HostStep::Settled { next } => Plan { next, ..report(facts, "Settled", status::available(facts)) },
         HostStep::Joined => report(facts, "Joined", status::joined::<S>()),
         HostStep::Occupied => warn(facts, "Occupied", status::occupied(facts)),
         HostStep::Reject(errors) => warn(facts, "Reject", status::invalid(&errors)),
@@ -42,7 +42,7 @@ pub fn plan<S: Spec, How>(facts: &HostFacts<S>, step: HostStep) -> HostPlan<How>
         HostStep::ExtendToken => Plan {
             effects: vec![Effect::Act(Action::ExtendToken)],
             next: Next::In(TOKEN_RETRY),
-            ..report(facts, "ExtendToken", status::available())
+            ..report(facts, "ExtendToken", status::available(facts))
         },
         HostStep::RemoveToken => Plan {
             effects: vec![Effect::Act(Action::RemoveToken)],
@@ -51,7 +51,7 @@ pub fn plan<S: Spec, How>(facts: &HostFacts<S>, step: HostStep) -> HostPlan<How>
                 events::JOIN_TOKEN_REMOVED,
                 format!("{}, so its join token is removed", why_no_token(facts)),
             )],
-            ..report(facts, "RemoveToken", status::available())
+            ..report(facts, "RemoveToken", status::available(facts))
         },
     }
 }

@@ -9,10 +9,24 @@ use reconcile::{Condition, ConditionStatus};
 
 use super::Spec;
 use super::decide::Wait;
-use super::observe::HostFacts;
+use super::observe::{DataFacts, HostFacts};
 
-pub fn available() -> Condition {
-    Condition::new(reasons::TYPE, true, reasons::AVAILABLE, "")
+/// The most user data that EC2 accepts. Other clouds accept more.
+const EC2_LIMIT: usize = 16 * 1024;
+
+pub fn available<S: Spec>(facts: &HostFacts<S>) -> Condition {
+    let size = facts.data.as_ref().map(|data| data.size).filter(|size| *size > EC2_LIMIT);
+    let message = size.map(|size| {
+        let on_aws = match facts.config.spec.common().ignition() {
+            Some(_) => "set ignition.storageType of the AWSMachineTemplate to ClusterObjectStore",
+            None => "set uncompressedUserData of the AWSMachineTemplate to false",
+        };
+        format!(
+            "the bootstrap data has {size} bytes, and EC2 accepts {EC2_LIMIT} (16 KiB); if the host is refused for \
+             that, move large entries of spec.files into its image, or {on_aws}"
+        )
+    });
+    Condition::new(reasons::TYPE, true, reasons::AVAILABLE, message.unwrap_or_default())
 }
 
 /// The data does not exist any more, and is not needed.
@@ -60,7 +74,9 @@ pub fn waiting(wait: Wait) -> Condition {
 pub fn conditions<S: Spec>(facts: &HostFacts<S>, data: &Condition) -> Vec<Condition> {
     let available = data.status == ConditionStatus::True;
     let reason = if available { ready::READY } else { ready::NOT_READY };
-    let mut all = vec![data.clone(), Condition::new(ready::TYPE, available, reason, data.message.clone())];
+    // Cluster API would list the note about the size among the problems of a healthy Machine.
+    let message = if data.reason == reasons::AVAILABLE.name { "" } else { &data.message };
+    let mut all = vec![data.clone(), Condition::new(ready::TYPE, available, reason, message)];
     all.extend(token(facts));
     all
 }
@@ -83,7 +99,9 @@ fn token<S: Spec>(facts: &HostFacts<S>) -> Option<Condition> {
 /// copied it, and the next Secret has the same one.
 pub fn status<S: Spec>(facts: &HostFacts<S>, data: &Condition) -> ConfigStatus {
     let before = &facts.status;
-    let created = data.status == ConditionStatus::True && facts.data.is_some();
+    // The outdated data of a MachinePool stays in use until it is replaced.
+    let usable = |found: &DataFacts| data.status == ConditionStatus::True || found.ours && found.complete;
+    let created = facts.data.as_ref().is_some_and(usable);
     let name = if created { Some(facts.config.name.clone()) } else { before.data_secret_name.clone() };
     ConfigStatus {
         observed_generation: facts.config.generation,

@@ -19,7 +19,8 @@ mod tests;
 
 use std::sync::Arc;
 
-use cluster_api::{Cluster, Machine};
+use api::reasons::machine::node_linked;
+use cluster_api::{Cluster, Machine, MachinePool};
 use reconcile::{Cache, Change, Context, Controller, FieldManager, Key, Plan, Reconcile, Triggers};
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use workload::{SecretFact, WorkloadClusters};
@@ -41,6 +42,7 @@ pub struct Options {
 /// The controller.
 pub struct NodeLink {
     clusters: Cache<Cluster>,
+    pools: Option<Cache<MachinePool>>,
     workloads: WorkloadClusters,
     /// Triggers a Machine when the Nodes change that are watched for it.
     trigger: UnboundedSender<Key>,
@@ -56,6 +58,7 @@ impl Controller for NodeLink {
     const NAME: &'static str = "machine";
     const FIELD_MANAGER: FieldManager = FieldManager::new("k0smotron-node-link");
     const FINALIZER: Option<&'static str> = None;
+    const FAILURE_CONDITION: Option<&'static str> = Some(node_linked::TYPE);
     // The status of a Machine belongs to Cluster API, which reports the pause there.
     const REPORTS_PAUSE: bool = false;
 
@@ -89,17 +92,30 @@ impl Controller for NodeLink {
 
 /// Runs the controller until the context stops.
 pub async fn run(context: Context, options: Options) {
+    start(context, options, None).await;
+}
+
+/// The same, also for the Machines of MachinePools. Only the bootstrap provider has the permission to watch those.
+pub async fn run_with_pools(context: Context, options: Options) {
+    let pools = context.typed("");
+    start(context, options, Some(pools)).await;
+}
+
+async fn start(context: Context, options: Options, pools: Option<Cache<MachinePool>>) {
     let Options { workloads, concurrency } = options;
     let machines: Cache<Machine> = context.typed("");
     let clusters: Cache<Cluster> = context.typed("");
     let secrets = workload::secrets(&context);
     let (trigger, triggered) = unbounded_channel();
-    let triggers = Triggers::new()
+    let mut triggers = Triggers::new()
         .signal(triggered)
         .by(&clusters, of_cluster(machines.clone()))
         .by(&secrets, of_kubeconfig(machines.clone()));
+    if let Some(pools) = &pools {
+        triggers = triggers.by(pools, of_pool(machines.clone()));
+    }
     let recent_links = recent_links::RecentLinks::default();
-    let controller = NodeLink { clusters, workloads, trigger, recent_links };
+    let controller = NodeLink { clusters, pools, workloads, trigger, recent_links };
     reconcile::run(context, Arc::new(controller), machines, triggers, concurrency).await;
 }
 
@@ -118,6 +134,16 @@ fn of_kubeconfig(machines: Cache<Machine>) -> impl Fn(&Change<SecretFact>) -> Ve
     move |change| match change.key.name.strip_suffix("-kubeconfig") {
         Some(cluster) => without_node(&machines, &change.key.namespace, cluster),
         None => Vec::new(),
+    }
+}
+
+/// The Machines without a Node of a Cluster in which a MachinePool appeared or got another bootstrap config.
+fn of_pool(machines: Cache<Machine>) -> impl Fn(&Change<MachinePool>) -> Vec<Key> {
+    move |change| match change.entry() {
+        Some(pool) if change.differs(|pool| pool.fact.spec.template.spec.bootstrap.clone()) => {
+            without_node(&machines, &change.key.namespace, &pool.fact.spec.cluster_name)
+        }
+        _ => Vec::new(),
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use api::reasons::machine::node_linked;
-use cluster_api::{Cluster, Machine};
+use cluster_api::{Cluster, Machine, MachinePool, machine_pool_owner};
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use reconcile::{Key, Reads, Reconcile};
@@ -74,10 +74,11 @@ const CONFIG_GROUP: &str = "bootstrap.cluster.x-k8s.io";
 const WORKER_ENABLED: &str = "k0smotron.io/control-plane-worker-enabled";
 
 impl MachineFacts {
-    pub(super) fn new(machine: &Machine, cluster: Option<&Cluster>) -> Self {
+    pub(super) fn new(machine: &Machine, cluster: Option<&Cluster>, pool: Option<&MachinePool>) -> Self {
         let meta = &machine.metadata;
         let spec = &machine.spec;
-        let config = spec.bootstrap.config_ref.as_ref();
+        // The Machines of a pool have no bootstrap config of their own.
+        let config = pool.map_or(spec, |pool| &pool.spec.template.spec).bootstrap.config_ref.as_ref();
         let status = machine.status.as_ref();
         let labels = meta.labels.clone().unwrap_or_default();
         Self {
@@ -121,7 +122,15 @@ pub(super) async fn observe(
     reconcile: &Reconcile<Machine>,
 ) -> anyhow::Result<Observed> {
     let cluster = reconcile.get_here(&controller.clusters, &reconcile.object.spec.cluster_name).await?;
-    let machine = MachineFacts::new(&reconcile.object, cluster.as_ref().map(|entry| &entry.fact));
+    let pool = match (&controller.pools, machine_pool_owner(&reconcile.object.metadata)) {
+        (Some(pools), Some(owner)) => reconcile.get_here(pools, owner.name).await?,
+        _ => None,
+    };
+    let machine = MachineFacts::new(
+        &reconcile.object,
+        cluster.as_ref().map(|entry| &entry.fact),
+        pool.as_ref().map(|entry| &entry.fact),
+    );
     let mut observed = Observed { now: reconcile.now, machine, nodes: None };
     if before_reads(&observed).is_some() {
         controller.workloads.forget(&reconcile.key, &controller.trigger);

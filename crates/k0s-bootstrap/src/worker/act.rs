@@ -3,8 +3,10 @@
 use api::K0sWorkerConfig;
 use reconcile::Reconcile;
 
+use super::decide::{Write, served_profile};
 use super::observe::Observed;
 use super::setup::ours;
+use super::{pool, taint};
 use crate::host::Hosts;
 use crate::host::act::{Action, tolerated};
 
@@ -13,10 +15,10 @@ pub async fn act(
     hosts: &Hosts,
     reconcile: &Reconcile<K0sWorkerConfig>,
     observed: &Observed,
-    action: Action<()>,
+    action: Action<Write>,
 ) -> anyhow::Result<bool> {
     match action {
-        Action::MakeData(()) => make_data(hosts, reconcile, observed).await,
+        Action::MakeData(write) => make_data(hosts, reconcile, observed, write).await,
         Action::ExtendToken => Ok(tolerated("extend", hosts.extend_token(reconcile, &observed.host).await)),
         Action::RemoveToken => Ok(tolerated("remove", hosts.remove_token(reconcile, &observed.host).await)),
     }
@@ -26,11 +28,28 @@ async fn make_data(
     hosts: &Hosts,
     reconcile: &Reconcile<K0sWorkerConfig>,
     observed: &Observed,
+    write: Write,
 ) -> anyhow::Result<bool> {
     let host = &observed.host;
     let Some(endpoint) = host.endpoint() else { return Ok(false) };
-    let token = hosts.new_token(host, format!("https://{endpoint}")).await?;
-    let data = hosts.render(host, |parts| Ok(ours(parts, token.join.encode()?))).await?;
+    let server = format!("https://{endpoint}");
+    let token = match write {
+        Write::Create => hosts.new_token(host, server).await?,
+        Write::Replace => hosts.same_token(host, server).await?,
+    };
+    let profile_has_taints = match served_profile(observed) {
+        Some(name) => {
+            hosts.workload(host).await?.required()?.worker_config_has_taints(name).await.required()?
+        }
+        None => false,
+    };
+    let join = token.join.encode()?;
+    let mut data =
+        hosts.render(host, |parts| Ok(ours(parts, &taint::args(parts, profile_has_taints), join))).await?;
+    data.inputs = pool::inputs(host);
     let record = token.activate(host).await?;
-    Hosts::store(reconcile, host, &data, Some(&record)).await
+    match write {
+        Write::Create => Hosts::store(reconcile, host, &data, Some(&record)).await,
+        Write::Replace => Hosts::replace(reconcile, host, &data, &record).await,
+    }
 }

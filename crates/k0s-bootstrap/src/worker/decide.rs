@@ -1,6 +1,7 @@
 //! What to do about the bootstrap data of a worker: the rules, in their order.
 
 use super::observe::Observed;
+use super::pool::{self, Data};
 use crate::host::decide::{HostStep, answered, has_content, needs_data, ready_cluster};
 use crate::host::parts::Parts;
 
@@ -13,6 +14,19 @@ pub enum Step {
     Wait(Wait),
     /// Create the token, then the data.
     MakeData,
+    /// Replace the data of a MachinePool.
+    ReplaceData,
+    /// Record these inputs for the data of a MachinePool, and leave the data as it is.
+    RecordInputs(String),
+}
+
+/// How the data gets into its Secret.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Write {
+    /// With a new Secret and a new token.
+    Create,
+    /// In place of other data, whose token it keeps.
+    Replace,
 }
 
 /// What only a worker waits for.
@@ -39,7 +53,8 @@ pub enum Wait {
 ///
 /// 1. The config is being deleted: do nothing.
 /// 2. No Machine or MachinePool owns it: wait, and write nothing (K-8).
-/// 3. The data exists: it never changes (C-30). Only its token is extended, and removed in the end (C-34).
+/// 3. The data exists: its token is extended, and removed in the end (C-34). The rules below apply only if it is
+///    that of a MachinePool whose version or config has changed (C-30).
 /// 4. The data does not exist, but the Machine has a Node: it needs none.
 /// 5. The spec is invalid: report the errors.
 /// 6. Cluster, infrastructure, endpoint, control plane or CA are missing, or the control plane is hibernated: wait.
@@ -47,7 +62,7 @@ pub enum Wait {
 /// 8. The workload cluster does not answer: wait.
 /// 9. The workload cluster does not serve the minor version or the profile of the worker: report what it serves
 ///    (K0S-21).
-/// 10. Make the data.
+/// 10. Make the data, or replace it.
 pub fn decide(observed: &Observed) -> Step {
     before_reads(observed).unwrap_or_else(|| after_reads(observed).unwrap_or_else(Step::Host))
 }
@@ -55,7 +70,14 @@ pub fn decide(observed: &Observed) -> Step {
 /// Rules 1 to 6, which depend only on what is watched. The rest is read only if they lead to no step.
 pub fn before_reads(observed: &Observed) -> Option<Step> {
     let host = &observed.host;
-    match needs_data(host).and_then(|owner| ready_cluster(host, owner, Vec::new())) {
+    let owner = match (needs_data(host), pool::compare(host), &host.owner) {
+        (Err(HostStep::Settled { .. } | HostStep::ExtendToken), Data::Unrecorded(inputs), _) => {
+            return Some(Step::RecordInputs(inputs));
+        }
+        (Err(HostStep::Settled { .. }), Data::Outdated, Some(pool)) => Ok(pool),
+        (owner, ..) => owner,
+    };
+    match owner.and_then(|owner| ready_cluster(host, owner, Vec::new())) {
         Err(step) => Some(Step::Host(step)),
         Ok(cluster) if cluster.hibernated => Some(Step::Wait(Wait::Hibernated)),
         Ok(cluster) if !cluster.control_plane_initialized => Some(Step::Wait(Wait::ControlPlane)),
@@ -71,12 +93,14 @@ fn after_reads(observed: &Observed) -> Result<Step, HostStep> {
     let host = &observed.host;
     has_content(host)?;
     let served = answered(observed.served.as_ref())?;
-    let parts = Parts::new(&host.config.spec, needs_data(host)?).map_err(HostStep::Reject)?;
+    let owner = host.owner.as_ref().ok_or(HostStep::Ownerless)?;
+    let parts = Parts::new(&host.config.spec, owner).map_err(HostStep::Reject)?;
     Ok(match worker_configuration(&parts) {
         Some(_) if served.is_empty() => Step::Wait(Wait::WorkerConfiguration),
         Some(wanted) if !served.contains(&wanted) => {
             Step::Wait(Wait::NotServed { wanted, served: served.clone() })
         }
+        _ if host.data.as_ref().is_some_and(|data| data.complete) => Step::ReplaceData,
         _ => Step::MakeData,
     })
 }
@@ -86,6 +110,13 @@ fn after_reads(observed: &Observed) -> Result<Step, HostStep> {
 fn worker_configuration(parts: &Parts<'_>) -> Option<String> {
     let name = k0s::names::worker_config_map(profile(parts.spec.args).as_deref(), parts.version.as_ref()?);
     Some(name.strip_prefix("worker-config-").unwrap_or(&name).to_owned())
+}
+
+/// The newest served configuration of the worker's profile.
+pub fn served_profile(observed: &Observed) -> Option<&String> {
+    let profile = profile(&observed.host.config.spec.args).unwrap_or_else(|| "default".to_owned());
+    let served = answered(observed.served.as_ref()).ok()?;
+    served.iter().filter(|name| name.rsplit_once('-').is_some_and(|(name, _)| name == profile)).max()
 }
 
 /// The value of the last argument `--profile`, which k0s uses.

@@ -6,8 +6,10 @@ mod act;
 mod decide;
 mod observe;
 mod plan;
+mod pool;
 mod setup;
 mod status;
+mod taint;
 #[cfg(test)]
 mod tests;
 
@@ -21,6 +23,7 @@ use reconcile::{Cache, Context, Controller, FieldManager, Key, Plan, Reconcile};
 
 use crate::host::act::Action;
 use crate::host::{self, Hosts, Options, Spec};
+use decide::Write;
 use observe::Observed;
 
 impl Spec for K0sWorkerConfigSpec {
@@ -51,7 +54,7 @@ impl Controller for Workers {
     type Kind = K0sWorkerConfig;
     type Observed = Observed;
     type Status = ConfigStatus;
-    type Action = Action<()>;
+    type Action = Action<Write>;
 
     const NAME: &'static str = "k0sworkerconfig";
     const FIELD_MANAGER: FieldManager = host::FIELD_MANAGER;

@@ -2,12 +2,16 @@
 
 use std::time::Duration;
 
-use reconcile::{Next, Plan};
+use reconcile::{Effect, Guard, Next, Plan};
+use serde_json::json;
 
-use super::decide::{Step, Wait, decide};
+use super::decide::{Step, Wait, Write, decide};
 use super::observe::Observed;
 use super::status;
+use crate::host::decide::{HostStep, needs_data};
 use crate::host::plan::{self as common, CONTENT_RETRY, HostPlan};
+use crate::host::secret::{self, INPUTS_ANNOTATION};
+use crate::host::status::available;
 
 /// When the first worker configuration is looked for again: k0s writes it within seconds after its start.
 const CONFIGURATION_RETRY: Duration = Duration::from_secs(5);
@@ -15,16 +19,30 @@ const CONFIGURATION_RETRY: Duration = Duration::from_secs(5);
 const NOT_SERVED_RETRY: Duration = Duration::from_mins(1);
 
 /// What follows.
-pub fn plan(observed: &Observed) -> HostPlan<()> {
+pub fn plan(observed: &Observed) -> HostPlan<Write> {
     let host = &observed.host;
-    match decide(observed) {
+    let mut plan = match decide(observed) {
         Step::Host(step) => common::plan(host, step),
         Step::Wait(wait) => {
             let next = retry(&wait);
             Plan { next, ..common::report(host, "Wait", status::waiting(wait)) }
         }
-        Step::MakeData => common::make_data(host, ()),
+        Step::MakeData => common::make_data(host, Write::Create),
+        Step::ReplaceData => common::make_data(host, Write::Replace),
+        Step::RecordInputs(inputs) => {
+            let record = host.data.iter().map(|data| Effect::Patch {
+                what: secret::id(host),
+                guard: Guard::Uid(data.uid.clone()),
+                patch: json!({"metadata": {"annotations": {INPUTS_ANNOTATION: inputs}}}),
+            });
+            Plan { effects: record.collect(), ..common::report(host, "RecordInputs", available(host)) }
+        }
+    };
+    // While the new data of a pool waits for something, hosts join with the token in the old data.
+    if let Err(HostStep::Settled { next }) = needs_data(host) {
+        plan.next = plan.next.or_sooner(next);
     }
+    plan
 }
 
 /// When to look again if nothing that is watched changes.

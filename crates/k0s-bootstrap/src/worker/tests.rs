@@ -2,6 +2,9 @@
 //! rules in `decide.rs`.
 #![allow(clippy::needless_pass_by_value)] // literal values are handed over
 
+mod pools;
+mod taints;
+
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -12,7 +15,7 @@ use pki::SecretBytes;
 use reconcile::{ConditionStatus, Effect, Next};
 use serde_json::{Value, json};
 
-use super::decide::{Step, Wait, decide};
+use super::decide::{Step, Wait, Write, decide};
 use super::plan::plan;
 use super::setup::ours;
 use super::{Action, Observed};
@@ -115,6 +118,7 @@ fn rule_3_a_token_is_removed_when_the_machine_has_a_node_and_never_in_a_pool() {
     let joined = |pool: bool, token: Value| {
         let mut changes = data(token);
         merge(&mut changes, json!({"owner": {"joined": !pool, "pool": pool}}));
+        changes["data"]["inputs"] = json!(pool.then_some(pools::INPUTS));
         decide(&with(changes))
     };
     let token = json!({"id": "abcdef", "expires": "2026-01-01T00:50:00Z"});
@@ -137,6 +141,17 @@ fn an_expired_token_is_reported_and_the_data_stays_available() {
     let token = plan.conditions.iter().find(|one| one.type_ == "JoinTokenValid").unwrap();
     assert_eq!((token.status, &*token.reason), (ConditionStatus::False, "Expired"));
     assert_eq!(reason(&observed).0, ConditionStatus::True);
+}
+
+#[test]
+fn above_16_kib_the_condition_of_the_data_gives_size_and_remedy_and_ready_stays_silent() {
+    let of_size = |size: usize| with(json!({"data": {"ours": true, "complete": true, "size": size}}));
+    assert_eq!(reason(&of_size(16384)).2, "");
+    let (status, _, message) = reason(&of_size(16385));
+    assert_eq!(status, ConditionStatus::True);
+    assert!(message.contains("16385 bytes") && message.contains("uncompressedUserData"), "{message}");
+    let conditions = plan(&of_size(16385)).conditions;
+    assert_eq!(conditions.iter().find(|one| one.type_ == "Ready").unwrap().message, "");
 }
 
 #[test]
@@ -262,7 +277,7 @@ fn k0s_21_a_worker_waits_for_its_minor_version_and_profile_unless_its_version_is
 fn the_data_is_made_by_one_action_with_one_event() {
     let observed = with(json!({}));
     let plan = plan(&observed);
-    assert_eq!(plan.effects, [Effect::Act(Action::MakeData(()))]);
+    assert_eq!(plan.effects, [Effect::Act(Action::MakeData(Write::Create))]);
     assert_eq!(plan.events[0].reason, "DataSecretCreated");
     assert_eq!(plan.status.unwrap().data_secret_name, None, "the Secret does not exist yet");
 }
@@ -282,7 +297,7 @@ fn install(spec: Value) -> String {
 }
 
 fn install_of(parts: &Parts<'_>) -> String {
-    ours(parts, SecretBytes::new("TOKEN")).start[0].command.to_posix()
+    ours(parts, parts.spec.args, SecretBytes::new("TOKEN")).start[0].command.to_posix()
 }
 
 #[test]
@@ -331,7 +346,8 @@ fn commands(spec: &Value, script: bool) -> (bootstrap_data::NodeSetup, String) {
         ("spec.provisioner.customUserDataRef".to_owned(), "packages: [c]\n".to_owned().into()),
     ]
     .into();
-    let setup = setup(&parts, &contents, ours(&parts, "TOKEN".to_owned().into()), script).unwrap();
+    let setup =
+        setup(&parts, &contents, ours(&parts, parts.spec.args, "TOKEN".to_owned().into()), script).unwrap();
     let text = shell(&setup.commands);
     (setup, text)
 }

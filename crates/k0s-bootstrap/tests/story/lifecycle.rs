@@ -181,7 +181,7 @@ async fn versions(world: &World) -> Result<Vec<Option<String>>> {
 }
 
 /// The user that a join token authenticates in the workload cluster.
-async fn user_of(world: &World, join: &JoinToken) -> Result<String> {
+pub async fn user_of(world: &World, join: &JoinToken) -> Result<String> {
     let mut config = world.workload.admin()?.config().await?;
     let bearer = join.token.bearer().expose_str().unwrap_or_default().to_owned();
     config.auth_info =

@@ -8,4 +8,6 @@ mod controller_host;
 mod controllers;
 mod failures;
 mod lifecycle;
+mod pools;
+mod taint;
 mod world;

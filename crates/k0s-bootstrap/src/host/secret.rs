@@ -1,0 +1,121 @@
+//! The Secret with the data.
+
+use std::collections::BTreeMap;
+
+use anyhow::bail;
+use bootstrap_data::{NodeSetup, to_json};
+use cluster_api::names::{LABEL_CLUSTER_NAME, SECRET_KEY_FORMAT, SECRET_KEY_VALUE, SECRET_TYPE};
+use k8s_openapi::ByteString;
+use k8s_openapi::api::core::v1::Secret;
+use kube::Resource as _;
+use kube::api::DynamicObject;
+use reconcile::{ObjectId, Reconcile};
+use serde_json::json;
+
+use super::act::labels;
+use super::observe::HostFacts;
+use super::token::TokenRecord;
+use super::{Hosts, Spec};
+
+/// The key of the Secret with the data as JSON, which RemoteMachines run, and in which the join token is found again.
+pub const SETUP_KEY: &str = "setup";
+
+/// Annotation on the Secret of a MachinePool: a digest of the version and the spec that its data stands for.
+pub const INPUTS_ANNOTATION: &str = "k0smotron.io/bootstrap-inputs";
+
+/// Data that is ready to be stored.
+pub struct Rendered {
+    pub setup: NodeSetup,
+    pub format: &'static str,
+    pub text: pki::SecretBytes,
+    /// The value of [`INPUTS_ANNOTATION`].
+    pub inputs: Option<String>,
+}
+
+impl Hosts {
+    /// Creates the Secret with the data.
+    pub async fn store<S: Spec>(
+        reconcile: &Reconcile<S::Kind>,
+        facts: &HostFacts<S>,
+        data: &Rendered,
+        token: Option<&TokenRecord>,
+    ) -> anyhow::Result<bool> {
+        let config = &facts.config;
+        let object = data_secret(facts, token, data)?;
+        if !reconcile.create(&object).await? {
+            bail!(
+                "Secret {}/{} exists and has no label {LABEL_CLUSTER_NAME}; delete it, or create the config with \
+                 another name",
+                config.namespace,
+                config.name
+            );
+        }
+        Ok(true)
+    }
+
+    /// Replaces the data in the Secret. If this were an apply, the next apply of the token's annotations would remove
+    /// the data.
+    pub async fn replace<S: Spec>(
+        reconcile: &Reconcile<S::Kind>,
+        facts: &HostFacts<S>,
+        data: &Rendered,
+        token: &TokenRecord,
+    ) -> anyhow::Result<bool> {
+        let Some(former) = &facts.data else { return Ok(false) };
+        let DynamicObject { metadata, data: body, .. } = data_secret(facts, Some(token), data)?;
+        let patch = json!({
+            "metadata": {"labels": metadata.labels, "annotations": metadata.annotations},
+            "data": body["data"],
+        });
+        reconcile.patch(&id(facts), &former.uid, &patch).await
+    }
+}
+
+/// The Secret of a config.
+pub fn id<S: Spec>(facts: &HostFacts<S>) -> ObjectId {
+    ObjectId::of::<Secret>(&facts.config.namespace, &facts.config.name)
+}
+
+/// The Secret with the data. It has the name of the config, so that it is found again after `clusterctl move`.
+fn data_secret<S: Spec>(
+    facts: &HostFacts<S>,
+    record: Option<&TokenRecord>,
+    data: &Rendered,
+) -> anyhow::Result<DynamicObject> {
+    let config = &facts.config;
+    let mut labels = labels(facts);
+    let mut annotations = record.map(TokenRecord::annotations).unwrap_or_default();
+    if let Some(metadata) = config.spec.common().secret_metadata {
+        labels.extend(metadata.labels.clone());
+        annotations.extend(metadata.annotations.clone());
+    }
+    annotations.extend(data.inputs.clone().map(|inputs| (INPUTS_ANNOTATION.to_owned(), inputs)));
+    let setup = to_json(&data.setup);
+    let data = [
+        (SECRET_KEY_VALUE, data.text.expose()),
+        (SECRET_KEY_FORMAT, data.format.as_bytes()),
+        (SETUP_KEY, setup.expose()),
+    ];
+    let data: BTreeMap<&str, ByteString> =
+        data.into_iter().map(|(key, bytes)| (key, ByteString(bytes.to_vec()))).collect();
+    let object = json!({
+        "apiVersion": "v1",
+        "kind": "Secret",
+        "metadata": {
+            "name": config.name,
+            "namespace": config.namespace,
+            "labels": labels,
+            "annotations": annotations,
+            "ownerReferences": [{
+                "apiVersion": S::Kind::api_version(&()),
+                "kind": S::Kind::kind(&()),
+                "name": config.name,
+                "uid": config.uid,
+                "controller": true,
+            }],
+        },
+        "type": SECRET_TYPE,
+        "data": data,
+    });
+    Ok(serde_json::from_value(object)?)
+}
