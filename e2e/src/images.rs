@@ -103,11 +103,12 @@ pub async fn k0s_for_workers(k0s: &K0s, repository: &str) -> Result<PathBuf> {
     image.file(&testbed::image::busybox()?, "/images/busybox.tar", 0o644).build_cached()
 }
 
-/// Builds the image of etcd pods, with a shell, etcd and etcdctl.
+/// Builds the image of etcd pods, with a shell, etcd and etcdctl, and the user of the real image.
 pub fn etcd() -> Result<PathBuf> {
     with_busybox(ETCD)?
-        .file(&tools::path(Tool::Etcd)?, "/usr/local/bin/etcd", 0o755)
-        .file(&tools::path(Tool::Etcdctl)?, "/usr/local/bin/etcdctl", 0o755)
+        .file(&tools::path(Tool::HostedEtcd)?, "/usr/local/bin/etcd", 0o755)
+        .file(&tools::path(Tool::HostedEtcdctl)?, "/usr/local/bin/etcdctl", 0o755)
+        .user("1001:1001")
         .build_cached()
 }
 
@@ -157,4 +158,19 @@ fn with_busybox(name: &str) -> Result<ImageBuilder> {
         image = image.symlink("/bin/busybox", &format!("/bin/{applet}"));
     }
     Ok(image.directory("/tmp", 0o1777).text("/etc/passwd", "root:x:0:0:root:/root:/bin/sh\n", 0o644))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_etcd_image_has_the_name_and_the_version_of_the_default() -> Result<()> {
+        assert_eq!(ETCD, api::defaults::ETCD_IMAGE);
+        for tool in [Tool::HostedEtcd, Tool::HostedEtcdctl] {
+            let version = tools::version(tool)?;
+            assert!(ETCD.ends_with(&format!(":{version}")), "e2e/tools/hosted-etcd has {version}");
+        }
+        Ok(())
+    }
 }

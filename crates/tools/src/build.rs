@@ -148,7 +148,7 @@ pub fn files(group: Group, module: &str, parts: &[&str], path: &Path) -> Result<
 }
 
 /// Locks a folder for writing. The folder is created if it does not exist.
-fn lock(folder: &Path) -> Result<File> {
+pub fn lock(folder: &Path) -> Result<File> {
     fs::create_dir_all(folder).with_context(|| folder.display().to_string())?;
     let lock = File::create(folder.join(".lock"))?;
     lock.lock()?;
@@ -188,7 +188,8 @@ fn ends_with_us(program: &str) -> Command {
     command
 }
 
-fn run(command: &mut Command) -> Result<Vec<u8>> {
+/// Runs a command and returns its standard output.
+pub fn run(command: &mut Command) -> Result<Vec<u8>> {
     let program = command.get_program().to_string_lossy().into_owned();
     let out = command.output().with_context(|| format!("cannot run {program}; is it installed?"))?;
     if !out.status.success() {

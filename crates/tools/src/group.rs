@@ -13,6 +13,8 @@ pub enum Group {
     Programs,
     /// etcd's command line programs need a version of a library that clusterctl cannot be built with.
     Etcdctl,
+    /// A Go module can have only one version of etcd.
+    HostedEtcd,
     Frp,
     Ignition,
     Kwok,
@@ -22,7 +24,7 @@ pub enum Group {
     Release,
     CertManager,
     GatewayApi,
-    /// Infrastructure providers, of which only the CRDs are used.
+    /// Infrastructure providers, of which only the manifests are used.
     Providers,
 }
 
@@ -32,9 +34,10 @@ pub fn folder() -> PathBuf {
 }
 
 impl Group {
-    pub const ALL: [Self; 12] = [
+    pub const ALL: [Self; 13] = [
         Self::Programs,
         Self::Etcdctl,
+        Self::HostedEtcd,
         Self::Frp,
         Self::Ignition,
         Self::Kwok,
@@ -50,6 +53,7 @@ impl Group {
     pub fn of(tool: Tool) -> Self {
         match tool {
             Tool::Etcdctl | Tool::Etcdutl => Self::Etcdctl,
+            Tool::HostedEtcd | Tool::HostedEtcdctl => Self::HostedEtcd,
             Tool::Frps | Tool::Frpc => Self::Frp,
             Tool::IgnitionCompare | Tool::Ignition => Self::Ignition,
             Tool::Kwok => Self::Kwok,
@@ -65,6 +69,7 @@ impl Group {
         match self {
             Self::Programs => "programs",
             Self::Etcdctl => "etcdctl",
+            Self::HostedEtcd => "hosted-etcd",
             Self::Frp => "frp",
             Self::Ignition => "ignition",
             Self::Kwok => "kwok",
@@ -149,8 +154,10 @@ const KUBE_ROUTER: &str = "github.com/cloudnativelabs/kube-router/v2";
 /// in Go.
 pub fn source(tool: Tool) -> (&'static str, Option<&'static str>) {
     match tool {
-        Tool::Etcd => (ETCD, Some("go.etcd.io/etcd/server/v3")),
-        Tool::Etcdctl => ("go.etcd.io/etcd/etcdctl/v3", Some("go.etcd.io/etcd/etcdctl/v3")),
+        Tool::Etcd | Tool::HostedEtcd => (ETCD, Some("go.etcd.io/etcd/server/v3")),
+        Tool::Etcdctl | Tool::HostedEtcdctl => {
+            ("go.etcd.io/etcd/etcdctl/v3", Some("go.etcd.io/etcd/etcdctl/v3"))
+        }
         Tool::Etcdutl => ("go.etcd.io/etcd/etcdutl/v3", Some("go.etcd.io/etcd/etcdutl/v3")),
         Tool::KubeApiserver
         | Tool::KubeControllerManager
@@ -188,11 +195,23 @@ pub fn files(files: Files) -> (Group, &'static str, &'static [&'static str]) {
     match files {
         Files::ClusterApi => (Group::Programs, CLUSTER_API, &["core/config", "metadata.yaml"]),
         Files::CertManager => (Group::CertManager, "github.com/cert-manager/cert-manager", &["deploy/crds"]),
-        Files::AwsProvider => {
-            (Group::Providers, "sigs.k8s.io/cluster-api-provider-aws/v2", &["config/crd/bases"])
-        }
+        Files::AwsProvider => (Group::Providers, "sigs.k8s.io/cluster-api-provider-aws/v2", &["config/crd"]),
         Files::DockerProvider => {
-            (Group::Providers, "sigs.k8s.io/cluster-api/test", &["infrastructure/docker/config/crd/bases"])
+            (Group::Providers, "sigs.k8s.io/cluster-api/test", &["infrastructure/docker/config"])
+        }
+        Files::KubeVirtProvider => {
+            (Group::Providers, "sigs.k8s.io/cluster-api-provider-kubevirt", &["config/crd"])
+        }
+        Files::Metal3Provider => (
+            Group::Providers,
+            "github.com/metal3-io/cluster-api-provider-metal3",
+            &["config/default", "config/rbac"],
+        ),
+        Files::OpenStackProvider => {
+            (Group::Providers, "sigs.k8s.io/cluster-api-provider-openstack", &["config/crd"])
+        }
+        Files::VSphereProvider => {
+            (Group::Providers, "sigs.k8s.io/cluster-api-provider-vsphere", &["config/default/crd"])
         }
         Files::GatewayApi => (Group::GatewayApi, GATEWAY_API, &["config/crd/experimental"]),
         Files::GatewayApiOfTraefik => (Group::Traefik, GATEWAY_API, &["config/crd/experimental"]),

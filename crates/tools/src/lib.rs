@@ -11,6 +11,7 @@ mod build;
 mod cache;
 pub mod download;
 mod group;
+mod oldest;
 pub mod pages;
 mod releases;
 
@@ -23,6 +24,7 @@ pub use build::{COLLECTOR as GO_COLLECTOR, FLAGS as GO_FLAGS, TAGS as GO_TAGS};
 pub use cache::{cache_dir, own_cache_dir};
 use download::Downloader;
 use group::Group;
+pub use oldest::{OLDEST_KUBERNETES, oldest_apiserver};
 
 /// A program.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -31,6 +33,10 @@ pub enum Tool {
     Etcd,
     Etcdctl,
     Etcdutl,
+    /// The etcd of the default image of hosted control planes, which is newer than that of Kubernetes and k0s.
+    HostedEtcd,
+    /// The etcdctl of that image.
+    HostedEtcdctl,
     KubeApiserver,
     KubeControllerManager,
     KubeScheduler,
@@ -73,13 +79,15 @@ pub enum Tool {
 
 impl Tool {
     /// The programs of a management cluster and its hosts.
-    pub const ALL: [Self; 18] = [
+    pub const ALL: [Self; 20] = [
         Self::Etcd,
         Self::KubeApiserver,
         Self::Kubectl,
         Self::KubeControllerManager,
         Self::Etcdctl,
         Self::Etcdutl,
+        Self::HostedEtcd,
+        Self::HostedEtcdctl,
         Self::KubeScheduler,
         Self::Kubelet,
         Self::KubeProxy,
@@ -110,8 +118,8 @@ impl Tool {
     /// The file name.
     pub fn name(self) -> &'static str {
         match self {
-            Self::Etcd => "etcd",
-            Self::Etcdctl => "etcdctl",
+            Self::Etcd | Self::HostedEtcd => "etcd",
+            Self::Etcdctl | Self::HostedEtcdctl => "etcdctl",
             Self::Etcdutl => "etcdutl",
             Self::KubeApiserver => "kube-apiserver",
             Self::KubeControllerManager => "kube-controller-manager",
@@ -148,10 +156,18 @@ pub enum Files {
     ClusterApi,
     /// cert-manager: `deploy/crds/`.
     CertManager,
-    /// The AWS provider: `config/crd/bases/`.
+    /// The AWS provider: `config/crd/`.
     AwsProvider,
-    /// The Docker provider: `infrastructure/docker/config/crd/bases/`.
+    /// The Docker provider: `infrastructure/docker/config/`.
     DockerProvider,
+    /// The KubeVirt provider: `config/crd/`.
+    KubeVirtProvider,
+    /// The Metal3 provider: `config/default/` and `config/rbac/`.
+    Metal3Provider,
+    /// The OpenStack provider: `config/crd/`.
+    OpenStackProvider,
+    /// The vSphere provider: `config/default/crd/`.
+    VSphereProvider,
     /// The newest Gateway API: `config/crd/experimental/`.
     GatewayApi,
     /// The same of the version that Traefik knows.

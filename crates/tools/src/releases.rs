@@ -32,7 +32,7 @@ pub fn release(tool: Tool, version: &str) -> Option<Release> {
             let sums = Some(format!("{url}.sha256"));
             Some(Release { file: Published { url, sums }, archive: None })
         }
-        Tool::Etcd | Tool::Etcdctl | Tool::Etcdutl => {
+        Tool::Etcd | Tool::Etcdctl | Tool::Etcdutl | Tool::HostedEtcd | Tool::HostedEtcdctl => {
             let base = format!("https://github.com/etcd-io/etcd/releases/download/{version}");
             let folder = format!("etcd-{version}-linux-{arch}");
             let file = Published {
@@ -80,7 +80,8 @@ pub fn path(tool: Tool) -> Result<PathBuf> {
     Ok(folder(&version(tool)?)?.join(tool.name()))
 }
 
-fn folder(version: &str) -> Result<PathBuf> {
+/// The folder of downloaded tools with this version.
+pub fn folder(version: &str) -> Result<PathBuf> {
     Ok(cache_dir()?.join(format!("releases-{}", architecture())).join(version))
 }
 

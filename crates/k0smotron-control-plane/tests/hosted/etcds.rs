@@ -197,7 +197,7 @@ impl Etcds {
 
     /// A command in a mount namespace with the directories of a pod.
     fn inside(&self, pki: &Path, members: &Path, data: &Path) -> Result<Command> {
-        let tools = [tools::path(Tool::Etcd)?, tools::path(Tool::Etcdctl)?];
+        let tools = [tools::path(Tool::HostedEtcd)?, tools::path(Tool::HostedEtcdctl)?];
         let own = tools.iter().filter_map(|tool| tool.parent()).map(Path::to_path_buf);
         let others = std::env::var_os("PATH").unwrap_or_default();
         let path = std::env::join_paths(own.chain(std::env::split_paths(&others)))?;

@@ -1,0 +1,9 @@
+//go:build tools
+
+// Package tools names the binaries of the default etcd image, so that go.mod keeps their modules.
+package tools
+
+import (
+	_ "go.etcd.io/etcd/etcdctl/v3"
+	_ "go.etcd.io/etcd/server/v3"
+)
