@@ -1,5 +1,7 @@
 # A class and a cluster with a hosted control plane and workers on AWS. The management cluster needs the AWS provider,
 # and Services of type LoadBalancer that the workers can reach. Set the region and the image.
+#
+# Checked against the CRDs of the AWS provider 2.13.0; not run in a cloud.
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: ClusterClass
 metadata:
@@ -38,7 +40,8 @@ spec:
     spec:
       region: eu-central-1
       sshKeyName: ""
-      # The control plane has its own endpoint, which k0smotron writes to the AWSCluster.
+      # The control plane has its own endpoint, which k0smotron writes to the AWSCluster. The annotation managed-by
+      # would also keep the provider from creating the network; aws-existing-vpc.yaml uses it.
       controlPlaneLoadBalancer:
         loadBalancerType: disabled
       network:

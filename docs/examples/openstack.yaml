@@ -1,6 +1,8 @@
 # A class and a cluster with a hosted control plane and workers on OpenStack. The management cluster needs the OpenStack
 # provider, the Secret `cloud-config` with your clouds.yaml, and Services of type LoadBalancer that the workers can
 # reach. Set the external network, the flavor and the image.
+#
+# Checked against the CRDs of the OpenStack provider 0.14.7; not run in a cloud.
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: ClusterClass
 metadata:

@@ -35,6 +35,8 @@ pub struct ControlPlaneOptions {
     pub controller_manager: bool,
     /// Additional arguments of kube-apiserver, e.g. `--feature-gates=...`.
     pub apiserver_args: Vec<String>,
+    /// Whether kube-apiserver is that of the oldest supported Kubernetes.
+    pub oldest_apiserver: bool,
 }
 
 /// A running control plane without nodes.

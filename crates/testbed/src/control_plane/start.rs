@@ -129,9 +129,9 @@ pub fn apiserver(
         args.push("--disable-admission-plugins=ServiceAccount".to_owned());
     }
     args.extend(options.apiserver_args.iter().cloned());
-    Program::new("kube-apiserver", &tools::path(Tool::KubeApiserver)?, Lifetime::ThisProcess)
-        .args(args)
-        .start(dir)
+    let binary =
+        if options.oldest_apiserver { tools::oldest_apiserver()? } else { tools::path(Tool::KubeApiserver)? };
+    Program::new("kube-apiserver", &binary, Lifetime::ThisProcess).args(args).start(dir)
 }
 
 fn controller_manager(started: &ControlPlaneOnly) -> Result<Process> {
