@@ -36,7 +36,7 @@ impl K0s {
             "K0S_IMAGE requires K0S_BINARY, the program of the same version for hosts"
         );
         match downloaded(version)? {
-            Ok(binary) => Ok(Self { binary, version: version.to_owned(), bundle: None, image: None }),
+            Ok(k0s) => Ok(k0s),
             Err(why) => {
                 eprintln!("k0s: using the stand-in, because k0s cannot be downloaded: {why}");
                 Self::stand_in(version)
@@ -98,7 +98,7 @@ fn version_of(binary: &Path) -> Result<String> {
 }
 
 /// The program of the release, downloaded into the cache; or why it cannot be downloaded.
-fn downloaded(version: &str) -> Result<Result<PathBuf, String>> {
+pub(crate) fn downloaded(version: &str) -> Result<Result<K0s, String>> {
     let name = format!("k0s-{version}-{}", tools::architecture());
     let path = tools::cache_dir()?.join("k0s").join(&name);
     let page = format!("https://github.com/k0sproject/k0s/releases/download/{version}").replace('+', "%2B");
@@ -107,7 +107,7 @@ fn downloaded(version: &str) -> Result<Result<PathBuf, String>> {
         sums: Some(format!("{page}/sha256sums.txt")),
     };
     Ok(match Downloader::new().get(&file, &path)? {
-        Outcome::Done => Ok(path),
+        Outcome::Done => Ok(K0s { binary: path, version: version.to_owned(), bundle: None, image: None }),
         Outcome::Unavailable(why) => Err(why),
     })
 }

@@ -7,7 +7,7 @@ use testbed::machine::fleet::{self, FleetMachine};
 use testbed::machine::{Machine, MachineOptions, Mount};
 
 use crate::host_images::HostImages;
-use crate::k0s::K0s;
+use crate::k0s::{K0s, VERSION, downloaded};
 
 /// The path of k0s on a host.
 pub const K0S: &str = "/usr/local/bin/k0s";
@@ -97,10 +97,18 @@ pub fn versions_for_repairs() -> Result<(K0s, K0s)> {
     Ok((K0s::find("v1.34.3+k0s.0")?, next))
 }
 
-/// The version for an update: `K0S_BINARY_NEXT`, or the next build of the stand-in; `None` if there is only one
-/// genuine k0s.
+/// The version for an update: `K0S_BINARY_NEXT`, or the next build, which is downloaded if this k0s is real. `None` if
+/// it cannot be downloaded, or if `K0S_BINARY` has a version whose successor is not known.
 pub fn next_version(k0s: &K0s) -> Result<Option<K0s>> {
-    named_by(NEXT).or_else(|| (!k0s.genuine()).then(|| K0s::stand_in(NEXT_VERSION))).transpose()
+    match named_by(NEXT) {
+        Some(given) => given.map(Some),
+        None if !k0s.genuine() => K0s::stand_in(NEXT_VERSION).map(Some),
+        None if k0s.version == VERSION => {
+            let next = downloaded(NEXT_VERSION)?;
+            Ok(next.inspect_err(|why| eprintln!("k0s: no update to {NEXT_VERSION}: {why}; set {NEXT}")).ok())
+        }
+        None => Ok(None),
+    }
 }
 
 fn given_or_found(variable: &str, version: &str) -> Result<K0s> {
