@@ -6,7 +6,14 @@ use crate::snapshot::Change;
 
 /// The plural of a kind, and the beginning of the paths of the fields that may change. Each entry needs a comment that says
 /// why it restarts no pod and replaces no Machine.
-const ALLOWED: &[(&str, &str)] = &[];
+const ALLOWED: &[(&str, &str)] = &[
+    // Only a message: it gives the size of large bootstrap data.
+    ("k0scontrollerconfigs", "/status/conditions/DataSecretAvailable/message"),
+    // The data of a MachinePool stays, and gets a record of its inputs so that it can follow later changes.
+    ("secrets", "/metadata/annotations/k0smotron.io/bootstrap-inputs"),
+    // A control plane behind port 443 keeps its configuration, and warns about it.
+    ("events", "/EndpointPortMismatch"),
+];
 
 /// The writes and the changes that the list does not cover. Writes also show changes that were undone later.
 pub fn findings(writes: &[AuditEntry], changes: &[Change]) -> Vec<String> {

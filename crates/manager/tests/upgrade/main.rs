@@ -87,7 +87,7 @@ async fn switch(bed: &mut Bed, release: &Release) -> Result<Vec<String>> {
 fn again_in_a_network_namespace() -> Result<()> {
     testbed::debian::require_root()?;
     tools::ensure(&[Tool::Etcd, Tool::KubeApiserver, Tool::KubeControllerManager])?;
-    tools::ensure(&[Tool::Etcdctl])?;
+    tools::ensure(&[Tool::HostedEtcd, Tool::HostedEtcdctl])?;
     tools::files(Files::ClusterApi)?;
     tools::files(Files::GatewayApi)?;
     let status = Command::new("setpriv")
