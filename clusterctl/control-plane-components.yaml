@@ -457,9 +457,10 @@ spec:
                     type: object
                     x-kubernetes-map-type: atomic
                   metadata:
-                    description: >-
-                      Labels and annotations of the Machines, their infrastructure machines and their
-                      K0sControllerConfigs.
+                    description: |-
+                      Labels and annotations of the Machines, their infrastructure machines and their K0sControllerConfigs. The label
+                      `cluster.x-k8s.io/control-plane` may be empty or `"true"`. By default it stays as it is on the existing Machines;
+                      in a new cluster it is empty with a ClusterClass, and otherwise `"true"`.
                     properties:
                       annotations:
                         additionalProperties:
@@ -622,10 +623,17 @@ spec:
               remediation:
                 description: Limits for the replacement of unhealthy Machines.
                 properties:
+                  joinTimeoutSeconds:
+                    description: |-
+                      Seconds that a controller may take to join once it has bootstrap data, including the time in which its host is
+                      installed and boots. Be generous: a join that is interrupted can block etcd. Default 1200.
+                    format: int32
+                    minimum: 60.0
+                    type: integer
                   lostNodeTimeoutSeconds:
                     description: |-
                       Seconds after which a controller whose lease has expired is replaced without a MachineHealthCheck. If it is set,
-                      so is one that has not joined a running cluster within 20 minutes. Default: never.
+                      so is one that has not joined a running cluster within `joinTimeoutSeconds`. Default: never.
                     format: int32
                     minimum: 30.0
                     type: integer
@@ -704,9 +712,9 @@ spec:
                 - RecreateDeleteFirst
                 type: string
               version:
-                description: >-
-                  Version of k0s, e.g. `v1.36.3+k0s.0`. Required. Without a suffix, `+k0s.0` is
-                  used.
+                description: |-
+                  Version of k0s, e.g. `v1.36.3+k0s.0`. Without a suffix, `+k0s.0` is used. If it is not set, the controller
+                  writes the version of the existing Machines here, or for a new cluster the default of its release.
                 type: string
                 x-kubernetes-validations:
                 - message: version must look like v1.34.1+k0s.0
@@ -717,11 +725,6 @@ spec:
             - machineTemplate
             type: object
             x-kubernetes-validations:
-            - message: version is required; set it to a version of k0s such as v1.34.1+k0s.0
-              optionalOldSelf: true
-              rule: >-
-                (oldSelf.hasValue() && (!has(oldSelf.value().version))) ||
-                (!(!has(self.version)))
             - message: >-
                 replicas must be 1 with --single, because no other controller can join; use
                 --enable-worker --no-taints instead
@@ -1317,9 +1320,10 @@ spec:
                     type: object
                     x-kubernetes-map-type: atomic
                   metadata:
-                    description: >-
-                      Labels and annotations of the Machines, their infrastructure machines and their
-                      K0sControllerConfigs.
+                    description: |-
+                      Labels and annotations of the Machines, their infrastructure machines and their K0sControllerConfigs. The label
+                      `cluster.x-k8s.io/control-plane` may be empty or `"true"`. By default it stays as it is on the existing Machines;
+                      in a new cluster it is empty with a ClusterClass, and otherwise `"true"`.
                     properties:
                       annotations:
                         additionalProperties:
@@ -1482,10 +1486,17 @@ spec:
               remediation:
                 description: Limits for the replacement of unhealthy Machines.
                 properties:
+                  joinTimeoutSeconds:
+                    description: |-
+                      Seconds that a controller may take to join once it has bootstrap data, including the time in which its host is
+                      installed and boots. Be generous: a join that is interrupted can block etcd. Default 1200.
+                    format: int32
+                    minimum: 60.0
+                    type: integer
                   lostNodeTimeoutSeconds:
                     description: |-
                       Seconds after which a controller whose lease has expired is replaced without a MachineHealthCheck. If it is set,
-                      so is one that has not joined a running cluster within 20 minutes. Default: never.
+                      so is one that has not joined a running cluster within `joinTimeoutSeconds`. Default: never.
                     format: int32
                     minimum: 30.0
                     type: integer
@@ -1564,9 +1575,9 @@ spec:
                 - RecreateDeleteFirst
                 type: string
               version:
-                description: >-
-                  Version of k0s, e.g. `v1.36.3+k0s.0`. Required. Without a suffix, `+k0s.0` is
-                  used.
+                description: |-
+                  Version of k0s, e.g. `v1.36.3+k0s.0`. Without a suffix, `+k0s.0` is used. If it is not set, the controller
+                  writes the version of the existing Machines here, or for a new cluster the default of its release.
                 type: string
                 x-kubernetes-validations:
                 - message: version must look like v1.34.1+k0s.0
@@ -1577,11 +1588,6 @@ spec:
             - machineTemplate
             type: object
             x-kubernetes-validations:
-            - message: version is required; set it to a version of k0s such as v1.34.1+k0s.0
-              optionalOldSelf: true
-              rule: >-
-                (oldSelf.hasValue() && (!has(oldSelf.value().version))) ||
-                (!(!has(self.version)))
             - message: >-
                 replicas must be 1 with --single, because no other controller can join; use
                 --enable-worker --no-taints instead
@@ -2305,10 +2311,17 @@ spec:
                       remediation:
                         description: Limits for the replacement of unhealthy Machines.
                         properties:
+                          joinTimeoutSeconds:
+                            description: |-
+                              Seconds that a controller may take to join once it has bootstrap data, including the time in which its host is
+                              installed and boots. Be generous: a join that is interrupted can block etcd. Default 1200.
+                            format: int32
+                            minimum: 60.0
+                            type: integer
                           lostNodeTimeoutSeconds:
                             description: |-
                               Seconds after which a controller whose lease has expired is replaced without a MachineHealthCheck. If it is set,
-                              so is one that has not joined a running cluster within 20 minutes. Default: never.
+                              so is one that has not joined a running cluster within `joinTimeoutSeconds`. Default: never.
                             format: int32
                             minimum: 30.0
                             type: integer
@@ -2891,10 +2904,17 @@ spec:
                       remediation:
                         description: Limits for the replacement of unhealthy Machines.
                         properties:
+                          joinTimeoutSeconds:
+                            description: |-
+                              Seconds that a controller may take to join once it has bootstrap data, including the time in which its host is
+                              installed and boots. Be generous: a join that is interrupted can block etcd. Default 1200.
+                            format: int32
+                            minimum: 60.0
+                            type: integer
                           lostNodeTimeoutSeconds:
                             description: |-
                               Seconds after which a controller whose lease has expired is replaced without a MachineHealthCheck. If it is set,
-                              so is one that has not joined a running cluster within 20 minutes. Default: never.
+                              so is one that has not joined a running cluster within `joinTimeoutSeconds`. Default: never.
                             format: int32
                             minimum: 30.0
                             type: integer
@@ -25004,6 +25024,13 @@ rules:
   - cluster.x-k8s.io
   resources:
   - machinepools
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - cluster.x-k8s.io
+  resources:
+  - machinehealthchecks
   verbs:
   - list
   - watch

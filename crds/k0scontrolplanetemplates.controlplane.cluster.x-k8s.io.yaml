@@ -532,10 +532,17 @@ spec:
                       remediation:
                         description: Limits for the replacement of unhealthy Machines.
                         properties:
+                          joinTimeoutSeconds:
+                            description: |-
+                              Seconds that a controller may take to join once it has bootstrap data, including the time in which its host is
+                              installed and boots. Be generous: a join that is interrupted can block etcd. Default 1200.
+                            format: int32
+                            minimum: 60.0
+                            type: integer
                           lostNodeTimeoutSeconds:
                             description: |-
                               Seconds after which a controller whose lease has expired is replaced without a MachineHealthCheck. If it is set,
-                              so is one that has not joined a running cluster within 20 minutes. Default: never.
+                              so is one that has not joined a running cluster within `joinTimeoutSeconds`. Default: never.
                             format: int32
                             minimum: 30.0
                             type: integer
@@ -1118,10 +1125,17 @@ spec:
                       remediation:
                         description: Limits for the replacement of unhealthy Machines.
                         properties:
+                          joinTimeoutSeconds:
+                            description: |-
+                              Seconds that a controller may take to join once it has bootstrap data, including the time in which its host is
+                              installed and boots. Be generous: a join that is interrupted can block etcd. Default 1200.
+                            format: int32
+                            minimum: 60.0
+                            type: integer
                           lostNodeTimeoutSeconds:
                             description: |-
                               Seconds after which a controller whose lease has expired is replaced without a MachineHealthCheck. If it is set,
-                              so is one that has not joined a running cluster within 20 minutes. Default: never.
+                              so is one that has not joined a running cluster within `joinTimeoutSeconds`. Default: never.
                             format: int32
                             minimum: 30.0
                             type: integer

@@ -7,6 +7,9 @@ pub const JOINED_AT: &str = "k0smotron.io/joined-at";
 pub const LEFT: &str = "left";
 /// On a Machine whose k0s has no EtcdMembers: its host was told to leave etcd when it shuts down.
 pub const LEAVES_AT_SHUTDOWN: &str = "k0smotron.io/leaves-at-shutdown";
+/// On a Machine that has joined and shows no addresses: those of its infrastructure machine, as JSON. Some providers
+/// wait for a Node before they let Cluster API copy them, and the bootstrap provider may not read their kinds.
+pub const ADDRESSES: &str = "k0smotron.io/addresses";
 /// On a control plane, by users: the older minor version to which it may be changed.
 pub const ALLOW_DOWNGRADE: &str = "k0smotron.io/allow-downgrade";
 /// On a Cluster whose API server has answered: `kube-system:` and the uid of that namespace.

@@ -33,7 +33,7 @@ fn each_error_names_field_value_and_remedy() {
             json!({"updateStrategy": "Recreate", "k0sConfigSpec": single}),
             r#"spec.updateStrategy: "Recreate": must be InPlace"#,
         ),
-        (json!({"version": null}), "spec.version: is required"),
+        (json!({"remediation": {"joinTimeoutSeconds": 59}}), "spec.remediation.joinTimeoutSeconds: "),
         (json!({"version": "v1.36"}), r#"spec.version: "v1.36": must look like"#),
         (
             json!({"version": "v1.31.1"}),

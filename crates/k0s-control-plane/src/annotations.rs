@@ -26,6 +26,9 @@ pub const PAUSE_ROLLOUT: &str = "k0smotron.io/pause-rollout";
 pub const UNHEALTHY_SINCE: &str = "k0smotron.io/unhealthy-since";
 /// On a Machine: identifies the spec and the Cluster from which it was created.
 pub const CREATED_FROM: &str = "k0smotron.io/created-from";
+/// On a Machine: the version of k0s for which it got the ports of the Cluster and the health paths. Control planes of
+/// earlier releases do not have it, and get neither (I-21).
+pub const ENDPOINT_SETTINGS: &str = "k0smotron.io/endpoint-settings-for";
 /// On a Machine: since when it has had bootstrap data and a host.
 pub const JOINING_SINCE: &str = "k0smotron.io/joining-since";
 /// On a Machine, by users: release it without asking its member to leave.

@@ -1,10 +1,16 @@
 //! The k0s configuration: that of the user, with what follows from the Cluster.
 
+use api::reasons::k0s_control_plane::events;
 use api::{FreeForm, K0sConfigSpec, K0sControlPlaneSpec};
+use cluster_api::Cluster;
 use k0s::{ClusterConfig, Feature, Storage, Version};
+use reconcile::Event;
 
-use crate::observe::Observed;
-use crate::tunnel;
+use crate::annotations::ENDPOINT_SETTINGS;
+use crate::observe::{Observed, OwnMachine};
+use crate::{health_paths, tunnel};
+
+const EXTERNAL_ADDRESS: &str = "api.externalAddress";
 
 /// What a valid spec asks for.
 #[derive(Clone)]
@@ -13,17 +19,42 @@ pub struct Desired {
     pub version: Version,
     /// What all controllers have in common.
     pub config: ClusterConfig,
+    /// What is recorded as [`ENDPOINT_SETTINGS`].
+    pub settings_for: Option<Version>,
 }
 
 impl Desired {
-    /// `None` if the spec is invalid or the Cluster has no endpoint.
+    /// For a new Machine. `None` if the spec is invalid or the Cluster has no endpoint.
     pub fn of(observed: &Observed) -> Option<Self> {
+        let machines = &observed.machines;
+        let gets_settings = machines.is_empty() || machines.iter().any(|it| it.has(ENDPOINT_SETTINGS));
+        Self::with(observed, observed.object.spec.k0s_version().filter(|_| gets_settings))
+    }
+
+    /// For a Machine that exists. It is not outdated just because a newer k0s or manager would give it more settings.
+    pub fn of_existing(observed: &Observed, machine: &OwnMachine) -> Option<Self> {
+        observed.desired.as_ref()?;
+        Self::with(observed, machine.annotation(ENDPOINT_SETTINGS).and_then(|version| version.parse().ok()))
+    }
+
+    fn with(observed: &Observed, settings_for: Option<Version>) -> Option<Self> {
         let (spec, cluster) = (&observed.object.spec, observed.cluster.as_ref()?);
         let (version, mut config) = (spec.k0s_version()?, spec.k0s_config_spec.cluster_config().ok()?);
-        let host = cluster.endpoint()?.host.trim_matches(['[', ']']);
-        match config.text("api.externalAddress").filter(|address| !address.is_empty()) {
+        if let Some(version) = &settings_for {
+            fill_api_port(&mut config, cluster);
+            health_paths::open(&mut config, &spec.k0s_config_spec, version);
+        }
+        let endpoint = cluster.endpoint()?;
+        let host = endpoint.host.trim_matches(['[', ']']);
+        // Only where it is needed, because `k0s token create` then takes it for the port of the join API too.
+        let with_port = endpoint.port != i32::from(config.api_port())
+            && settings_for.as_ref().is_some_and(|it| Feature::ExternalAddressWithPort.in_version(it));
+        match external_address(&config) {
             Some(address) if address == host => {}
-            None if !config.node_local_load_balancing() => config.set("api.externalAddress", host.into()),
+            None if !config.node_local_load_balancing() => {
+                config
+                    .set(EXTERNAL_ADDRESS, if with_port { endpoint.to_string().into() } else { host.into() });
+            }
             // The kubeconfig names the endpoint, so the certificate must be valid for it.
             _ => config.add_sans([host.to_owned()]),
         }
@@ -34,7 +65,7 @@ impl Desired {
         if let Some(network) = &cluster.spec.cluster_network {
             config.fill_network(network, &version);
         }
-        Some(Self { version, config })
+        Some(Self { version, config, settings_for })
     }
 
     /// The configuration of one controller. Its member gets the name of its Machine, because hosts are used again.
@@ -51,6 +82,58 @@ impl Desired {
     /// The `k0sConfigSpec` of one controller.
     pub fn spec_of(&self, spec: &K0sControlPlaneSpec, machine: &str) -> K0sConfigSpec {
         let k0s = self.config_of(machine).to_value().as_object().cloned().map(FreeForm);
-        K0sConfigSpec { k0s, ..spec.k0s_config_spec.clone() }
+        let mut spec = K0sConfigSpec { k0s, ..spec.k0s_config_spec.clone() };
+        health_paths::add_to_host(&mut spec, &self.config);
+        spec
     }
+}
+
+fn external_address(config: &ClusterConfig) -> Option<&str> {
+    config.text(EXTERNAL_ADDRESS).filter(|address| !address.is_empty())
+}
+
+fn has_port(address: &str) -> bool {
+    address.contains(':') && address.parse::<std::net::IpAddr>().is_err()
+}
+
+/// The API server does not run as root, so a privileged port can only be that of the load balancer.
+fn fill_api_port(config: &mut ClusterConfig, cluster: &Cluster) {
+    let port = cluster.spec.cluster_network.as_ref().and_then(|network| network.api_server_port);
+    if let Some(port) = port.filter(|port| *port >= 1024 && *port != i32::from(k0s::names::API_PORT))
+        && config.port("api.port").is_none()
+    {
+        config.set("api.port", port.into());
+    }
+}
+
+/// A setting with which this version of k0s would not start.
+pub fn unsupported(config: &ClusterConfig, version: &Version) -> Option<&'static str> {
+    if health_paths::file(config).is_some() && !Feature::AnonymousProbes.in_version(version) {
+        return Some("the open health paths");
+    }
+    (external_address(config).is_some_and(has_port) && !Feature::ExternalAddressWithPort.in_version(version))
+        .then_some("the port in api.externalAddress")
+}
+
+/// kubectl works then, so nothing else points to the cause. An address that the user has set is not questioned.
+pub fn port_warning(observed: &Observed) -> Option<Event> {
+    let (desired, endpoint) = (observed.desired.as_ref()?, observed.cluster.as_ref()?.endpoint()?);
+    let port = desired.config.api_port();
+    if endpoint.port == i32::from(port)
+        || has_port(external_address(&desired.config)?)
+        || external_address(&observed.object.spec.k0s_config_spec.cluster_config().ok()?).is_some()
+    {
+        return None;
+    }
+    let remedy = if Feature::ExternalAddressWithPort.in_version(&desired.version) {
+        ""
+    } else {
+        "update k0s to v1.34, "
+    };
+    let message = format!(
+        "the endpoint has port {}, but k0s sends pods to port {port} of the load balancer; forward that too, or {remedy}set \
+         spec.k0sConfigSpec.k0s.spec.api.externalAddress to \"{endpoint}\" and replace the Machines with spec.rollout.after",
+        endpoint.port
+    );
+    Some(Event::warning(events::ENDPOINT_PORT_MISMATCH, message))
 }

@@ -8,7 +8,7 @@ use membership::{Cause, Facts};
 use workload::keys;
 
 use crate::observe::{Observed, Template};
-use crate::{FINALIZER, objects, refused, tunnel};
+use crate::{FINALIZER, objects, refused, tunnel, version};
 
 /// What is done next.
 #[derive(Debug, PartialEq)]
@@ -16,6 +16,8 @@ pub enum Step<'a> {
     AddFinalizer,
     /// Become the owner of this Machine, and give it our hook.
     Adopt(&'a Machine),
+    /// Write this version into the spec.
+    SetVersion(String),
     GenerateCas,
     Members(membership::Step),
     Wait(Reason, String),
@@ -27,7 +29,7 @@ pub enum Step<'a> {
 /// 2. No Cluster refers to it: wait.
 /// 3. It has no finalizer: add it.
 /// 4. A Machine has another owner: change nothing. One has no owner or no hook: adopt it.
-/// 5. A new cluster has no CAs: generate them.
+/// 5. The spec has no version: write one. A new cluster has no CAs: generate them.
 /// 6. Do what the rules for members say, but neither create a Machine that could not work, nor delete one for it, nor
 ///    delete the one through whose tunnel client the cluster is managed.
 pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
@@ -52,6 +54,9 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     }
     if let Some(step) = ownership(observed) {
         return step;
+    }
+    if let Some(version) = version::to_record(observed).filter(|_| observed.errors.is_empty()) {
+        return Step::SetVersion(version);
     }
     if obstacle.is_none() && matches!(observed.keys.action, Some(keys::Action::GenerateCas(_))) {
         return Step::GenerateCas;
@@ -92,6 +97,11 @@ pub fn spec_obstacle(observed: &Observed) -> Option<(Reason, String)> {
         Some(cluster) if cluster.endpoint().is_none() => {
             "waiting for spec.controlPlaneEndpoint of the Cluster; set it to the address of your load balancer unless \
              the infrastructure provider creates one"
+        }
+        Some(_) if observed.object.spec.wanted_version().is_none() => {
+            let message =
+                "spec.version: no Machine tells which version this cluster runs; set it to that version";
+            return Some((reason::INVALID_SPEC, message.to_owned()));
         }
         Some(_) => return None,
     };

@@ -9,7 +9,9 @@ mod act;
 mod annotations;
 mod config;
 mod decide;
+mod health_paths;
 mod in_place;
+mod label;
 mod machine_template;
 mod messages;
 mod objects;
@@ -20,6 +22,7 @@ mod status;
 mod tunnel;
 mod up_to_date;
 mod upkeep;
+mod version;
 
 #[cfg(test)]
 mod tests;
@@ -32,14 +35,15 @@ use cluster_api::names::LABEL_CLUSTER_NAME;
 use cluster_api::{Cluster, Machine, MachinePool};
 use kube::api::ApiResource;
 use reconcile::{
-    Cache, Change, Condition, Context, Controller, Effect, Entry, FieldManager, Key, Plan, Reconcile,
-    Referred, Triggers,
+    Cache, Change, Condition, Context, Controller, Effect, Entry, FieldManager, Key, OptionalKind, Plan,
+    Reconcile, Referred, Triggers,
 };
 use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use workload::keys::Keys;
 use workload::{ConfigPushes, WorkloadClusters};
 
 use act::Action;
+use label::{HEALTH_CHECKS, HealthCheck};
 use observe::Observed;
 use observe::kept::{self, Config, Infrastructure};
 
@@ -53,6 +57,8 @@ struct ControlPlanes {
     /// Of workers only the metadata is kept.
     machines: Cache<Option<Arc<Machine>>>,
     machine_pools: Cache<()>,
+    /// They only lead to a warning, so the controller works without them.
+    health_checks: OptionalKind<HealthCheck>,
     /// Their CRD comes with the bootstrap provider, which need not be installed.
     configs: Referred<Config>,
     infrastructure: Referred<Infrastructure>,
@@ -76,6 +82,7 @@ pub async fn run(context: Context, workloads: WorkloadClusters, concurrency: usi
         clusters: context.typed(""),
         machines: context.cache(ApiResource::erase::<Machine>(&()), "", kept::machine),
         machine_pools: context.cache(ApiResource::erase::<MachinePool>(&()), "", reconcile::nothing),
+        health_checks: OptionalKind::watch(&context, HEALTH_CHECKS, "", |it| Ok(HealthCheck::of(&it))),
         configs: Referred::new(&context, kept::config),
         infrastructure: Referred::new(&context, kept::infrastructure),
         templates: Referred::new(&context, kept::template),
@@ -86,6 +93,7 @@ pub async fn run(context: Context, workloads: WorkloadClusters, concurrency: usi
         wake,
     });
     let (for_clusters, for_templates) = (primary.clone(), primary.clone());
+    let (for_checks, all) = (primary.clone(), primary.clone());
     // Of workers it matters only whether there are any.
     let triggers = triggers
         .by(&controller.clusters, move |change| {
@@ -101,6 +109,16 @@ pub async fn run(context: Context, workloads: WorkloadClusters, concurrency: usi
             }),
         )
         .by(&controller.machine_pools, by_label(&primary, |change| change.after.is_none()))
+        .optional(
+            &controller.health_checks,
+            move |change| {
+                let check = change.entry().filter(|_| change.differs(|it| it.fact.clone()));
+                check
+                    .map(|it| of_cluster(&for_checks, &change.key.namespace, &it.fact.cluster))
+                    .unwrap_or_default()
+            },
+            move || all.all().iter().map(|entry| entry.key()).collect(),
+        )
         .referred(&controller.configs, by_label(&primary, |_| true))
         .referred(&controller.infrastructure, by_label(&primary, |_| true))
         .referred(&controller.templates, move |change| {

@@ -4,7 +4,7 @@
 //! have added to the Machine.
 
 use api::K0sControlPlaneSpec;
-use api::records::{JOINED_AT, LEAVES_AT_SHUTDOWN};
+use api::records::{ADDRESSES, JOINED_AT, LEAVES_AT_SHUTDOWN};
 use api::shared::LabelsAndAnnotations;
 use cluster_api::Machine;
 use cluster_api::names::{
@@ -18,12 +18,15 @@ use serde_json::{Map, Value, json};
 
 use crate::act::Action;
 use crate::annotations::{
-    CONFIG, CONFIG_HASH, CREATED_FROM, FIXED, JOINING_SINCE, SKIP_LEAVE, TEMPLATE, UNHEALTHY_SINCE,
+    CONFIG, CONFIG_HASH, CREATED_FROM, ENDPOINT_SETTINGS, FIXED, JOINING_SINCE, SKIP_LEAVE, TEMPLATE,
+    UNHEALTHY_SINCE,
 };
+use crate::label;
 use crate::observe::{Observed, OwnMachine, WORKER_ENABLED};
 
-/// Labels and annotations on which decisions about single Machines depend. A template can neither set nor remove them.
-const OURS: [&str; 20] = [
+/// Labels and annotations on which decisions about single Machines depend. A template can neither set nor remove them,
+/// except that it chooses between the two values of the control-plane label.
+const OURS: [&str; 22] = [
     LABEL_CLUSTER_NAME,
     LABEL_CONTROL_PLANE,
     LABEL_CONTROL_PLANE_NAME,
@@ -42,6 +45,8 @@ const OURS: [&str; 20] = [
     CONFIG,
     CONFIG_HASH,
     CREATED_FROM,
+    ENDPOINT_SETTINGS,
+    ADDRESSES,
     FIXED,
     TEMPLATE,
 ];
@@ -79,9 +84,13 @@ fn patches(observed: &Observed, machine: &OwnMachine, wanted: &Value) -> Option<
     if former == *wanted || !machine.is_read() {
         return None;
     }
-    let changed = |key| {
+    let changed = |key: &str| {
         let mut changes = changes(&former["metadata"][key], &wanted["metadata"][key]);
-        changes.retain(|key, _| is_free(observed, key));
+        changes.retain(|name, value| {
+            let chooses = key == "labels" && name == LABEL_CONTROL_PLANE;
+            is_free(observed, name)
+                || (chooses && value.as_str().is_some_and(|it| label::VALUES.contains(&it)))
+        });
         changes
     };
     let (labels, annotations) = (changed("labels"), changed("annotations"));

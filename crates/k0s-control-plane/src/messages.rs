@@ -8,14 +8,14 @@ use cluster_api::Reason;
 use cluster_api::conditions::{DELETING, NODE_READY, find};
 use jiff::SignedDuration;
 use kube::ResourceExt;
-use membership::{Cause, JOIN_TIMEOUT, Record};
+use membership::{Cause, Record};
 
 pub use outage::{lost_quorum, why_unknown};
 pub use steps::{of_step, of_trouble};
 
 use crate::annotations::{self, PAUSE_ROLLOUT, RETRY_JOIN, SKIP_LEAVE};
 use crate::observe::{Observed, OwnMachine};
-use crate::{decide, in_place, refused, up_to_date};
+use crate::{decide, health_paths, in_place, refused, up_to_date};
 
 /// k0s gives up a join after four minutes, so after this time users are told what may have happened.
 pub const SLOW_JOIN: SignedDuration = SignedDuration::from_mins(5);
@@ -71,9 +71,9 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
                 parts.extend(is_slow(observed, machine).then(|| advice(name)));
                 parts.extend(machine.object.is_deleting().then(|| {
                     format!(
-                        "it is deleted, but an interrupted join can block etcd, so it is held for up to {} minutes \
+                        "it is deleted, but an interrupted join can block etcd, so it is held for up to {} \
                          unless you annotate it with {SKIP_LEAVE}",
-                        JOIN_TIMEOUT.as_mins()
+                        join_time(observed)
                     )
                 }));
             }
@@ -82,8 +82,8 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
         Cause::NeverJoined(name) => (
             reasons::NEVER_JOINED,
             format!(
-                "Machine {name} has not joined within {} minutes{}; {}",
-                JOIN_TIMEOUT.as_mins(),
+                "Machine {name} has not joined within {}{}; {}",
+                join_time(observed),
                 about(name, &|it| start(observed, it)),
                 advice(name)
             ),
@@ -296,7 +296,17 @@ fn host_problem(machine: &OwnMachine) -> Option<String> {
 /// What a new controller waits for.
 fn start(observed: &Observed, machine: &OwnMachine) -> Option<String> {
     let data = machine.config.as_ref().and_then(|config| config.fact.problem.clone());
-    data.or_else(|| host_problem(machine)).or_else(|| observed.workload.why_not().map(str::to_owned))
+    let problem =
+        data.or_else(|| host_problem(machine)).or_else(|| observed.workload.why_not().map(str::to_owned))?;
+    Some([problem].into_iter().chain(health_paths::hint(observed, machine)).collect::<Vec<_>>().join("; "))
+}
+
+/// The time that a Machine has to join, in words.
+fn join_time(observed: &Observed) -> String {
+    match observed.join_timeout().as_secs() {
+        seconds @ 120.. if seconds % 60 == 0 => format!("{} minutes", seconds / 60),
+        seconds => format!("{seconds} seconds"),
+    }
 }
 
 /// What Cluster API waits for.

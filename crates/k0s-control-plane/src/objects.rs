@@ -19,9 +19,9 @@ use membership::Facts;
 use serde_json::{Value, json};
 use workload::keys;
 
-use crate::annotations::{CONFIG, CONFIG_HASH, CREATED_FROM, FIXED, TEMPLATE, TUNNEL};
+use crate::annotations::{CONFIG, CONFIG_HASH, CREATED_FROM, ENDPOINT_SETTINGS, FIXED, TEMPLATE, TUNNEL};
 use crate::observe::{Observed, WORKER_ENABLED};
-use crate::{machine_template, refused, tunnel, up_to_date};
+use crate::{label, machine_template, refused, tunnel, up_to_date};
 
 /// All annotations of an object together may have 256 KiB.
 const LONGEST_RECORD: usize = 100 * 1024;
@@ -110,9 +110,11 @@ pub fn of_machine(observed: &Observed, facts: &Facts, name: &str) -> Option<[Dyn
     set(annotations, FIXED, refused::fixed(spec.storage(), &desired.config).to_string());
     set(annotations, CREATED_FROM, up_to_date::created_from(observed));
     let remediation = observed.object.annotations().get(ANNOTATION_REMEDIATION_IN_PROGRESS).cloned();
-    let records = config_records(&spec.k0s_config_spec)
-        .into_iter()
-        .chain([(ANNOTATION_REMEDIATION_FOR, remediation), (TUNNEL, tunnel::of_new_machines(observed))]);
+    let records = config_records(&spec.k0s_config_spec).into_iter().chain([
+        (ANNOTATION_REMEDIATION_FOR, remediation),
+        (TUNNEL, tunnel::of_new_machines(observed)),
+        (ENDPOINT_SETTINGS, desired.settings_for.as_ref().map(ToString::to_string)),
+    ]);
     annotations.extend(records.filter_map(|(key, value)| Some((key.to_owned(), value?))));
     Some([clone, config, machine])
 }
@@ -148,7 +150,7 @@ fn object(
     let labels = object.labels_mut();
     labels.extend(inherited.labels.into_iter().chain(given.labels));
     set(labels, LABEL_CLUSTER_NAME, observed.cluster_name());
-    set(labels, LABEL_CONTROL_PLANE, "true");
+    set(labels, LABEL_CONTROL_PLANE, label::value(observed));
     set(labels, LABEL_CONTROL_PLANE_NAME, label_value(&control_plane.name_any()));
     if let Some(filter) = control_plane.labels().get(LABEL_WATCH_FILTER) {
         set(labels, LABEL_WATCH_FILTER, filter);

@@ -15,7 +15,7 @@ use jiff::Timestamp;
 use k0s::{ControlNodeFact, Controllers};
 use kube::{Resource, ResourceExt};
 use membership::Record;
-use reconcile::{Entry, Key, Lookup, Reads, Reconcile, Referred};
+use reconcile::{Entry, Key, Lookup, Reads, Reconcile, Referred, Served};
 use workload::{PushState, Reach, keys};
 
 pub use creation::{InitLock, Part, Template};
@@ -24,6 +24,7 @@ pub use outage::LostQuorum;
 
 use crate::annotations::UNHEALTHY_SINCE;
 use crate::config::Desired;
+use crate::label::HealthCheck;
 use crate::{ControlPlanes, GROUP, KIND, objects, tunnel};
 
 /// The facts of a reconcile.
@@ -42,6 +43,8 @@ pub struct Observed {
     pub others: Vec<Arc<Machine>>,
     /// The number of worker Machines and MachinePools, counted only during a deletion or for a tunnel.
     pub workers: usize,
+    /// The MachineHealthChecks of the Cluster.
+    pub health_checks: Vec<HealthCheck>,
     pub keys: keys::Verdict,
     pub tunnel: tunnel::Facts,
     pub template: Result<Template, String>,
@@ -69,6 +72,7 @@ impl Observed {
             machines: Vec::new(),
             others: Vec::new(),
             workers: 0,
+            health_checks: Vec::new(),
             keys: keys::Verdict::default(),
             tunnel: tunnel::Facts::default(),
             template: Err(String::new()),
@@ -153,10 +157,16 @@ pub async fn observe(
         observed.desired = Desired::of(&observed);
         observed.template = creation::template(controller, reconcile).await;
     }
+    if let Served::Yes(checks) = controller.health_checks.now() {
+        let all = checks.list(&key.namespace, &[]);
+        observed.health_checks =
+            all.iter().map(|it| &it.fact).filter(|it| it.cluster == key.name).cloned().collect();
+    }
     observed.parts = creation::parts(controller, reconcile).await?;
     let pushed = object.status.as_ref().and_then(|status| status.dynamic_config.as_ref());
     observed.push = controller.pushes.observe(&reconcile.key, pushed.map(|pushed| pushed.digest.as_str()));
     if observed.is_initialized() || observed.machines.iter().any(OwnMachine::can_join) {
+        controller.workloads.fall_back_to(&key, &observed.dropped_api_servers()).await?;
         observed.workload = read_workload(controller, reconcile, &key).await?;
     } else {
         observed.init_lock = creation::lock(&controller.client, &key.namespace, &key.name).await?;

@@ -1,7 +1,7 @@
 //! What follows from the step: effects, status and events.
 
 use api::reasons::k0s_control_plane::{events, reconciled};
-use api::records::{JOINED_AT, LEAVES_AT_SHUTDOWN, LEFT};
+use api::records::{ADDRESSES, JOINED_AT, LEAVES_AT_SHUTDOWN, LEFT};
 use api::{K0sControlPlane, K0sControlPlaneStatus};
 use cluster_api::names::{
     ANNOTATION_CONTROL_PLANE_HOOK as HOOK, ANNOTATION_REMEDIATION_IN_PROGRESS as REMEDIATION,
@@ -9,7 +9,7 @@ use cluster_api::names::{
 use cluster_api::{Machine, Reason};
 use kube::ResourceExt;
 use membership::{Facts, Members};
-use reconcile::{Effect, Event, Guard, ObjectId, Plan};
+use reconcile::{Effect, Event, Guard, ObjectId, Plan, PublishWhen};
 use serde_json::{Value, json};
 
 use crate::act::Action;
@@ -17,9 +17,11 @@ use crate::annotations::{
     self, CREATING, DANGLING, JOINING_SINCE, RETRIED_JOIN, RETRY_JOIN, UNHEALTHY_SINCE,
 };
 use crate::decide::{Step, decide};
-use crate::observe::Observed;
+use crate::observe::{Observed, OwnMachine};
 use crate::status::Report;
-use crate::{in_place, machine_template, messages, objects, tunnel, up_to_date, upkeep};
+use crate::{
+    config, health_paths, in_place, label, machine_template, messages, objects, tunnel, up_to_date, upkeep,
+};
 
 type OwnPlan = Plan<K0sControlPlaneStatus, Action>;
 
@@ -32,6 +34,11 @@ pub fn plan(observed: &Observed) -> OwnPlan {
     plan.effects = match &step {
         Step::AddFinalizer => vec![Effect::AddFinalizer],
         Step::Adopt(machine) => vec![adopt(observed, machine)],
+        Step::SetVersion(version) => vec![Effect::Patch {
+            what: id(&*observed.object),
+            guard: Guard::Version(observed.object.resource_version().unwrap_or_default()),
+            patch: json!({ "spec": { "version": version } }),
+        }],
         Step::GenerateCas => Vec::from_iter(observed.keys.action.clone().map(Action::Keys).map(Effect::Act)),
         Step::Members(step) => {
             plan.events.extend(event(step).map(|reason| Event::normal(reason, &message)));
@@ -46,7 +53,14 @@ pub fn plan(observed: &Observed) -> OwnPlan {
     if plan.effects.is_empty() && facts.replicas.is_some() && !facts.deleting && !observed.is_paused() {
         plan.effects = machine_template::effects(observed);
     }
+    if !plan.disruptive && !facts.deleting && !observed.is_paused() {
+        plan.independent.extend(observed.joined().filter_map(pass_on_addresses));
+    }
     plan.events.extend(tunnel::route_event(observed));
+    let warnings = label::warnings(observed)
+        .chain(config::port_warning(observed))
+        .chain(health_paths::warning(observed));
+    plan.events.extend(warnings.map(|warning| Event { publish: PublishWhen::New, ..warning }));
     plan.next = upkeep::next(observed, &facts);
 
     let compared = up_to_date::compare(observed);
@@ -179,6 +193,17 @@ fn record_version(observed: &Observed, name: &str) -> Option<Effect<Action>> {
         guard: Guard::Uid(machine.object.uid().unwrap_or_default()),
         patch,
     })
+}
+
+/// Tells the bootstrap provider where the next controller can join.
+fn pass_on_addresses(machine: &OwnMachine) -> Option<Effect<Action>> {
+    let addresses = &machine.infrastructure.as_ref()?.fact.addresses;
+    if addresses.is_empty() || !machine.object.addresses().is_empty() {
+        return None;
+    }
+    let text = json!(addresses).to_string();
+    (machine.annotation(ADDRESSES) != Some(&text))
+        .then(|| annotate(&machine.object, &json!({ ADDRESSES: text })))
 }
 
 fn adopt(observed: &Observed, machine: &Machine) -> Effect<Action> {

@@ -6,8 +6,8 @@ use kube::ResourceExt;
 use serde_json::{Value, json};
 
 use crate::annotations::{FIXED, SAME_DATABASE};
-use crate::in_place;
 use crate::observe::{Observed, OwnMachine};
+use crate::{config, in_place};
 
 /// A change that the running cluster cannot follow, and the remedy.
 pub fn impossible_change(observed: &Observed) -> Option<String> {
@@ -34,6 +34,11 @@ fn refused_version(observed: &Observed, machines: &[&OwnMachine]) -> Option<Stri
             installed_too_old(observed, machines, &why).unwrap_or_else(|| format!("spec.version: {why}")),
         );
     }
+    if spec.updates_in_place()
+        && let Some(why) = machines.iter().find_map(|machine| would_not_start(observed, machine, target))
+    {
+        return Some(why);
+    }
     let url = spec.k0s_config_spec.host().own_download_url().filter(|url| url.starts_with("oci://"))?;
     spec.updates_in_place().then(|| {
         format!(
@@ -41,6 +46,18 @@ fn refused_version(observed: &Observed, machines: &[&OwnMachine]) -> Option<Stri
              http(s) URL, or set spec.updateStrategy to Recreate"
         )
     })
+}
+
+/// An update in place keeps the configuration file of a host.
+fn would_not_start(observed: &Observed, machine: &OwnMachine, target: &Version) -> Option<String> {
+    let (config, running) = (machine.k0s_config()?, observed.running_version(machine)?);
+    let setting =
+        config::unsupported(config, target).filter(|it| config::unsupported(config, &running) != Some(it))?;
+    Some(format!(
+        "spec.version: k0s {target} would not start with {setting} of Machine {}; set it back, or set \
+         spec.updateStrategy to Recreate",
+        machine.name()
+    ))
 }
 
 fn judge(observed: &Observed, machines: &[&OwnMachine], target: &Version) -> Result<(), UpgradeBlocked> {

@@ -1,6 +1,7 @@
 //! An observation, and the plan that must follow from it. The rules for members are tested in their own crate.
 
 mod changes;
+mod providers;
 mod stored_formats;
 mod tunnel;
 
@@ -53,6 +54,11 @@ fn control_node(at: usize, version: &str) -> ControlNodeFact {
 
 /// Three replicas are desired, and so many controllers m0, m1 ... have joined long ago.
 fn with_controllers(count: usize) -> Observed {
+    with_spec(count, json!({}))
+}
+
+/// The same, created from a spec with this change.
+fn with_spec(count: usize, change: Value) -> Observed {
     let object = json!({
         "apiVersion": format!("{GROUP}/v1beta2"), "kind": KIND,
         "metadata": {
@@ -84,7 +90,7 @@ fn with_controllers(count: usize) -> Observed {
             json!({"spec": {"pool": "p"}}),
         ),
     });
-    edit(&mut observed, json!({}));
+    edit(&mut observed, change);
     let lease = |name: String| LeaseFact { name, liveness: Liveness::Fresh, ..LeaseFact::default() };
     let mut shown = Controllers { leases: vec![lease(k0s::LEADER_LEASE.into())], ..Controllers::default() };
     for name in (0..count).map(|at| format!("m{at}")) {

@@ -10,6 +10,7 @@ use kube::ResourceExt;
 use serde_json::json;
 
 use crate::annotations::{self, CONFIG, CONFIG_HASH, CREATED_FROM, TUNNEL};
+use crate::config::Desired;
 use crate::observe::{Observed, OwnMachine};
 use crate::{in_place, tunnel};
 
@@ -155,8 +156,8 @@ pub fn rollout_times(observed: &Observed, machine: &OwnMachine) -> Vec<(Timestam
 
 /// k0s issues its certificates again at each start, so they expire no sooner than this.
 fn certificates_expiry(machine: &OwnMachine) -> Option<Timestamp> {
-    let config = machine.config.as_ref().and_then(|config| config.fact.k0s.as_ref());
-    let lifetime = config.and_then(|it| it.text("api.ca.certificatesExpireAfter")?.parse().ok());
+    let lifetime =
+        machine.k0s_config().and_then(|it| it.text("api.ca.certificatesExpireAfter")?.parse().ok());
     annotations::time(machine.object.annotations(), ANNOTATION_CERTIFICATES_EXPIRY)
         .or_else(|| machine.created().checked_add(lifetime.unwrap_or(CERTIFICATE_LIFETIME)).ok())
 }
@@ -165,8 +166,9 @@ fn certificates_expiry(machine: &OwnMachine) -> Option<Timestamp> {
 pub fn has_drifted(observed: &Observed, machine: &OwnMachine) -> bool {
     let dynamic = is_dynamic(observed);
     let local = |config: &ClusterConfig| if dynamic { config.cut(&NODE_LOCAL).listed } else { config.spec() };
-    let is = machine.config.as_ref().and_then(|config| config.fact.k0s.as_ref());
-    is.zip(observed.desired.as_ref())
+    machine
+        .k0s_config()
+        .zip(Desired::of_existing(observed, machine))
         .is_some_and(|(is, desired)| local(is) != local(&desired.config_of(machine.name())))
 }
 

@@ -123,8 +123,17 @@ impl ClusterConfig {
 
     /// The port of the API through which controllers join.
     pub fn join_port(&self) -> u16 {
-        let port = self.get("api.k0sApiPort").and_then(|port| u16::try_from(port.as_u64()?).ok());
-        port.filter(|port| *port != 0).unwrap_or(crate::names::JOIN_PORT)
+        self.port("api.k0sApiPort").unwrap_or(crate::names::JOIN_PORT)
+    }
+
+    /// The port at which the API server listens.
+    pub fn api_port(&self) -> u16 {
+        self.port("api.port").unwrap_or(crate::names::API_PORT)
+    }
+
+    /// The port at a dotted path under `spec`. For k0s, 0 means that it is not set.
+    pub fn port(&self, path: &str) -> Option<u16> {
+        u16::try_from(self.get(path)?.as_u64()?).ok().filter(|port| *port != 0)
     }
 
     /// Adds to `spec.api.sans`, which is then sorted and without duplicates.

@@ -9,7 +9,7 @@ use k0s::{
 use crate::facts::{Facts, MachineFact, Record, Storage};
 use crate::step::Cause;
 
-/// How long a host may take to boot, download k0s and join. If it is deleted between its request to join and the start
+/// The default time for a host to boot, download k0s and join. If it is deleted between its request to join and the start
 /// of its etcd, a member remains that never answers, so this is generous.
 pub const JOIN_TIMEOUT: SignedDuration = SignedDuration::from_mins(20);
 
@@ -144,13 +144,13 @@ impl MachineFact {
 
     /// Whether it has had its time to join.
     pub(crate) fn is_overdue(&self, now: Timestamp) -> bool {
-        matches!(self.record, Record::Joining(since) if now.duration_since(since) >= JOIN_TIMEOUT)
+        matches!(self.record, Record::Joining(since) if now.duration_since(since) >= self.join_timeout)
     }
 
     /// A Machine that was released without having joined goes on trying until its host is stopped.
     pub fn may_join_until(&self) -> Option<Timestamp> {
         let (Record::Joining(since), false) = (self.record, self.hook) else { return None };
-        self.deletion?.since.max(since.checked_add(JOIN_TIMEOUT).ok()?).checked_add(SHUTDOWN).ok()
+        self.deletion?.since.max(since.checked_add(self.join_timeout).ok()?).checked_add(SHUTDOWN).ok()
     }
 
     /// What others wait for while it has not joined.

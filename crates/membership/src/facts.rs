@@ -146,6 +146,8 @@ pub struct MachineFact {
     pub hook: bool,
     /// What is recorded on it.
     pub record: Record,
+    /// How long it may take to join.
+    pub join_timeout: SignedDuration,
     /// It has bootstrap data and may have a host, so it may ask to join at any moment.
     pub can_join: bool,
     /// The addresses and names of its host and its Node.

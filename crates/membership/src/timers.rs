@@ -3,7 +3,6 @@
 use jiff::Timestamp;
 use k0s::Signal;
 
-use crate::controller::JOIN_TIMEOUT;
 use crate::facts::{Facts, Record};
 use crate::{repair, rollout, scale, update};
 
@@ -12,7 +11,7 @@ pub fn deadlines(facts: &Facts) -> Vec<Timestamp> {
     let mut all = Vec::new();
     for machine in &facts.machines {
         let of_join = match machine.record {
-            Record::Joining(since) => since.checked_add(JOIN_TIMEOUT).ok(),
+            Record::Joining(since) => since.checked_add(machine.join_timeout).ok(),
             Record::Joined(at) => at.checked_add(scale::AFTER_JOIN).ok(),
             Record::None | Record::Left => None,
         };

@@ -61,7 +61,7 @@ impl Triggers {
     pub fn optional<F: Clone + Send + Sync + 'static>(
         mut self,
         optional: &OptionalKind<F>,
-        keys: fn(&Change<F>) -> Vec<Key>,
+        keys: impl Fn(&Change<F>) -> Vec<Key> + Send + Sync + 'static,
         concerned: impl Fn() -> Vec<Key> + Send + Sync + 'static,
     ) -> Self {
         let changes = optional.changes.clone();

@@ -1,6 +1,8 @@
 //! The clients of all workload clusters. They are made when they are needed, and closed when they are not used for a
 //! while.
 
+mod detour;
+
 use std::collections::HashMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -92,7 +94,7 @@ impl WorkloadClusters {
         let by_service = hosted && self.0.inside;
         if let Some(digest) = watched
             && let Some(workload) = self.opened(cluster, &digest)
-            && !(by_service && workload.was_lost())
+            && !((by_service || self.is_on_detour(cluster)) && workload.was_lost())
         {
             return Ok(Reach::Yes(workload));
         }

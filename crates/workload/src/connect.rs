@@ -24,8 +24,12 @@ pub(crate) const SILENCE: Duration = Duration::from_secs(30);
 /// A client for one workload cluster. It only writes while this process is the leader (P-7).
 pub(crate) async fn client(kubeconfig: &[u8], way: &Way, fence: &Fence) -> Result<Client, KubeconfigError> {
     let mut config: Config = kubeconfig::config(kubeconfig).await?;
-    if let Way::Service { host, port } = way {
-        let url = format!("https://{host}:{port}");
+    let url = match way {
+        Way::AsWritten => None,
+        Way::Service { host, port } => Some(format!("https://{host}:{port}")),
+        Way::Controller(address) => Some(format!("https://{address}")),
+    };
+    if let Some(url) = url {
         config.cluster_url =
             url.parse().map_err(|_| KubeconfigError::Unusable(format!("{url} is not a valid URL")))?;
         config.tls_server_name = Some(SERVER_NAME.to_owned());

@@ -1,5 +1,7 @@
 //! How the API of a workload cluster is reached.
 
+use std::net::SocketAddr;
+
 use anyhow::Context as _;
 use k8s_openapi::api::core::v1::Service;
 use kube::api::ListParams;
@@ -19,6 +21,8 @@ pub enum Way {
         /// Its API port.
         port: u16,
     },
+    /// The API server of one controller, while the load balancer leads to none.
+    Controller(SocketAddr),
 }
 
 /// Finds the Service of a hosted control plane by its labels. Its name depends on the type of the Service, and for long

@@ -19,11 +19,6 @@ pub(crate) fn control_plane_spec(schema: &mut Schema) {
         &format!("self.matches('{VERSION}')"),
         "version must look like v1.34.1+k0s.0",
     );
-    refuse(
-        schema,
-        "!has(self.version)",
-        "version is required; set it to a version of k0s such as v1.34.1+k0s.0",
-    );
     refuse_with_single(
         schema,
         "self.replicas > 1",

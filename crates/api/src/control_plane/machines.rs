@@ -11,7 +11,9 @@ use crate::{cel, shared::LabelsAndAnnotations};
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = cel::machine_template)]
 pub struct MachineTemplate {
-    /// Labels and annotations of the Machines, their infrastructure machines and their K0sControllerConfigs.
+    /// Labels and annotations of the Machines, their infrastructure machines and their K0sControllerConfigs. The label
+    /// `cluster.x-k8s.io/control-plane` may be empty or `"true"`. By default it stays as it is on the existing Machines;
+    /// in a new cluster it is empty with a ClusterClass, and otherwise `"true"`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub metadata: Option<LabelsAndAnnotations>,
     /// The template of the infrastructure machines, unless `spec.infrastructureRef` is set.

@@ -32,7 +32,8 @@ pub struct K0sControlPlaneSpec {
     #[schemars(extend("default" = 1))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub replicas: Option<i32>,
-    /// Version of k0s, e.g. `v1.36.3+k0s.0`. Required. Without a suffix, `+k0s.0` is used.
+    /// Version of k0s, e.g. `v1.36.3+k0s.0`. Without a suffix, `+k0s.0` is used. If it is not set, the controller
+    /// writes the version of the existing Machines here, or for a new cluster the default of its release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub version: Option<String>,
     /// How k0s is installed and configured on each host.
@@ -91,10 +92,15 @@ pub struct Remediation {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub min_healthy_period_seconds: Option<i32>,
     /// Seconds after which a controller whose lease has expired is replaced without a MachineHealthCheck. If it is set,
-    /// so is one that has not joined a running cluster within 20 minutes. Default: never.
+    /// so is one that has not joined a running cluster within `joinTimeoutSeconds`. Default: never.
     #[schemars(range(min = 30))]
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub lost_node_timeout_seconds: Option<i32>,
+    /// Seconds that a controller may take to join once it has bootstrap data, including the time in which its host is
+    /// installed and boots. Be generous: a join that is interrupted can block etcd. Default 1200.
+    #[schemars(range(min = 60))]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub join_timeout_seconds: Option<i32>,
 }
 
 /// Further causes for replacing Machines.

@@ -90,7 +90,7 @@ reasons! {
             remedy: "",
         }
         NEVER_JOINED "NeverJoined" {
-            meaning: "A controller has not joined within 20 minutes.",
+            meaning: "A controller has not joined within spec.remediation.joinTimeoutSeconds, by default 20 minutes.",
             next: "The controller waits.",
             remedy: "Read the log of k0s on its host, correct the cause, and delete its Machine.",
         }
@@ -548,6 +548,21 @@ reasons! {
             meaning: "Fewer than three controllers cannot spare one, so RecreateDeleteFirst acts like Recreate.",
             next: "The controller creates each replacement first.",
             remedy: "Provide one more host, or use three replicas.",
+        }
+        HEALTH_CHECK_MISMATCH "HealthCheckMismatch" {
+            meaning: "A MachineHealthCheck selects by a value of the control-plane label that the Machines do not have.",
+            next: "The Machines keep their label.",
+            remedy: "Select by the existence of the label, or set it in spec.machineTemplate.metadata.labels.",
+        }
+        ENDPOINT_PORT_MISMATCH "EndpointPortMismatch" {
+            meaning: "k0s sends pods to another port of the load balancer than that of the endpoint.",
+            next: "Pods reach the API only if that port is forwarded too.",
+            remedy: "Set api.externalAddress in the k0s configuration as the message says.",
+        }
+        HEALTH_PATHS_CLOSING "HealthPathsClosing" {
+            meaning: "Existing controllers answer health checks without credentials, and new ones will not.",
+            next: "A load balancer with HTTPS checks will not use the new ones.",
+            remedy: "Use TCP checks, or allow the health paths in your own authentication settings.",
         }
         TUNNEL_CHOSEN "TunnelChosen" {
             meaning: "Only the tunnel answers, so the kubeconfig of Cluster API leads through it.",

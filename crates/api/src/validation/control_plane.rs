@@ -4,6 +4,7 @@ use cluster_api::{Validate, ValidationError};
 use k0s::Storage;
 
 use crate::control_plane::{K0sControlPlaneSpec, UpdateStrategy};
+use crate::defaults::K0S_VERSION;
 
 use super::{not_yet, text};
 
@@ -17,7 +18,8 @@ impl Validate for K0sControlPlaneSpec {
             naming(self),
             new_cluster(self),
         ];
-        let config = self.k0s_config_spec.errors("spec.k0sConfigSpec", self.wanted_version());
+        let config =
+            self.k0s_config_spec.errors("spec.k0sConfigSpec", self.wanted_version().or(Some(K0S_VERSION)));
         own.into_iter()
             .flatten()
             .chain(limits(self))
@@ -64,9 +66,8 @@ fn replicas(spec: &K0sControlPlaneSpec) -> Option<ValidationError> {
 }
 
 fn version(spec: &K0sControlPlaneSpec) -> Option<ValidationError> {
-    let version = spec.wanted_version().unwrap_or_default();
+    let version = spec.wanted_version()?;
     let remedy = match spec.k0s_version().and(text::numbers(version)) {
-        None if version.is_empty() => "is required; set it to a version of k0s such as v1.34.1+k0s.0",
         None => "must look like v1.34.1+k0s.0",
         Some([1, 31, 1]) => "version v1.31.1+k0s.0 is not compatible with K0sControlPlane, use v1.31.2+",
         Some(_) => return None,
@@ -89,6 +90,7 @@ fn limits(spec: &K0sControlPlaneSpec) -> impl Iterator<Item = ValidationError> {
         ("remediation.retryPeriodSeconds", remediation.retry_period_seconds, 0),
         ("remediation.minHealthyPeriodSeconds", remediation.min_healthy_period_seconds, 0),
         ("remediation.lostNodeTimeoutSeconds", remediation.lost_node_timeout_seconds, 30),
+        ("remediation.joinTimeoutSeconds", remediation.join_timeout_seconds, 60),
         ("rollout.before.certificatesExpiryDays", spec.certificates_expiry_days(), 7),
     ];
     all.into_iter().filter_map(|(field, value, least)| {

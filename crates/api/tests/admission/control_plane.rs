@@ -17,6 +17,7 @@ fn spec(fields: &Value) -> Value {
 pub fn good() -> impl Iterator<Item = (&'static str, Value)> {
     let all = [
         json!({}),
+        json!({"version": null, "remediation": {"joinTimeoutSeconds": 3600}}),
         json!({"version": "v1.36.3+k0s", "replicas": 2, "updateStrategy": "Recreate"}),
         json!({"version": "v1.36.3+k0s.0", "k0sConfigSpec": {"args": ["--single"], "provisioner": {}}}),
         json!({"machineNaming": {"template": "{{ .cluster.name }}-{{.random}}"}}),

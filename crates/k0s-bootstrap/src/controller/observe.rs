@@ -1,7 +1,7 @@
 //! Everything that a decision looks at, and the reads that find it out.
 
 use anyhow::Context as _;
-use api::records::{INIT_LOCK_KEY, JOINED_AT, TUNNEL_MANIFEST, init_lock, tunnel_secret};
+use api::records::{ADDRESSES, INIT_LOCK_KEY, JOINED_AT, TUNNEL_MANIFEST, init_lock, tunnel_secret};
 use api::{K0sControllerConfig, K0sControllerConfigSpec};
 use cluster_api::names::{LABEL_CLUSTER_NAME, ca_secret};
 use cluster_api::{Machine, MachineAddress};
@@ -65,7 +65,13 @@ impl Peer {
             deleting: entry.deleting(),
             has_data: machine.data_secret_name().is_some(),
             joined_at: entry.annotation(JOINED_AT).map(str::to_owned),
-            addresses: machine.status.as_ref().map(|status| status.addresses.clone()).unwrap_or_default(),
+            addresses: match machine.addresses() {
+                [] => entry
+                    .annotation(ADDRESSES)
+                    .and_then(|text| serde_json::from_str(text).ok())
+                    .unwrap_or_default(),
+                shown => shown.to_vec(),
+            },
         })
     }
 
@@ -87,8 +93,15 @@ pub async fn observe(hosts: &Hosts, reconcile: &Reconcile<K0sControllerConfig>) 
         workload: None,
         answering: None,
     };
-    let Ok(owner) = before_reads(&observed) else { return Ok(observed) };
     let cluster = observed.host.cluster_key();
+    // This also comes before the extension of a token, because a replacement may take long to start.
+    if observed.host.owner.as_ref().is_some_and(|owner| !owner.deleting) {
+        let all = hosts.machines.list(&cluster.namespace, &[(LABEL_CLUSTER_NAME, &cluster.name)]);
+        let all: Vec<_> = all.iter().filter_map(|entry| Peer::of(entry)).collect();
+        let dropped = address::dropped_api_servers(&all, &observed.host.config.spec.config);
+        hosts.workloads.fall_back_to(&cluster, &dropped).await?;
+    }
+    let Ok(owner) = before_reads(&observed) else { return Ok(observed) };
     let machines = reconcile.list_here(&hosts.machines, &[(LABEL_CLUSTER_NAME, &cluster.name)]).await?;
     observed.peers =
         machines.iter().filter_map(|entry| Peer::of(entry)).filter(|peer| peer.name != owner.name).collect();

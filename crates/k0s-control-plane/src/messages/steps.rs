@@ -5,9 +5,9 @@ use cluster_api::Reason;
 use cluster_api::conditions::{HEALTH_CHECK_SUCCEEDED, find};
 use cluster_api::names::ANNOTATION_REMEDIATE_MACHINE;
 use kube::ResourceExt;
-use membership::{Cause, Facts, JOIN_TIMEOUT, Trouble};
+use membership::{Cause, Facts, Trouble};
 
-use super::{differences, of_cause};
+use super::{differences, join_time, of_cause};
 use crate::decide::Step;
 use crate::observe::Observed;
 use crate::{in_place, objects};
@@ -22,6 +22,7 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
         Step::Wait(reason, message) => return (*reason, message.clone()),
         Step::AddFinalizer => "adding the finalizer".to_owned(),
         Step::Adopt(machine) => format!("adopting Machine {}", machine.name_any()),
+        Step::SetVersion(version) => format!("setting spec.version to {version}"),
         Step::GenerateCas => "generating the CAs".to_owned(),
         Step::Members(step) => match step {
             Members::Wait(cause) => return of_cause(observed, cause),
@@ -101,7 +102,7 @@ fn is_updating(facts: &Facts, name: &str) -> bool {
 pub fn of_trouble(observed: &Observed, name: &str, trouble: Trouble) -> String {
     match trouble {
         Trouble::Forced => format!("it has the annotation {ANNOTATION_REMEDIATE_MACHINE}"),
-        Trouble::NeverJoined => format!("it has not joined within {} minutes", JOIN_TIMEOUT.as_mins()),
+        Trouble::NeverJoined => format!("it has not joined within {}", join_time(observed)),
         Trouble::HostGone => "its infrastructure machine was deleted".to_owned(),
         Trouble::Lost => "it has not worked for spec.remediation.lostNodeTimeoutSeconds".to_owned(),
         Trouble::HealthCheck => {

@@ -10,7 +10,9 @@ use cluster_api::names::{
 use jiff::SignedDuration;
 use k0s::{Feature, LeaveLevel, Version};
 use kube::ResourceExt;
-use membership::{Cause, Creating, Deletion, Facts, Limits, MachineFact, Record, Storage, Strategy};
+use membership::{
+    Cause, Creating, Deletion, Facts, JOIN_TIMEOUT, Limits, MachineFact, Record, Storage, Strategy,
+};
 
 use super::{Observed, OwnMachine};
 use crate::annotations::{
@@ -126,6 +128,13 @@ impl Observed {
         }
     }
 
+    /// How long a Machine may take to join. A failed health check does not shorten that: a slow host could become a
+    /// voter just before it is destroyed.
+    pub fn join_timeout(&self) -> SignedDuration {
+        let given = self.object.spec.remediation.as_ref().and_then(|it| it.join_timeout_seconds);
+        given.map_or(JOIN_TIMEOUT, |seconds| SignedDuration::from_secs(seconds.into()))
+    }
+
     fn former_names(&self) -> Vec<String> {
         let Some(shown) = self.controllers() else { return Vec::new() };
         let members = shown.members.iter().flatten().map(|member| &member.name);
@@ -180,6 +189,7 @@ impl Observed {
                 Record::Joining(_) if machine.is_held_while_starting() => Record::Joining(self.now),
                 record => record,
             },
+            join_timeout: self.join_timeout(),
             can_join: machine.can_join(),
             addresses: addresses.map(str::to_owned).collect(),
             // This level allows the least.

@@ -10,7 +10,7 @@ use cluster_api::names::{
 };
 use cluster_api::{Machine, MachineAddress};
 use jiff::Timestamp;
-use k0s::Version;
+use k0s::{ClusterConfig, Version};
 use kube::ResourceExt;
 use kube::api::ApiResource;
 use membership::{Mark, Record};
@@ -124,6 +124,11 @@ impl OwnMachine {
 
     pub fn version(&self) -> Option<Version> {
         Some(self.object.spec.version.as_ref()?.parse::<Version>().ok()?.completed())
+    }
+
+    /// The k0s configuration with which it was created.
+    pub fn k0s_config(&self) -> Option<&ClusterConfig> {
+        self.config.as_ref()?.fact.k0s.as_ref()
     }
 
     pub fn has_kubelet(&self) -> bool {

@@ -1,10 +1,13 @@
 //! Whether a cluster that answers no reads has lost its quorum. The members cannot tell, because without a quorum they
 //! cannot be listed.
 
+use std::collections::BTreeSet;
+use std::net::SocketAddr;
+
 use api::reasons::k0s_control_plane::control_plane_components_healthy as components;
 use cluster_api::conditions::find;
 use jiff::SignedDuration;
-use k0s::LeaveLevel;
+use k0s::{ClusterConfig, LeaveLevel};
 use membership::{Facts, Record};
 use reconcile::Key;
 use workload::Reach;
@@ -63,6 +66,20 @@ impl LostQuorum {
 }
 
 impl Observed {
+    /// Some providers take a host out of the load balancer as soon as its Machine is deleted. If that holds for all
+    /// controllers, their replacement depends on these addresses (I-22).
+    pub(super) fn dropped_api_servers(&self) -> Vec<SocketAddr> {
+        if self.joined().any(|it| !it.object.is_deleting()) {
+            return Vec::new();
+        }
+        let each = self.joined().flat_map(|machine| {
+            let config = machine.k0s_config().or(self.desired.as_ref().map(|it| &it.config));
+            let port = config.map_or(k0s::names::API_PORT, ClusterConfig::api_port);
+            machine.addresses().filter_map(move |it| Some(SocketAddr::new(it.address.parse().ok()?, port)))
+        });
+        each.collect::<BTreeSet<_>>().into_iter().collect()
+    }
+
     /// Before k0s had learners, a controller voted from its request to join on, even if it never started.
     pub fn possible_voters(&self) -> impl Iterator<Item = &OwnMachine> {
         let has_learners = self.voters().all(|it| {

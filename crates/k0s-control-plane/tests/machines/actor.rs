@@ -177,7 +177,8 @@ impl Actor {
         }
         let data = json!({"spec": {"bootstrap": {"dataSecretName": name}}});
         self.objects.patch("Machine", name, data).await?;
-        let address = format!("192.0.2.{number}");
+        // The manager may connect to it. The API server listens at the first one.
+        let address = format!("127.0.0.{number}");
         let status = json!({"status": {"addresses": [{"type": "InternalIP", "address": address}]}});
         self.objects.apply("RemoteMachine", name, status).await?;
         self.hosts.push(Host {

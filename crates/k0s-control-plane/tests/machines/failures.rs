@@ -73,8 +73,12 @@ async fn settled(world: &mut World<'_>, states: &[State]) -> Result<Vec<Value>> 
     world.settles(voters).await?;
     // A manager that is killed before each write of the status may leave that of the stage before, which looks the same.
     for index in (0..states.len()).filter(|index| states[*index] == Voting) {
-        let has_joined = |it: &Value| it["metadata"]["annotations"][api::records::JOINED_AT].is_string();
-        world.until_machine(index, "the record of its join", has_joined).await?;
+        let has_joined = |it: &Value| {
+            [api::records::JOINED_AT, api::records::ADDRESSES]
+                .iter()
+                .all(|key| it["metadata"]["annotations"][key].is_string())
+        };
+        world.until_machine(index, "the records of its join", has_joined).await?;
     }
     let control_plane = world.settles(voters).await?;
     assert_eq!(world.actor.states(), states, "{}", world.objects.namespace);
@@ -116,6 +120,7 @@ fn comparable(world: &World, value: &Value) -> Value {
             .hosts
             .iter()
             .fold(text.clone(), |text, host| text.replace(&host.machine, "machine"))
+            .replace(&format!("127.0.0.1:{}", world.actor.balancer.port()), "endpoint")
             .into(),
         other => other.clone(),
     }

@@ -139,7 +139,7 @@ async fn a_controller_that_dies_while_it_joins_is_named_with_the_command_that_he
     world.edit(json!({"replicas": 2})).await?;
     world.says("EtcdClusterHealthy", &["LearnerPresent"]).await?;
     world.stays(&[Voting, Joining]).await?;
-    let (joiner, command) = (world.machine(1), "k0s etcd leave --peer-address 192.0.2.2");
+    let (joiner, command) = (world.machine(1), "k0s etcd leave --peer-address 127.0.0.2");
     world.backdate(&joiner, SINCE, 6).await?;
     world.says("EtcdClusterHealthy", &["DanglingMemberSuspected", &joiner, command]).await?;
     world.backdate(&joiner, SINCE, 15).await?;

@@ -70,7 +70,10 @@ async fn what_is_missing_is_named_before_any_machine_is_created(world: &mut Worl
     assert_eq!(status["initialization"]["controlPlaneInitialized"], true);
     let config = world.objects.get("K0sControllerConfig", &world.machine(0)).await?;
     assert_eq!(config["spec"]["k0s"]["spec"]["storage"]["etcd"]["extraArgs"]["name"], world.machine(0));
-    assert_eq!(config["spec"]["k0s"]["spec"]["api"]["externalAddress"], "127.0.0.1");
+    assert_eq!(
+        config["spec"]["k0s"]["spec"]["api"]["externalAddress"],
+        format!("127.0.0.1:{}", world.actor.balancer.port())
+    );
     Ok(())
 }
 

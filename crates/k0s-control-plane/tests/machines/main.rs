@@ -12,5 +12,6 @@ mod failures;
 mod leaving;
 mod lifecycle;
 mod objects;
+mod providers;
 mod repairs;
 mod world;

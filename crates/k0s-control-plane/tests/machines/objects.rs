@@ -20,7 +20,7 @@ impl Objects {
         let (group, version, namespace) = match kind {
             "Namespace" => ("", "v1", None),
             "Secret" | "Event" => ("", "v1", own),
-            "Cluster" | "Machine" => ("cluster.x-k8s.io", "v1beta2", own),
+            "Cluster" | "Machine" | "MachineHealthCheck" => ("cluster.x-k8s.io", "v1beta2", own),
             "K0sControlPlane" => ("controlplane.cluster.x-k8s.io", "v1beta2", own),
             "K0sControllerConfig" => ("bootstrap.cluster.x-k8s.io", "v1beta2", own),
             "EtcdMember" => ("etcd.k0sproject.io", "v1beta1", None),

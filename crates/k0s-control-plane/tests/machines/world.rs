@@ -30,6 +30,7 @@ pub async fn api_server() -> Result<Reusable> {
 async fn new_api_server() -> Result<ControlPlaneOnly> {
     let server = ControlPlaneOnly::start().await?;
     let mut crds = testbed::cluster_api::crds()?;
+    crds.extend(testbed::cluster_api::crds_of(&["machinehealthchecks"])?);
     crds.extend(yaml::read(Path::new("../../e2e/k0s-stand-in/internal/controlplane/manifests/crds.yaml"))?);
     server.apply_crds(&crds).await?;
     server.apply_our_crds(&["k0scontrolplanes", "k0scontrollerconfigs"]).await?;
@@ -75,7 +76,9 @@ impl<'a> World<'a> {
         let host = json!({"pool": "pool", "machine": {"address": "192.0.2.1", "sshKeyRef": {"name": "ssh"}}});
         objects.apply("PooledRemoteMachine", "host", json!({ "spec": host })).await?;
         objects.apply("RemoteMachineTemplate", "hosts", template("pool")).await?;
+        let api_port: u16 = server.url().rsplit(':').next().unwrap().parse()?;
         let cluster = json!({"spec": {
+            "clusterNetwork": {"apiServerPort": api_port},
             "controlPlaneEndpoint": {"host": "127.0.0.1", "port": balancer.port()},
             "controlPlaneRef": {"apiGroup": "controlplane.cluster.x-k8s.io", "kind": KIND, "name": "cp"},
         }});
@@ -287,6 +290,15 @@ impl<'a> World<'a> {
         let mut all = self.server.audit_since(position)?;
         all.retain(|one| USERS.contains(&one.user.as_str()) && one.verb != "watch");
         Ok(all)
+    }
+
+    /// Waits for an event that no condition announces.
+    pub async fn until_event(&mut self, reason: &str) -> Result<()> {
+        let began = Instant::now();
+        while self.has_event(reason).await.is_err() && began.elapsed() < PATIENCE {
+            self.pass(Duration::from_millis(50)).await?;
+        }
+        self.has_event(reason).await
     }
 
     /// Checks that an event with this reason was published.

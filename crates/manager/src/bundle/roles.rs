@@ -69,6 +69,8 @@ const CONTROL_PLANE: &[Rule] = &[
     // A Cluster is deleted when its time to live is over.
     ("cluster.x-k8s.io", &["clusters"], READ_PATCH_DELETE),
     ("cluster.x-k8s.io", &["machinepools"], WATCH),
+    // For the warning that a selector misses the controllers.
+    ("cluster.x-k8s.io", &["machinehealthchecks"], WATCH),
     ("cluster.x-k8s.io", &["machines"], &["list", "watch", "create", "patch", "delete"]),
     ("cluster.x-k8s.io", &["machines/status"], PATCH),
     ("bootstrap.cluster.x-k8s.io", &["k0scontrollerconfigs"], OWN),

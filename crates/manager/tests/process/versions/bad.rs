@@ -212,7 +212,6 @@ pub fn control_planes() -> impl Iterator<Item = (&'static str, Value, &'static s
             json!({"updateStrategy": "Recreate", "k0sConfigSpec": single}),
             "UpdateStrategy Recreate strategy is not allowed when the cluster is running in single mode",
         ),
-        (json!({"version": null}), "version is required"),
         (json!({"version": ""}), "version must look like"),
         (json!({"version": "latest"}), "\"latest\": version must look like v1.34.1+k0s.0"),
         (json!({"k0sConfigSpec": {"provisioner": {"platform": "windows"}}}), "must not be windows"),

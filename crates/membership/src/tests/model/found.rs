@@ -29,3 +29,20 @@ fn a_member_that_was_removed_while_its_request_was_withdrawn_is_asked_again() {
         [Tick(1), JoinTimeout, Tick(2), Fail(0, Destroyed), DeleteMachine(1), Scale(1), JoinTimeout];
     settles(L1, 5, 3, &[&failed_join[..], &[Tick(42), Crash(0), Fail(2, Destroyed)]].concat());
 }
+
+#[test]
+fn a_failed_health_check_does_not_interrupt_a_slow_join() {
+    let lost_host = [
+        Tick(112),
+        Fail(3, Destroyed),
+        DeleteMachine(1),
+        Tick(128),
+        JoinTimeout,
+        Tick(40),
+        Tick(65),
+        Tick(1),
+    ];
+    let slow_join =
+        [Scale(3), Tick(2), Tick(128), Tick(32), Tick(156), Tick(8), HealthCheck(4, false), Tick(11)];
+    settles(L3, 1, 5, &[lost_host, slow_join].concat());
+}

@@ -82,6 +82,7 @@ impl World {
             deletion: machine.deleted.map(|since| Deletion { since: time(since), at_hook: machine.drained }),
             hook: machine.hook,
             record: machine.record,
+            join_timeout: crate::JOIN_TIMEOUT,
             can_join: node.host != Host::Waiting,
             addresses: Vec::new(),
             level: self.level,

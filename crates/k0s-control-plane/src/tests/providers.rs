@@ -1,0 +1,278 @@
+//! What Cluster API, load balancers and other providers expect.
+
+use api::defaults::K0S_VERSION;
+use cluster_api::names::LABEL_CONTROL_PLANE as LABEL;
+use jiff::SignedDuration;
+
+use super::*;
+use crate::annotations::{ENDPOINT_SETTINGS, JOINING_SINCE};
+use crate::label::HealthCheck;
+
+const FILE: &str = "/var/lib/k0s/k0smotron-health-paths.yaml";
+
+fn edit_cluster(observed: &mut Observed, spec: Value) {
+    let mut cluster = json!(observed.cluster);
+    k0s::merge(&mut cluster["spec"], spec);
+    observed.cluster = from_value(cluster).unwrap();
+    observed.desired = Desired::of(observed);
+}
+
+fn edit_api(observed: &mut Observed, api: &Value) {
+    edit(observed, json!({"k0sConfigSpec": {"k0s": {"spec": {"api": api}}}}));
+}
+
+fn recent(count: usize) -> Observed {
+    with_spec(count, json!({"version": K0S_VERSION, "rollout": {"includeNodeLocalConfig": true}}))
+}
+
+/// The spec of the next K0sControllerConfig.
+fn next_config(observed: &Observed) -> Value {
+    objects::of_machine(observed, &observed.facts(), "new").unwrap()[1].data["spec"].clone()
+}
+
+fn next_api(observed: &Observed) -> Value {
+    next_config(observed)["k0s"]["spec"]["api"].clone()
+}
+
+fn next_labels(observed: &Observed) -> [String; 3] {
+    objects::of_machine(observed, &observed.facts(), "new").unwrap().map(|it| it.labels()[LABEL].clone())
+}
+
+fn warning(observed: &Observed, reason: &str) -> Option<String> {
+    plan(observed).events.into_iter().find(|it| it.warning && it.reason == reason).map(|it| it.message)
+}
+
+fn last_patch(observed: &Observed) -> Value {
+    let Some(Effect::Patch { patch, .. }) = plan(observed).effects.pop() else { panic!("no patch") };
+    patch
+}
+
+fn without_version(mut observed: Observed) -> Observed {
+    Arc::make_mut(&mut observed.object).spec.version = None;
+    observed.desired = None;
+    observed
+}
+
+#[test]
+fn i19_only_a_new_cluster_gets_the_default_version() {
+    assert_eq!(last_patch(&without_version(with_controllers(0))), json!({"spec": {"version": K0S_VERSION}}));
+    let mut observed = without_version(with_spec(3, json!({"version": "v1.34.1"})));
+    assert_eq!(last_patch(&observed), json!({"spec": {"version": "v1.34.1+k0s.0"}}));
+    machine(&mut observed, 1).spec.version = Some("v1.34.10+k0s.1".into());
+    assert_eq!(last_patch(&observed)["spec"]["version"], "v1.34.10+k0s.1");
+
+    // A restore has brought back the Cluster, but not the Machines yet.
+    observed.machines.clear();
+    observed.cluster.as_mut().unwrap().annotations_mut().insert(api::records::CLUSTER_ID.into(), "id".into());
+    assert_eq!(plan(&observed).effects, []);
+}
+
+#[test]
+fn i20_the_label_is_empty_in_a_new_topology_and_otherwise_stays() {
+    for (controllers, in_topology, value) in [(0, true, ""), (0, false, "true"), (1, true, "true")] {
+        let mut observed = with_controllers(controllers);
+        edit_cluster(&mut observed, json!({"topology": in_topology.then(|| json!({"version": "v1.36.3"}))}));
+        assert_eq!(next_labels(&observed), [value; 3]);
+    }
+}
+
+#[test]
+fn i20_the_template_chooses_the_label_but_cannot_remove_it() {
+    let with = |value| json!({"machineTemplate": {"metadata": {"labels": {LABEL: value}}}});
+    let mut observed = with_controllers(3);
+    edit(&mut observed, with(""));
+    assert_eq!(next_labels(&observed), [""; 3]);
+    assert_eq!(last_patch(&observed)["metadata"]["labels"], json!({LABEL: ""}));
+    edit(&mut observed, with("false"));
+    assert_eq!(next_labels(&observed), ["true"; 3]);
+    assert_eq!(last_patch(&observed)["metadata"]["labels"], json!({}));
+
+    let mut observed = with_spec(3, with(""));
+    Arc::make_mut(&mut observed.object).spec.machine_template.metadata = None;
+    assert_eq!(next_labels(&observed), [""; 3]);
+    assert_eq!(last_patch(&observed)["metadata"]["labels"], json!({}));
+}
+
+#[test]
+fn i20_a_health_check_that_knows_only_the_other_value_is_reported() {
+    let by = |operator, values: &[&str]| json!({"matchExpressions": [{"key": LABEL, "operator": operator, "values": values}]});
+    for (selector, warns) in [
+        (json!({"matchLabels": {LABEL: ""}}), true),
+        (json!({"matchLabels": {LABEL: "true"}}), false),
+        (json!({"matchLabels": {"other": ""}}), false),
+        (by("In", &[""]), true),
+        (by("NotIn", &[""]), true),
+        (by("In", &["", "true"]), false),
+        (by("Exists", &[]), false),
+    ] {
+        let mut observed = with_controllers(3);
+        let check = json!({"metadata": {"name": "check"}, "spec": {"selector": selector}});
+        observed.health_checks.push(HealthCheck::of(&from_value(check).unwrap()));
+        assert_eq!(warning(&observed, "HealthCheckMismatch").is_some(), warns, "{selector}");
+    }
+}
+
+#[test]
+fn i21_only_the_health_paths_are_opened() {
+    for observed in [recent(0), recent(3)] {
+        assert_eq!(next_api(&observed)["extraArgs"], json!({"authentication-config": FILE}));
+        assert_eq!(observed.desired.as_ref().unwrap().config.dynamic_part(), json!({}));
+        let file = &next_config(&observed)["files"][0];
+        assert_eq!(file["path"], FILE);
+        let content: Value = serde_saphyr::from_str(file["content"].as_str().unwrap()).unwrap();
+        let paths = ["/healthz", "/livez", "/readyz"].map(|path| json!({ "path": path }));
+        assert_eq!(content["anonymous"], json!({"enabled": true, "conditions": paths}));
+    }
+    assert_eq!(plan(&recent(3)).step, "Settled");
+}
+
+#[test]
+fn i21_authentication_arguments_of_the_user_win_also_when_they_come_later() {
+    for (mut api, closes) in [
+        (json!({"extraArgs": {"anonymous-auth": "true"}}), false),
+        (json!({"extraArgs": {"anonymous-auth": "false"}}), true),
+        (json!({"extraArgs": {"authentication-config": "/own"}}), false),
+        (json!({"extraArgs": {"oidc-client-id": "a"}}), true),
+        (json!({"rawArgs": ["--oidc-client-id", "a"]}), true),
+        (json!({"rawArgs": ["--anonymous-auth"]}), false),
+    ] {
+        let mut observed = recent(3);
+        edit_api(&mut observed, &api);
+        api["externalAddress"] = "lb".into();
+        assert_eq!(next_api(&observed), api);
+        assert_eq!(next_config(&observed)["files"], Value::Null);
+        assert_eq!(warning(&observed, "HealthPathsClosing").is_some(), closes, "{api}");
+    }
+}
+
+#[test]
+fn i21_neither_an_update_of_k0s_nor_one_of_the_manager_replaces_a_machine() {
+    let mut observed = with_controllers(3);
+    edit(&mut observed, json!({"version": K0S_VERSION, "rollout": {"includeNodeLocalConfig": true}}));
+    (0..3).for_each(|at| machine(&mut observed, at).spec.version = Some(K0S_VERSION.into()));
+    assert_eq!(plan(&observed).step, "Settled");
+
+    (0..3).for_each(|at| drop(machine(&mut observed, at).annotations_mut().remove(ENDPOINT_SETTINGS)));
+    edit_cluster(
+        &mut observed,
+        json!({"controlPlaneEndpoint": {"port": 443}, "clusterNetwork": {"apiServerPort": 7443}}),
+    );
+    assert_eq!(plan(&observed).step, "Settled");
+    assert_eq!(next_api(&observed), json!({"externalAddress": "lb"}));
+    let [.., later] = objects::of_machine(&observed, &observed.facts(), "new").unwrap();
+    assert!(!later.annotations().contains_key(ENDPOINT_SETTINGS));
+    assert!(warning(&observed, "EndpointPortMismatch").unwrap().contains("\"lb:443\""));
+}
+
+#[test]
+fn i21_no_version_is_installed_in_place_that_would_not_start_with_the_file() {
+    let mut observed = recent(3);
+    edit(&mut observed, json!({"version": "v1.36.2"}));
+    assert_eq!((plan(&observed).step, plan(&observed).effects.len()), ("ChangeRefused", 0));
+    edit(&mut observed, json!({"updateStrategy": "Recreate"}));
+    assert!(plan(&observed).message.starts_with("creating Machine"));
+}
+
+#[test]
+fn i21_an_older_pre_installed_k0s_starts_without_the_file() {
+    let folder = tempfile::Builder::new().prefix("a b").tempdir().unwrap();
+    let (dir, mut observed) = (folder.path(), recent(0));
+    edit(
+        &mut observed,
+        json!({"k0sConfigSpec": {"preInstalledK0s": true, "k0sInstallDir": dir, "workingDir": dir}}),
+    );
+    let (config, path) = (next_config(&observed), k0s::names::rendered_config_path(dir.to_str()));
+    // `k0s version` then runs the script of that name.
+    std::os::unix::fs::symlink("/bin/sh", dir.join("k0s")).unwrap();
+    for version in "v1.29.9+k0s.0 v1.35.12+k0s.1 v1.36.2+k0s.1 v1.36.3-rc.0+k0s.1 v1.36.3+k0s.0 v1.36.3+k0s.1 v1.36.10+k0s.0 v1.37.0+k0s.0".split(' ') {
+        std::fs::write(dir.join("version"), format!("echo {version}")).unwrap();
+        std::fs::write(&path, config["k0s"].to_string()).unwrap();
+        let command = config["preK0sCommands"][0].as_str().unwrap();
+        assert!(std::process::Command::new("sh").args(["-ec", command]).current_dir(dir).status().unwrap().success());
+        let written: Value = serde_json::from_slice(&std::fs::read(&path).unwrap()).unwrap();
+        let opens = k0s::Feature::AnonymousProbes.in_version(&version.parse().unwrap());
+        let wanted = if opens { json!({"authentication-config": FILE}) } else { json!({"anonymous-auth": "false"}) };
+        assert_eq!(written["spec"]["api"]["extraArgs"], wanted, "{version}");
+    }
+}
+
+/// The last controller has had its data and its host for so many minutes, and has not joined.
+fn joining(mut observed: Observed, minutes: i64) -> Observed {
+    let (at, since) = (observed.machines.len() - 1, observed.now - SignedDuration::from_mins(minutes));
+    shown(&mut observed).members.as_mut().unwrap().pop();
+    let joiner = machine(&mut observed, at);
+    joiner.annotations_mut().remove(JOINED_AT);
+    joiner.annotations_mut().insert(JOINING_SINCE.into(), since.to_string());
+    (joiner.spec.bootstrap.data_secret_name, joiner.spec.provider_id) =
+        (Some("data".into()), Some("host".into()));
+    observed
+}
+
+#[test]
+fn closed_health_paths_are_named_while_the_first_controller_cannot_be_reached() {
+    for (first, minutes, closed) in
+        [(with_controllers(1), 1, true), (with_controllers(1), 30, true), (recent(1), 1, false)]
+    {
+        let mut observed = joining(first, minutes);
+        observed.workload = Reach::No("connection reset".into());
+        let message = plan(&observed).message;
+        assert_eq!(message.contains("k0s v1.36.3+k0s.0 is older"), closed, "{message}");
+    }
+}
+
+#[test]
+fn i21_pods_are_sent_to_the_port_of_the_endpoint() {
+    for (host, port, bound, own, wanted) in [
+        ("lb", 443, None, json!({}), json!({"externalAddress": "lb:443"})),
+        ("fd00::1", 443, None, json!({}), json!({"externalAddress": "[fd00::1]:443"})),
+        ("lb", 443, Some(443), json!({}), json!({"externalAddress": "lb:443"})),
+        ("lb", 7443, Some(7443), json!({}), json!({"externalAddress": "lb", "port": 7443})),
+        ("lb", 7443, Some(7443), json!({"port": 6443}), json!({"externalAddress": "lb:7443", "port": 6443})),
+        ("lb", 443, None, json!({"externalAddress": "lb"}), json!({"externalAddress": "lb"})),
+    ] {
+        let mut observed = with_controllers(0);
+        edit_api(&mut observed, &own);
+        edit_cluster(
+            &mut observed,
+            json!({"controlPlaneEndpoint": {"host": host, "port": port}, "clusterNetwork": {"apiServerPort": bound}}),
+        );
+        assert_eq!(next_api(&observed), wanted);
+        assert_eq!(warning(&observed, "EndpointPortMismatch"), None);
+    }
+    let mut old = with_spec(0, json!({"version": "v1.33.5"}));
+    edit_cluster(&mut old, json!({"controlPlaneEndpoint": {"port": 443}}));
+    assert_eq!(next_api(&old), json!({"externalAddress": "lb"}));
+    assert!(warning(&old, "EndpointPortMismatch").unwrap().contains("v1.34"));
+}
+
+#[test]
+fn a_slow_host_gets_the_time_that_the_spec_allows() {
+    let after = |minutes, seconds: Option<i32>| {
+        let spec = json!({"remediation": {"lostNodeTimeoutSeconds": 600, "joinTimeoutSeconds": seconds}});
+        plan(&joining(with_spec(2, spec), minutes))
+    };
+    assert_eq!(after(20, None).message, "deleting Machine m1, because it has not joined within 20 minutes");
+    let waiting = after(59, Some(3600));
+    assert_eq!(
+        (waiting.step, waiting.next),
+        ("WaitingForJoin", reconcile::Next::In(std::time::Duration::from_mins(1)))
+    );
+    assert!(after(60, Some(3600)).message.ends_with("within 60 minutes"));
+    assert!(after(2, Some(90)).message.ends_with("within 90 seconds"));
+}
+
+#[test]
+fn a_joiner_that_fails_its_health_check_goes_when_its_time_is_over() {
+    for (seconds, minutes, goes) in [(Some(90), 2, true), (Some(90), 1, false), (None, 19, false)] {
+        let mut observed =
+            joining(with_spec(2, json!({"remediation": {"joinTimeoutSeconds": seconds}})), minutes);
+        let now = observed.now;
+        let failed = ["HealthCheckSucceeded", "OwnerRemediated"].map(|type_| {
+            json!({"type": type_, "status": "False", "reason": "NodeStartupTimeout", "message": "", "lastTransitionTime": now})
+        });
+        machine(&mut observed, 1).status = from_value(json!({ "conditions": failed })).unwrap();
+        assert_eq!(matches!(plan(&observed).effects.last(), Some(Effect::Delete { .. })), goes, "{minutes}");
+        machine(&mut observed, 1).metadata.deletion_timestamp = Some(Time(now));
+        assert_eq!(plan(&observed).message == "Machine m1 has never joined", goes, "{minutes}");
+    }
+}

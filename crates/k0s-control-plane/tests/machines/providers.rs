@@ -1,0 +1,86 @@
+//! A control plane beside the health checks, load balancers and hosts of other providers.
+
+use anyhow::Result;
+use api::defaults::K0S_VERSION;
+use api::records::ADDRESSES;
+use cluster_api::names::LABEL_CONTROL_PLANE;
+use serde_json::json;
+use testbed::ControlPlaneOnly;
+
+use crate::actor::State::{Gone, Joining, Voting};
+use crate::world::{World, api_server};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_control_plane_fits_other_providers() -> Result<()> {
+    let server = api_server().await?;
+    the_version_and_the_label_are_chosen_once(&server).await?;
+    the_only_controller_is_replaced_although_the_load_balancer_has_dropped_it(&server).await?;
+    joiners_that_fail_their_health_check_are_replaced(&server).await
+}
+
+async fn the_version_and_the_label_are_chosen_once(server: &ControlPlaneOnly) -> Result<()> {
+    let mut world = World::new(server, "chosen", 1, "v1.35.5").await?;
+    world.settles(1).await?;
+    world.edit(json!({"version": null})).await?;
+    assert_eq!(world.settles(1).await?["spec"]["version"], "v1.35.5+k0s.0");
+
+    let label = json!({LABEL_CONTROL_PLANE: ""});
+    let check = json!({"spec": {"clusterName": "c", "selector": {"matchLabels": label}}});
+    world.objects.apply("MachineHealthCheck", "check", check).await?;
+    world.until_event("HealthCheckMismatch").await?;
+    world.edit(json!({"machineTemplate": {"metadata": {"labels": label}}})).await?;
+    world.until_machine(0, "the label", |it| it["metadata"]["labels"][LABEL_CONTROL_PLANE] == "").await?;
+    world.stays(&[Voting]).await
+}
+
+async fn the_only_controller_is_replaced_although_the_load_balancer_has_dropped_it(
+    server: &ControlPlaneOnly,
+) -> Result<()> {
+    let mut world = World::new(server, "dropped", 1, "v1.35.5").await?;
+    world.edit(json!({"version": null})).await?;
+    assert_eq!(world.settles(1).await?["spec"]["version"], K0S_VERSION);
+    let addresses = r#"[{"type":"InternalIP","address":"127.0.0.1"}]"#;
+    world
+        .until_machine(0, "its addresses", |it| it["metadata"]["annotations"][ADDRESSES] == addresses)
+        .await?;
+
+    world.actor.balancer.close();
+    world.actor.held.joins = true;
+    world.objects.delete("Machine", &world.machine(0)).await?;
+    world.reaches(&[Voting, Joining]).await?;
+    world.restart().await?;
+    world.actor.held.joins = false;
+    world
+        .until_machine(1, "its join", |it| it["metadata"]["annotations"][api::records::JOINED_AT].is_string())
+        .await?;
+    // The former one leaves only when the endpoint works again.
+    world.says("Reconciled", &["ConnectionDown"]).await?;
+    world.stays(&[Voting, Voting]).await?;
+    world.actor.balancer.open();
+    world.settles(1).await?;
+    assert_eq!(world.actor.states(), [Gone, Voting]);
+    Ok(())
+}
+
+/// The sequence of the spec KCPRemediation of Cluster API.
+async fn joiners_that_fail_their_health_check_are_replaced(server: &ControlPlaneOnly) -> Result<()> {
+    const SINCE: &str = "k0smotron.io/joining-since";
+    let mut world = World::new(server, "stuck", 1, "v1.36.3").await?;
+    world.actor.held.joins = true;
+    world.reaches(&[Joining]).await?;
+    world.health_check(0, false).await?;
+    world.reaches(&[Gone, Joining]).await?;
+    world.actor.held.joins = false;
+    world.actor.balancer.open();
+    world.settles(1).await?;
+
+    world.actor.held.joins = true;
+    world.edit(json!({"replicas": 3, "remediation": {"joinTimeoutSeconds": 90}})).await?;
+    world.reaches(&[Gone, Voting, Joining]).await?;
+    world.until_machine(2, "its record", |it| it["metadata"]["annotations"][SINCE].is_string()).await?;
+    world.backdate(&world.machine(2), SINCE, 2).await?;
+    world.health_check(2, false).await?;
+    world.reaches(&[Gone, Voting, Gone, Joining]).await?;
+    world.actor.held.joins = false;
+    world.settles(3).await.map(drop)
+}
