@@ -96,10 +96,12 @@ fn has_port(address: &str) -> bool {
     address.contains(':') && address.parse::<std::net::IpAddr>().is_err()
 }
 
-/// The API server does not run as root, so a privileged port can only be that of the load balancer.
+/// The API server does not run as root, so a privileged port can only be that of the load balancer. A provider
+/// whose endpoint has another port ignores the field, and forwards to the default port.
 fn fill_api_port(config: &mut ClusterConfig, cluster: &Cluster) {
     let port = cluster.spec.cluster_network.as_ref().and_then(|network| network.api_server_port);
     if let Some(port) = port.filter(|port| *port >= 1024 && *port != i32::from(k0s::names::API_PORT))
+        && cluster.endpoint().is_some_and(|endpoint| endpoint.port == port)
         && config.port("api.port").is_none()
     {
         config.set("api.port", port.into());
@@ -119,8 +121,10 @@ pub fn unsupported(config: &ClusterConfig, version: &Version) -> Option<&'static
 pub fn port_warning(observed: &Observed) -> Option<Event> {
     let (desired, endpoint) = (observed.desired.as_ref()?, observed.cluster.as_ref()?.endpoint()?);
     let port = desired.config.api_port();
+    // An update in place leaves the files on the hosts as they are.
+    let configs = observed.machines.iter().filter_map(OwnMachine::k0s_config).chain([&desired.config]);
     if endpoint.port == i32::from(port)
-        || has_port(external_address(&desired.config)?)
+        || configs.filter_map(external_address).all(has_port)
         || external_address(&observed.object.spec.k0s_config_spec.cluster_config().ok()?).is_some()
     {
         return None;

@@ -96,8 +96,18 @@ fn why_closed(config: &ClusterConfig, version: &Version) -> Option<String> {
 /// For a first controller that may run and cannot be reached.
 pub fn hint(observed: &Observed, machine: &OwnMachine) -> Option<String> {
     observed.workload.why_not().filter(|_| machine.can_join() && !observed.is_initialized())?;
-    let why = why_closed(machine.k0s_config()?, &machine.version()?)?;
-    Some(format!("it refuses health checks without credentials, because {why}; {REMEDY}"))
+    let (config, version) = (machine.k0s_config()?, machine.version()?);
+    if let Some(why) = why_closed(config, &version) {
+        return Some(format!(
+            "k0s refuses health checks without credentials, because {why}; {REMEDY} and delete this Machine"
+        ));
+    }
+    let host = observed.object.spec.k0s_config_spec.host();
+    (file(config).is_some() && (host.pre_installed_k0s || host.download_url.is_some())).then(|| {
+        format!(
+            "if the k0s on its host is older than {version}, correct spec.version and delete this Machine"
+        )
+    })
 }
 
 /// Otherwise this would show only when the last of the present Machines is replaced.

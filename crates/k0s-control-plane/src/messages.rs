@@ -298,7 +298,9 @@ fn start(observed: &Observed, machine: &OwnMachine) -> Option<String> {
     let data = machine.config.as_ref().and_then(|config| config.fact.problem.clone());
     let problem =
         data.or_else(|| host_problem(machine)).or_else(|| observed.workload.why_not().map(str::to_owned))?;
-    Some([problem].into_iter().chain(health_paths::hint(observed, machine)).collect::<Vec<_>>().join("; "))
+    // During a normal start, this would only tempt users to allow anonymous requests.
+    let hint = health_paths::hint(observed, machine).filter(|_| is_slow(observed, machine));
+    Some([problem].into_iter().chain(hint).collect::<Vec<_>>().join("; "))
 }
 
 /// The time that a Machine has to join, in words.

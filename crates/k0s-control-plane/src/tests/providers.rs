@@ -60,6 +60,8 @@ fn i19_only_a_new_cluster_gets_the_default_version() {
     assert_eq!(last_patch(&observed), json!({"spec": {"version": "v1.34.1+k0s.0"}}));
     machine(&mut observed, 1).spec.version = Some("v1.34.10+k0s.1".into());
     assert_eq!(last_patch(&observed)["spec"]["version"], "v1.34.10+k0s.1");
+    machine(&mut observed, 1).annotations_mut().remove(JOINED_AT);
+    assert_eq!(crate::version::to_record(&observed).unwrap(), "v1.34.1+k0s.0");
 
     // A restore has brought back the Cluster, but not the Machines yet.
     observed.machines.clear();
@@ -210,14 +212,21 @@ fn joining(mut observed: Observed, minutes: i64) -> Observed {
 
 #[test]
 fn closed_health_paths_are_named_while_the_first_controller_cannot_be_reached() {
-    for (first, minutes, closed) in
-        [(with_controllers(1), 1, true), (with_controllers(1), 30, true), (recent(1), 1, false)]
-    {
+    for (first, minutes, closed) in [
+        (with_controllers(1), 1, false),
+        (with_controllers(1), 15, true),
+        (with_controllers(1), 30, true),
+        (recent(1), 15, false),
+    ] {
         let mut observed = joining(first, minutes);
         observed.workload = Reach::No("connection reset".into());
         let message = plan(&observed).message;
         assert_eq!(message.contains("k0s v1.36.3+k0s.0 is older"), closed, "{message}");
     }
+    let spec = json!({"version": K0S_VERSION, "k0sConfigSpec": {"preInstalledK0s": true}});
+    let mut observed = joining(with_spec(1, spec), 15);
+    observed.workload = Reach::No("connection reset".into());
+    assert!(plan(&observed).message.contains("correct spec.version"));
 }
 
 #[test]
@@ -226,6 +235,7 @@ fn i21_pods_are_sent_to_the_port_of_the_endpoint() {
         ("lb", 443, None, json!({}), json!({"externalAddress": "lb:443"})),
         ("fd00::1", 443, None, json!({}), json!({"externalAddress": "[fd00::1]:443"})),
         ("lb", 443, Some(443), json!({}), json!({"externalAddress": "lb:443"})),
+        ("lb", 6443, Some(7443), json!({}), json!({"externalAddress": "lb"})),
         ("lb", 7443, Some(7443), json!({}), json!({"externalAddress": "lb", "port": 7443})),
         ("lb", 7443, Some(7443), json!({"port": 6443}), json!({"externalAddress": "lb:7443", "port": 6443})),
         ("lb", 443, None, json!({"externalAddress": "lb"}), json!({"externalAddress": "lb"})),
@@ -243,6 +253,9 @@ fn i21_pods_are_sent_to_the_port_of_the_endpoint() {
     edit_cluster(&mut old, json!({"controlPlaneEndpoint": {"port": 443}}));
     assert_eq!(next_api(&old), json!({"externalAddress": "lb"}));
     assert!(warning(&old, "EndpointPortMismatch").unwrap().contains("v1.34"));
+    let mut with_old_files = with_controllers(1);
+    edit_cluster(&mut with_old_files, json!({"controlPlaneEndpoint": {"port": 443}}));
+    assert!(warning(&with_old_files, "EndpointPortMismatch").is_some());
 }
 
 #[test]
