@@ -25,6 +25,8 @@ pub enum Data {
 pub fn inputs(facts: &HostFacts<K0sWorkerConfigSpec>) -> Option<String> {
     let pool = facts.owner.as_ref().filter(|owner| owner.pool)?;
     let mut spec = facts.config.spec.clone();
+    // It is not part of the data, and providers replace hosts when the data changes.
+    spec.secret_metadata = None;
     let version = spec.version.take().filter(|text| !text.is_empty()).or_else(|| pool.version.clone());
     let completed = |text: String| text.parse::<k0s::Version>().map_or(text, |it| it.completed().to_string());
     spec.version = version.map(completed);
