@@ -40,7 +40,9 @@ async fn grow_volume(client: &Client, pvc: &PersistentVolumeClaim) -> Result<()>
     #[allow(clippy::disallowed_methods)] // it is compared with times that the API server writes
     let now = Timestamp::from_second(Timestamp::now().as_second())?;
     let condition = json!({"type": PENDING, "status": "True", "lastProbeTime": now, "lastTransitionTime": now - BACKDATED});
-    report(client, pvc, json!({"conditions": [condition]})).await
+    // Guarded, because a late event must not mark a file system that has grown meanwhile.
+    let guard = json!({"resourceVersion": pvc.resource_version()});
+    report(client, pvc, json!({"metadata": guard, "status": {"conditions": [condition]}})).await
 }
 
 /// Grows the file systems of a pod that was created after its volumes had grown.
@@ -66,12 +68,12 @@ fn pending(pvc: &PersistentVolumeClaim) -> Option<Timestamp> {
 
 async fn grow_file_system(client: &Client, pvc: &PersistentVolumeClaim) -> Result<()> {
     let size = &json!(pvc.spec)["resources"]["requests"]["storage"];
-    report(client, pvc, json!({"capacity": {"storage": size}, "conditions": null})).await
+    report(client, pvc, json!({"status": {"capacity": {"storage": size}, "conditions": null}})).await
 }
 
-async fn report(client: &Client, pvc: &PersistentVolumeClaim, status: Value) -> Result<()> {
+async fn report(client: &Client, pvc: &PersistentVolumeClaim, patch: Value) -> Result<()> {
     let pvcs: Api<PersistentVolumeClaim> =
         Api::namespaced(client.clone(), &pvc.namespace().unwrap_or_default());
-    let patch = Patch::Merge(json!({ "status": status }));
+    let patch = Patch::Merge(patch);
     Ok(pvcs.patch_status(&pvc.name_any(), &PatchParams::default(), &patch).await.map(drop)?)
 }
