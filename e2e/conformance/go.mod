@@ -2,7 +2,10 @@ module k0smotron.io/e2e/conformance
 
 go 1.26.2
 
-tool sigs.k8s.io/cluster-api/test/infrastructure/docker
+tool (
+	github.com/onsi/ginkgo/v2/ginkgo
+	sigs.k8s.io/cluster-api/test/infrastructure/docker
+)
 
 // The modules of Cluster API find each other through directories, so the versions that they require do not exist.
 replace (

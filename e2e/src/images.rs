@@ -151,7 +151,7 @@ fn of_frp(tool: Tool) -> Result<PathBuf> {
         .build_cached()
 }
 
-fn with_busybox(name: &str) -> Result<ImageBuilder> {
+pub(crate) fn with_busybox(name: &str) -> Result<ImageBuilder> {
     let program = Path::new("/bin/busybox");
     let mut image = ImageBuilder::new(name).file(program, "/bin/busybox", 0o755);
     for applet in run::output("busybox", &["--list"])?.lines().filter(|applet| *applet != "busybox") {

@@ -8,6 +8,7 @@
 
 pub mod bed;
 pub mod demo;
+pub mod docker;
 pub mod host_images;
 pub mod images;
 pub mod k0s;

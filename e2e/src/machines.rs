@@ -111,7 +111,8 @@ pub fn next_version(k0s: &K0s) -> Result<Option<K0s>> {
     }
 }
 
-fn given_or_found(variable: &str, version: &str) -> Result<K0s> {
+/// The binary that this environment variable names, or else this version, found as usual.
+pub fn given_or_found(variable: &str, version: &str) -> Result<K0s> {
     named_by(variable).unwrap_or_else(|| K0s::find(version))
 }
 

@@ -70,6 +70,7 @@ pub fn version(k0s: &K0s) -> String {
     format!("{}+k0s", kubernetes(k0s))
 }
 
-fn kubernetes(k0s: &K0s) -> &str {
+/// The Kubernetes version of this k0s.
+pub fn kubernetes(k0s: &K0s) -> &str {
     k0s.version.split('+').next().unwrap_or_default()
 }

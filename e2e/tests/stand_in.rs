@@ -25,6 +25,11 @@ fn the_stand_in_passes_go_vet_and_its_unit_tests() -> Result<()> {
 }
 
 #[test]
+fn the_conformance_suite_passes_go_vet() -> Result<()> {
+    run(e2e::docker::conformance::go("vet").arg("."))
+}
+
+#[test]
 fn the_tests_of_k0s_alone_pass() -> Result<()> {
     testbed::debian::ensure(&["iproute2"])?;
     let mut go = stand_in::go("test");

@@ -8,6 +8,7 @@
 mod availability;
 mod charts;
 mod databases;
+mod docker;
 mod dual_stack;
 mod etcd;
 mod from_base;
@@ -56,6 +57,8 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
         "faults" => with_other_namespaces_left_alone(run, &[], Box::pin(faults(run))).await?,
         "upgrade" => Box::pin(upgrade(run)).await?,
         from_base::NAME => Box::pin(from_base::pods_and_hosts_outlive_the_upgrade(run)).await?,
+        docker::PROVIDER => Box::pin(docker::clusters_come_up(run)).await?,
+        docker::CONFORMANCE => Box::pin(docker::the_specs_of_cluster_api_pass(run)).await?,
         "defaults" => Box::pin(defaults(run)).await?,
         "operation" => Box::pin(operation(run)).await?,
         "plug-in" => Box::pin(plug_in::serves_jobs_and_developers(run)).await?,

@@ -1,4 +1,4 @@
-//! Builds container images with one layer, as an OCI layout in a tar file that `ctr` imports.
+//! Builds container images with one layer, as an OCI layout in a tar file that `ctr` and `docker` import.
 
 mod layout;
 
@@ -221,6 +221,13 @@ impl ImageBuilder {
             "history": [{"created_by": "testbed"}],
         });
         let config = blob(&layout, &serde_json::to_vec(&config)?)?;
+        // Before version 25, `docker load` reads only this file.
+        let file = |blob: &serde_json::Value| {
+            format!("blobs/{}", blob["digest"].as_str().unwrap_or_default().replace(':', "/"))
+        };
+        let for_docker =
+            json!([{"Config": file(&config), "RepoTags": [self.name], "Layers": [file(&layer)]}]);
+        fs::write(layout.join("manifest.json"), for_docker.to_string())?;
         let manifest = json!({
             "schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json",
             "config": described(&config, "application/vnd.oci.image.config.v1+json"),

@@ -1,5 +1,6 @@
 //! A file server from which the hosts of a pool download k0s.
 
+use std::net::Ipv4Addr;
 use std::os::unix::fs::symlink;
 
 use anyhow::{Result, ensure};
@@ -21,6 +22,10 @@ pub struct Downloads {
 
 impl Downloads {
     pub async fn of(run: &TestRun, pool: &Pool, programs: &[&K0s]) -> Result<Self> {
+        Self::at(run, pool.balancer.address(), programs).await
+    }
+
+    pub async fn at(run: &TestRun, address: Ipv4Addr, programs: &[&K0s]) -> Result<Self> {
         let folder = run.folder(&format!("{}/downloads", run.namespace))?;
         let mut offered = Vec::new();
         for k0s in programs {
@@ -32,7 +37,7 @@ impl Downloads {
             ensure!(sum.status.success(), "sha256sum: {}", String::from_utf8_lossy(&sum.stderr));
             offered.push((k0s.version.clone(), String::from_utf8(sum.stdout)?.chars().take(64).collect()));
         }
-        let server = pages::serve_at(pool.balancer.address(), &folder, |_| pages::Behaviour::Answer)?;
+        let server = pages::serve_at(address, &folder, |_| pages::Behaviour::Answer)?;
         Ok(Self { server, offered })
     }
 

@@ -3,7 +3,7 @@
 mod configuration;
 mod defaults;
 mod deletion;
-mod downloads;
+pub mod downloads;
 mod edits;
 mod failures;
 mod health_checks;
