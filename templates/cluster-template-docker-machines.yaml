@@ -111,6 +111,10 @@ spec:
     # A controller that has been dead for this long is replaced. Allow for the longest reboot of your hosts.
     lostNodeTimeoutSeconds: 600
   machineTemplate:
+    metadata:
+      labels:
+        # Only with the empty value does the provider take a deleted controller out of the load balancer early.
+        cluster.x-k8s.io/control-plane: ""
     spec:
       # A controller leaves etcd only after its Node is drained, which may never end if its host is lost.
       deletion:

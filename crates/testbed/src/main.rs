@@ -111,6 +111,10 @@ async fn run(args: Args) -> Result<()> {
             debian::require_root()?;
             fleet::down(&state).await?;
             down(&state)?;
+            // The host of the Docker engine stays as long as the management cluster.
+            if let Ok(engine) = testbed::machine::Network::attach("docker") {
+                engine.remove().await?;
+            }
         }
         Command::Status => status(&Cluster::attach(&state)?)?,
         Command::Kubeconfig => println!("{}", Cluster::attach(&state)?.kubeconfig().display()),

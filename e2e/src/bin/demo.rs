@@ -105,8 +105,8 @@ async fn down(state: &Path) -> Result<()> {
     debian::require_root()?;
     let progress = Progress::start();
     fleet::down(state).await?;
-    e2e::docker::Engine::remove().await?;
     cluster::down(state)?;
+    e2e::docker::Engine::remove().await?;
     progress.log("everything has been removed");
     Ok(())
 }

@@ -1,5 +1,6 @@
 //! The node image and the load balancer image. The provider pulls no image that the engine already has.
 
+use std::fs;
 use std::path::PathBuf;
 
 use anyhow::Result;
@@ -17,7 +18,8 @@ pub const NODE: &str = "testbed.local/node:1";
 const BALANCER: &str = "kindest/haproxy:v20230606-42a2262b";
 
 pub(super) async fn load(engine: &Engine, k0s: &K0s, other: Option<&K0s>) -> Result<()> {
-    if engine.docker(&["image", "inspect", NODE]).await.is_ok() {
+    let (record, sources) = (engine.shared.join("images-from"), format!("{k0s:?} {other:?}"));
+    if fs::read_to_string(&record).is_ok_and(|recorded| recorded == sources) {
         return Ok(());
     }
     for k0s in [k0s].into_iter().chain(other) {
@@ -30,7 +32,7 @@ pub(super) async fn load(engine: &Engine, k0s: &K0s, other: Option<&K0s>) -> Res
     for image in [balancer()?, node(engine, k0s).await?] {
         engine.docker(&["load", "--input", &image.to_string_lossy()]).await?;
     }
-    Ok(())
+    Ok(fs::write(record, sources)?)
 }
 
 async fn node(engine: &Engine, k0s: &K0s) -> Result<PathBuf> {

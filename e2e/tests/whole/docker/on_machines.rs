@@ -1,5 +1,7 @@
 //! Controllers in containers.
 
+use std::time::Duration;
+
 use anyhow::{Result, ensure};
 use api::defaults::K0S_VERSION;
 use e2e::demo::{Demo, adapt_to_test_bed};
@@ -11,6 +13,9 @@ use testbed::yaml;
 
 use super::{OnDocker, a_pod_reaches_the_api, replicas, spec_of};
 use crate::support::{CAPI_CLUSTER, CONTROL_PLANE, MACHINE, answer, eventually, kubectl, workload_client};
+
+/// k0s removes a dead etcd member only after this time.
+const DEAD_MEMBER_STAYS: Duration = Duration::from_mins(5);
 
 impl OnDocker<'_> {
     pub async fn controllers_without_a_version_scale_and_heal(&self) -> Result<()> {
@@ -28,9 +33,10 @@ impl OnDocker<'_> {
         // The provider reports a removed container like a stopped one, so replacing it takes the user's consent.
         let consent = json!({"spec": {"remediation": {"lostNodeTimeoutSeconds": 30}}});
         self.run.patch(CONTROL_PLANE, self.name, consent).await?;
-        let lost = self.containers().await?.remove(0);
-        self.engine.docker(&["rm", "--force", "--volumes", &lost]).await?;
-        self.run.until_deleted(MACHINE, &lost).await?;
+        let removed = self.containers().await?.remove(0);
+        self.engine.docker(&["rm", "--force", "--volumes", &removed]).await?;
+        tokio::time::sleep(DEAD_MEMBER_STAYS).await;
+        self.run.until_deleted(MACHINE, &removed).await?;
         self.until_controllers(3).await?;
         let (writes, gap) = writer.stop(workload_client(self.run, self.name).await?).await?;
         self.log(&format!(
