@@ -80,6 +80,9 @@ pub struct ClusterFacts {
     pub deleting: bool,
     /// Its network.
     pub network: Option<ClusterNetwork>,
+    /// It comes from a ClusterClass.
+    #[serde(default)]
+    pub in_topology: bool,
     /// Its endpoint, if set.
     pub endpoint: Option<ApiEndpoint>,
     /// Its infrastructure object.
@@ -227,6 +230,7 @@ async fn cluster(
         exists: true,
         deleting: entry.deleting(),
         network: spec.cluster_network.clone(),
+        in_topology: entry.fact.topology_version().is_some(),
         endpoint: entry.fact.endpoint().cloned(),
         infrastructure_unknown: infrastructure.as_ref().err().cloned(),
         infrastructure: infrastructure.ok().flatten(),

@@ -2,6 +2,7 @@
 
 use api::hosted::K0smotronControlPlaneStatus;
 use api::reasons::control_plane::{available, events, reconciled};
+use cluster_api::ApiEndpoint;
 use kube::api::DynamicObject;
 use reconcile::{ConditionStatus, Effect, Event, Guard, Next, Plan};
 use serde_json::json;
@@ -100,8 +101,12 @@ fn declare(observed: &Observed, events: &mut Vec<Event>) -> Vec<Effect> {
 fn publish_endpoint(observed: &Observed, events: &mut Vec<Event>) -> Vec<Effect> {
     let (Some(cluster), Some(endpoint)) = (&observed.cluster, observed.endpoint()) else { return Vec::new() };
     let mut effects = Vec::new();
+    // A topology restores the port of its template, which providers fill with a default. Writing ours again would never
+    // end, and only the Cluster's endpoint is used.
+    let port_stays = cluster.in_topology && cluster.endpoint.as_ref() == Some(&endpoint);
+    let differs = |it: &ApiEndpoint| it.host != endpoint.host || (it.port != endpoint.port && !port_stays);
     if let Some(infrastructure) = &cluster.infrastructure
-        && infrastructure.facts.endpoint.as_ref() != Some(&endpoint)
+        && infrastructure.facts.endpoint.as_ref().is_none_or(differs)
     {
         effects.push(Effect::apply(objects::infrastructure_endpoint(observed, infrastructure, &endpoint)));
     }

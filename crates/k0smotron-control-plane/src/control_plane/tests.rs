@@ -236,6 +236,23 @@ fn the_endpoint_is_written_where_it_differs() {
 }
 
 #[test]
+fn a_port_that_a_topology_restores_is_not_written_again() {
+    for (in_topology, host, published, written) in [
+        (true, "10.0.0.1", 30443, false),
+        (false, "10.0.0.1", 30443, true),
+        (true, "former", 30443, true),
+        (true, "10.0.0.1", 6443, true),
+    ] {
+        let body = json!({"spec": {"controlPlaneEndpoint": {"host": host, "port": 6443}}});
+        let mut observed = with_infrastructure(Contract::V1Beta2, false, &body);
+        let cluster = observed.cluster.as_mut().unwrap();
+        cluster.in_topology = in_topology;
+        cluster.endpoint = Some(ApiEndpoint { host: "10.0.0.1".into(), port: published });
+        assert_eq!(applied(&observed).iter().any(|it| it["kind"] == "RemoteCluster"), written);
+    }
+}
+
+#[test]
 fn the_cluster_gets_the_identity_of_its_workload_cluster() {
     let mut observed = serving();
     let identity = |observed: &Observed| {

@@ -31,8 +31,8 @@ fn a_statefulset_that_we_have_not_written_stops_all_other_rules() {
     let mut remote = Observed { hosting: Hosting::Reached, ..of_go(Some("root")) };
     remote.config_maps.push(Seen { name: "one-root-owner".into(), uid: "root".into(), ..Seen::default() });
     remote.origin.annotations.insert(TAKE_OVER.into(), "root".into());
-    for seen in [of_go(Some("uid-1")), of_go(None), only_etcd, invalid, remote] {
-        let next = plan(&seen);
+    for seen in [&of_go(Some("uid-1")), &of_go(None), &only_etcd, &invalid, &remote] {
+        let next = plan(seen);
         assert_eq!(effects(&next), [""; 0]);
         assert_eq!(condition(&next, "Reconciled").reason, "NotTakenOver");
     }
@@ -49,7 +49,7 @@ fn statefulsets_of_others_and_damaged_ones_of_ours_are_left_to_the_other_rules()
     let (mut without_annotations, mut without_labels) = (settled(SQLITE), settled(SQLITE));
     without_annotations.control_plane.as_mut().unwrap().annotations.clear();
     without_labels.control_plane.as_mut().unwrap().labels.clear();
-    for seen in [without_annotations, without_labels, of_go(Some("another"))] {
-        assert_eq!(unknown_set(&seen), None);
+    for seen in [&without_annotations, &without_labels, &of_go(Some("another"))] {
+        assert_eq!(unknown_set(seen), None);
     }
 }
