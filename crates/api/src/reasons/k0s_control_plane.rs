@@ -555,7 +555,7 @@ reasons! {
             remedy: "Select by the existence of the label, or set it in spec.machineTemplate.metadata.labels.",
         }
         ENDPOINT_PORT_MISMATCH "EndpointPortMismatch" {
-            meaning: "k0s sends pods to another port of the load balancer than that of the endpoint.",
+            meaning: "Pods are sent to a load balancer port that differs from the port of the endpoint.",
             next: "Pods reach the API only if that port is forwarded too.",
             remedy: "Set api.externalAddress in the k0s configuration as the message says.",
         }
