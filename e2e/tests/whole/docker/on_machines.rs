@@ -38,9 +38,9 @@ impl OnDocker<'_> {
         tokio::time::sleep(DEAD_MEMBER_STAYS).await;
         self.run.until_deleted(MACHINE, &removed).await?;
         self.until_controllers(3).await?;
-        let (writes, gap) = writer.stop(workload_client(self.run, self.name).await?).await?;
+        let (stored, gap) = writer.stop(workload_client(self.run, self.name).await?).await?;
         self.log(&format!(
-            "a removed container is replaced; {writes} writes, none lost, longest gap {gap:.1} s"
+            "a removed container is replaced; {stored} writes, none lost, longest gap {gap:.1} s"
         ));
         Ok(())
     }
