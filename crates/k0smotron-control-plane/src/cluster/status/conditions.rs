@@ -279,12 +279,14 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
     if let Some(growth) = situation.growths.first() {
         return Condition::new(up_to_date::TYPE, false, up_to_date::VOLUMES_GROWING, growth.message() + held);
     }
-    if updated == wanted && all == wanted && !etcd_is_outdated {
+    // During a surge, the second pod is the only one for a moment.
+    let surges = situation.replicas > wanted;
+    if updated == wanted && all == wanted && !etcd_is_outdated && !surges {
         let announcement = rollouts.iter().flatten().find_map(Rollout::announcement);
         let message = announcement.map(|text| text + held).unwrap_or_default();
         return Condition::new(up_to_date::TYPE, true, up_to_date::ALL_REPLICAS_UP_TO_DATE, message);
     }
-    let message = if situation.replicas > wanted {
+    let message = if surges {
         format!(
             "the only replica restarts as soon as a second pod is Ready, which is removed afterwards{held}"
         )

@@ -68,6 +68,7 @@ fn h26_the_only_replica_restarts_while_a_second_one_serves() {
     assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-0"]);
 
     seen.pods.remove(0);
+    assert_eq!(condition(&plan(&seen), "ControlPlaneUpToDate").reason, "NotAllReplicasUpToDate");
     assert_eq!(replicas(&reconciled(seen.clone()))[0], 2);
     seen.pods.insert(0, first);
     seen.pods[0].fact.ready_since = Some(seen.now);
