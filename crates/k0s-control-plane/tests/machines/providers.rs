@@ -37,7 +37,8 @@ async fn the_only_controller_is_replaced_although_the_load_balancer_has_dropped_
     server: &ControlPlaneOnly,
 ) -> Result<()> {
     let mut world = World::new(server, "dropped", 1, "v1.35.5").await?;
-    world.edit(json!({"version": null})).await?;
+    let port: u16 = server.url().rsplit(':').next().unwrap().parse()?;
+    world.edit(json!({"version": null, "k0sConfigSpec": {"k0s": {"spec": {"api": {"port": port}}}}})).await?;
     assert_eq!(world.settles(1).await?["spec"]["version"], K0S_VERSION);
     let addresses = r#"[{"type":"InternalIP","address":"127.0.0.1"}]"#;
     world

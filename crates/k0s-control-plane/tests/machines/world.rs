@@ -76,9 +76,7 @@ impl<'a> World<'a> {
         let host = json!({"pool": "pool", "machine": {"address": "192.0.2.1", "sshKeyRef": {"name": "ssh"}}});
         objects.apply("PooledRemoteMachine", "host", json!({ "spec": host })).await?;
         objects.apply("RemoteMachineTemplate", "hosts", template("pool")).await?;
-        let api_port: u16 = server.url().rsplit(':').next().unwrap().parse()?;
         let cluster = json!({"spec": {
-            "clusterNetwork": {"apiServerPort": api_port},
             "controlPlaneEndpoint": {"host": "127.0.0.1", "port": balancer.port()},
             "controlPlaneRef": {"apiGroup": "controlplane.cluster.x-k8s.io", "kind": KIND, "name": "cp"},
         }});
