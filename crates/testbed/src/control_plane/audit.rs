@@ -87,6 +87,8 @@ struct Event {
 
 #[derive(Deserialize)]
 struct User {
+    /// A request that failed authentication has none.
+    #[serde(default)]
     username: String,
 }
 
