@@ -1,5 +1,5 @@
 // This is no Go module. clusterctl asks the Go module proxy for the versions of a provider, and the proxy lists the tags
 // of major version 3 only if this file names that version.
-module github.com/k0sproject/k0smotron/v3
+module github.com/example.invalid/k0smotron/v3
 
 go 1.26.8

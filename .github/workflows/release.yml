@@ -74,7 +74,7 @@ jobs:
     env:
       GH_TOKEN: ${{ github.token }}
       # It is not read from the files, because the job that has built them must not decide who gets the password.
-      IMAGE: quay.io/k0sproject/k0smotron:${{ github.ref_name }}
+      IMAGE: ghcr.io/example.invalid/k0smotron:${{ github.ref_name }}
     steps:
     - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       with: {persist-credentials: false}

@@ -49484,7 +49484,7 @@ spec:
           type: RuntimeDefault
       containers:
       - name: manager
-        image: quay.io/k0sproject/k0smotron:v3.0.0
+        image: ghcr.io/example.invalid/k0smotron:v3.0.0
         imagePullPolicy: IfNotPresent
         command:
         - /manager

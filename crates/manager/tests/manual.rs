@@ -64,7 +64,7 @@ fn links_lead_to_files_and_headings_that_exist() -> Result<()> {
 #[test]
 fn addresses_of_releases_name_this_version() -> Result<()> {
     let releases = format!("{}/releases/download/v", release::REPOSITORY);
-    let before = [&releases, "k0sproject/k0smotron:v", "release.yml@refs/tags/v", "\nVERSION="];
+    let before = [&releases, "example.invalid/k0smotron:v", "release.yml@refs/tags/v", "\nVERSION="];
     for page in Page::all()? {
         for rest in before.into_iter().flat_map(|before| page.text.split(before).skip(1)) {
             let version = rest.split(|it: char| !it.is_alphanumeric() && !".-".contains(it)).next();
