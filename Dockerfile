@@ -1,6 +1,34 @@
-# The image of the manager. hack/release builds the program and prepares the context, which has a folder for each platform.
+# Builds the manager image from source. It uses no BuildKit features, so Docker without buildx works too.
+# The builder needs Rust, a C compiler, a static C library and CA certificates.
+ARG BUILDER=docker.io/library/rust:1.95.0-bookworm
+
+# The workspace with empty crates. It rarely changes, so the compiled dependencies stay in the layer cache.
+FROM $BUILDER AS skeleton
+COPY . /src
+RUN cd /src && \
+    find . -type f ! -name 'Cargo.*' ! -name '*.rs' -delete && \
+    find . -type f -path '*/src/*' ! -path '*/src/bin/*' ! -name lib.rs ! -name main.rs -delete && \
+    find . -type d -empty -delete && \
+    find . -name lib.rs -exec sh -c 'echo "//! Empty." >"$0"' {} \; -o \
+      -name '*.rs' -exec sh -c 'echo "/*! Empty. */ fn main() {}" >"$0"' {} \;
+
+FROM $BUILDER AS build
+WORKDIR /src
+# With an explicit target, the flag does not reach procedural macros, which cannot be linked statically.
+ENV RUSTFLAGS=-Ctarget-feature=+crt-static CARGO_BUILD_TARGET=host-tuple
+COPY --from=skeleton /src .
+RUN cargo build --locked --release --package manager
+COPY . .
+# Cargo compares file times, and the sources may be older than the empty crates.
+RUN find crates -name '*.rs' -exec touch {} + && \
+    cargo build --locked --release --package manager && \
+    install -D target/*/release/manager /image/manager && \
+    ln -s manager /image/extension-webhook-server && \
+    install -D -m 644 /etc/ssl/certs/ca-certificates.crt /image/etc/ssl/certs/ca-certificates.crt && \
+    install -D -m 644 LICENSE /image/licenses/LICENSE && \
+    echo 'nonroot:x:65532:65532::/:/sbin/nologin' >/image/etc/passwd
+
 FROM scratch
-ARG TARGETARCH
-COPY linux-$TARGETARCH/ /
+COPY --from=build /image /
 USER 65532:65532
 ENTRYPOINT ["/manager"]

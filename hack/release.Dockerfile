@@ -1,0 +1,6 @@
+# The released manager image. hack/release builds the binary and prepares the context, which has a folder for each platform.
+FROM scratch
+ARG TARGETARCH
+COPY linux-$TARGETARCH/ /
+USER 65532:65532
+ENTRYPOINT ["/manager"]
