@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Result;
 use testbed::machine::{Machine, MachineFile, MachineOptions, Mount, Network, NetworkOptions};
+use testbed::process::{Lifetime, Process, Program};
 use testbed::run::run;
 use testbed::{cluster, debian};
 
@@ -44,15 +45,31 @@ impl Engine {
         let internet = HostImages::of(&bed.k0s)? == HostImages::Registry;
         let options = NetworkOptions { name: NAME.into(), internet, ..NetworkOptions::default() };
         let mut network = Network::create(options).await?;
-        let mut host = Machine::start(&network, host_options(package, &shared)).await?;
-        host.wait_for_cloud_init().await?;
-        host.exec(&format!("start-engine {CONTAINERS}")).await?;
+        // The data folder must not be on the host's overlay.
+        let host = start(&network, host_options(package, &shared), "/var/lib/containerd/docker").await?;
         run("ip", &["route", "replace", &format!("{CONTAINERS}.0/24"), "via", &host.address().to_string()])?;
-        host.detach();
         if cluster::is_kept(bed.cluster.state()) {
             network.detach()?;
         }
         Ok(Self { host, shared, client, network })
+    }
+
+    /// An engine without a test bed and without a network, which keeps its images in `data`.
+    pub async fn for_builds(shared: &Path, data: &Path) -> Result<Self> {
+        let package = debian::unpacked("docker.io", "usr")?;
+        DirBuilder::new().mode(0o700).create(shared)?;
+        let (client, network) = (package.join("bin/docker"), Network::scratch().await?);
+        let mut options = host_options(package, shared);
+        options.mounts.push(Mount { source: data.into(), target: "/data".into(), read_only: false });
+        Ok(Self { host: start(&network, options, "/data").await?, shared: shared.into(), client, network })
+    }
+
+    /// Connects a port on the engine's loopback interface to an address of this computer, while the result lives.
+    pub async fn forward(&self, port: u16, address: &str) -> Result<Process> {
+        let inner = format!("systemd-run socat TCP-LISTEN:{port},bind=127.0.0.1,fork UNIX:/shared/{port}");
+        self.host.exec(&inner).await?;
+        let outer = [format!("UNIX-LISTEN:{}/{port},fork", self.shared.display()), format!("TCP:{address}")];
+        Program::new("forward", Path::new("socat"), Lifetime::ThisProcess).args(outer).start(&self.shared)
     }
 
     /// Removes an engine that an earlier run has left.
@@ -68,7 +85,13 @@ impl Engine {
         self.network.gateway()
     }
 
-    pub(super) fn socket(&self) -> PathBuf {
+    /// The `docker` binary.
+    pub fn client(&self) -> &Path {
+        &self.client
+    }
+
+    /// The socket of its API.
+    pub fn socket(&self) -> PathBuf {
         self.shared.join("docker.sock")
     }
 
@@ -82,6 +105,14 @@ impl Engine {
         let client = self.client.clone();
         tokio::task::spawn_blocking(move || run(client, &args)).await?
     }
+}
+
+async fn start(network: &Network, options: MachineOptions, data: &str) -> Result<Machine> {
+    let mut host = Machine::start(network, options).await?;
+    host.wait_for_cloud_init().await?;
+    host.exec(&format!("start-engine {CONTAINERS} {data}")).await?;
+    host.detach();
+    Ok(host)
 }
 
 fn host_options(package: PathBuf, shared: &Path) -> MachineOptions {

@@ -1,4 +1,4 @@
-//! Each way to install, by the commands that README and the manual give, one after the other on one cluster.
+//! Each way to install, by the commands that the manual gives, one after the other on one cluster.
 
 use anyhow::{Result, ensure};
 use testbed::cluster_api;
@@ -8,13 +8,14 @@ use tools::Tool;
 use crate::user::{CLUSTER_API, User};
 
 const ALL: [&str; 3] = ["bootstrap", "control-plane", "infrastructure"];
-const README: &str = "README.md";
+const HELM: &str = "docs/helm.md";
 const INSTALL: &str = "docs/install.md";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_documented_commands_give_a_manager_that_makes_clusters() -> Result<()> {
     let user = &User::start().await?;
-    a_new_user_gets_a_cluster(user)?;
+    let (image, digest) = &user.gets_the_release()?;
+    a_new_user_gets_a_cluster(user, image, digest)?;
     for heading in ["With kubectl", "With kustomize"] {
         user.follows(INSTALL, heading)?;
         makes_a_cluster(user)?;
@@ -24,10 +25,10 @@ async fn the_documented_commands_give_a_manager_that_makes_clusters() -> Result<
 
     // From here on, the agent of the test bed does the work of cert-manager.
     cluster_api::install_cert_manager_crds(&user.cluster).await?;
-    user.follows(README, "With Cluster API")?;
+    user.follows(INSTALL, "With clusterctl")?;
     has_the_providers(user, &ALL)?;
     makes_a_cluster(user)?;
-    finds_templates_and_the_latest_release(user)?;
+    finds_templates_and_the_long_name(user, image)?;
     remove_providers(user).await?;
 
     let core =
@@ -41,7 +42,7 @@ async fn the_documented_commands_give_a_manager_that_makes_clusters() -> Result<
 
     the_control_plane_provider_works_alone(user)?;
     cluster_api::test_namespace_is_gone(&user.cluster).await?;
-    user.follows(README, "With Cluster API")?;
+    user.follows(INSTALL, "With clusterctl")?;
     names_a_missing_reference(user, "RemoteMachineTemplate absent")
 }
 
@@ -54,18 +55,18 @@ async fn remove_providers(user: &User) -> Result<()> {
     cluster_api::test_namespace_is_gone(&user.cluster).await
 }
 
-fn a_new_user_gets_a_cluster(user: &User) -> Result<()> {
-    let printed = user.follows(README, "You have a Kubernetes cluster")?;
-    ensure!(printed.contains("kube-node-lease"), "{printed}");
+fn a_new_user_gets_a_cluster(user: &User, name: &str, digest: &str) -> Result<()> {
+    user.follows(INSTALL, "The plugin archive")?;
+    user.runs(&format!("kubectl apply --server-side -f {}/install-standalone.yaml", release::ADDRESS))?;
+    makes_a_cluster(user)?;
     let pulled = user.runs("kubectl get pods -n k0smotron -o jsonpath='{..containerStatuses[*].imageID}'")?;
-    let (name, digest) = &user.image;
     ensure!(
         pulled == name.replace(&format!(":{}", release::TAG), &format!("@{digest}")),
         "the manager runs {pulled}"
     );
 
     user.runs("printf 'e2e:\\n\\tkubectl create namespace tested\\n' >Makefile")?;
-    let printed = user.follows(README, "You have a CI job")?;
+    let printed = user.runs("kubectl k0smotron up -- make e2e")?;
     ensure!(printed.contains("namespace/tested created"), "{printed}");
     for heading in ["Create a cluster", "Use it", "Look at it", "Delete it"] {
         user.follows("docs/tutorials/first-cluster.md", heading)?;
@@ -91,7 +92,7 @@ fn remove(user: &User, file: &str) -> Result<()> {
 
 /// P-33.
 fn with_helm(user: &User) -> Result<()> {
-    user.follows(INSTALL, "With Helm")?;
+    user.follows(HELM, "With Helm")?;
     makes_a_cluster(user)?;
     let sizes = user.runs("kubectl get secrets -n k0smotron -l owner=helm -o go-template='{{range .items}}{{len (base64decode .data.release)}} {{end}}'")?;
     let sizes =
@@ -114,7 +115,7 @@ fn with_helm(user: &User) -> Result<()> {
     // The CA bundles are the manager's, and v1beta1 cannot be read without them.
     user.runs("kubectl k0smotron up kept --ttl 1h; helm rollback k0smotron -n k0smotron --wait; kubectl get clusters.v1beta1.k0smotron.io kept")?;
     user.runs("helm uninstall k0smotron k0smotron-crds -n k0smotron --wait; kubectl k0smotron connect kept -- kubectl get namespaces")?;
-    user.follows(INSTALL, "With Helm")?;
+    user.follows(HELM, "With Helm")?;
     user.runs("kubectl k0smotron down kept; helm uninstall k0smotron k0smotron-crds -n k0smotron --wait")?;
     user.progress.log(&format!(
         "Helm's Secrets have {sizes:?} KiB; a cluster outlives an upgrade, a rollback and an uninstallation"
@@ -133,13 +134,13 @@ fn has_the_providers(user: &User, types: &[&str]) -> Result<()> {
     .map(drop)
 }
 
-fn finds_templates_and_the_latest_release(user: &User) -> Result<()> {
+fn finds_templates_and_the_long_name(user: &User, image: &str) -> Result<()> {
     let generate = "SSH_PRIVATE_KEY=a2V5 REMOTE_MACHINE_ADDRESS=192.0.2.10 clusterctl generate cluster a --config clusterctl.yaml \
          --infrastructure k0smotron --flavor hcp --kubernetes-version v1.36.3 | kubectl apply --dry-run=server -f -";
     user.runs(generate)?;
-    // Without our configuration, clusterctl knows the long name, and asks for the latest release.
-    let latest = user.runs("clusterctl generate provider --control-plane k0sproject-k0smotron --describe")?;
-    ensure!(latest.contains(&user.image.0), "{latest}");
+    // Without our configuration, clusterctl would look it up at the Go project.
+    let found = user.runs("clusterctl generate provider --config clusterctl.yaml --control-plane k0sproject-k0smotron --describe")?;
+    ensure!(found.contains(image), "{found}");
     Ok(())
 }
 

@@ -3,6 +3,7 @@
 
 mod charts;
 mod files;
+mod from_clone;
 mod installs;
 mod user;
 

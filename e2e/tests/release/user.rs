@@ -30,14 +30,13 @@ pub const CLUSTER_API: &str = "kubernetes-sigs/cluster-api";
 const KUBEADM: &str = "{apiVersion: v1, kind: Namespace, metadata: {name: capi-kubeadm-bootstrap-system}}";
 
 pub struct User {
-    _servers: (Process, Registry),
+    _github: Process,
+    pub registry: Registry,
     pub cluster: Cluster,
-    /// The released name of the image, and the digest with which it was pushed.
-    pub image: (String, String),
     pub progress: Progress,
-    home: PathBuf,
+    pub home: PathBuf,
     /// The release pages without TLS, which also answer as the Go module proxy.
-    pages: String,
+    pub pages: String,
 }
 
 impl User {
@@ -52,7 +51,7 @@ impl User {
         );
         let state = std::env::temp_dir().join("k0smotron-release");
         let cluster = Cluster::start(ClusterOptions { state, keep: None }).await?;
-        let (dir, listed) = (cluster.dir(), fs::read_to_string(dist("images.txt"))?);
+        let dir = cluster.dir();
         let home = dir.join("home");
         fs::create_dir_all(home.join("bin"))?;
         for tool in programs {
@@ -60,30 +59,30 @@ impl User {
         }
 
         // The images of other projects cannot be pulled here.
-        ensure!(listed.contains(&images::k0s_name(&k0s.version)), "images.txt lacks k0s");
         images::import_k0s(&cluster, &k0s)?;
         for image in [images::etcd()?, cluster_api::core_image()?] {
             cluster.import(&image)?;
         }
 
         let registry = Registry::start(&dir).await?;
+        let pages = pages::serve(&publish(&dir)?, |_| Behaviour::Answer)?;
+        let github = with_tls(&home, &pages)?;
+        github.until_listening(&format!("{GITHUB}:443")).await?;
+        Ok(Self { _github: github, registry, cluster, progress: Progress::start(), home, pages })
+    }
+
+    /// Publishes `dist/`. Returns the image's released name, and the digest with which it was pushed.
+    pub fn gets_the_release(&self) -> Result<(String, String)> {
+        let page = self.cluster.dir().join(release::ADDRESS.replace("https://github.com", "pages"));
+        fs::create_dir_all(page.parent().context("no parent")?)?;
+        symlink(dist(""), page)?;
+        let (listed, registry) = (fs::read_to_string(dist("images.txt"))?, self.registry.address());
+        ensure!(listed.contains(&images::k0s_name(K0S_VERSION)), "images.txt lacks k0s");
         let name = listed.lines().next().context("images.txt is empty")?;
         let (host, path) = name.split_once('/').context("the image has no registry")?;
-        let digest =
-            in_dist(&format!("../hack/push-image . {}/{path} --tls-verify=false", registry.address()))?;
-        cluster.redirect(host, &format!("http://{}", registry.address()))?;
-
-        let pages = pages::serve(&publish(&dir)?, |_| Behaviour::Answer)?;
-        let servers = (with_tls(&home, &pages)?, registry);
-        servers.0.until_listening(&format!("{GITHUB}:443")).await?;
-        Ok(Self {
-            _servers: servers,
-            cluster,
-            image: (name.to_owned(), digest),
-            progress: Progress::start(),
-            home,
-            pages,
-        })
+        let digest = in_dist(&format!("../hack/push-image . {registry}/{path} --tls-verify=false"))?;
+        self.cluster.redirect(host, &format!("http://{registry}"))?;
+        Ok((name.to_owned(), digest))
     }
 
     /// Runs the blocks that are marked `sh run` under a heading of a document, as they stand.
@@ -101,13 +100,7 @@ impl User {
     }
 
     fn follows_after(&self, settings: &str, document: &str, heading: &str) -> Result<String> {
-        let blocks = Page::read(document)?
-            .blocks
-            .into_iter()
-            .filter(|it| it.kind == "sh run" && it.heading == heading);
-        let script: String = blocks.map(|block| block.text).collect();
-        ensure!(!script.is_empty(), "{document} has no commands under {heading:?}");
-        let printed = self.runs(&format!("{settings}{script}"))?;
+        let printed = self.runs(&format!("{settings}{}", commands(document, heading)?))?;
         self.progress.log(&format!("the commands of {document} under {heading:?} have run"));
         Ok(printed)
     }
@@ -127,30 +120,27 @@ impl User {
     }
 }
 
-/// A folder with our release, that of Cluster API, and the lists in which clusterctl looks up versions.
+/// The blocks that are marked `sh run` under a heading of a document.
+pub fn commands(document: &str, heading: &str) -> Result<String> {
+    let blocks = Page::read(document)?.blocks.into_iter();
+    let script: String =
+        blocks.filter(|it| it.kind == "sh run" && it.heading == heading).map(|it| it.text).collect();
+    ensure!(!script.is_empty(), "{document} has no commands under {heading:?}");
+    Ok(script)
+}
+
+/// A folder with the release of Cluster API, and the lists in which clusterctl looks up versions.
 fn publish(dir: &Path) -> Result<PathBuf> {
     let folder = dir.join("pages");
-    let ours = folder.join(release::ADDRESS.trim_start_matches("https://github.com/"));
-    fs::create_dir_all(ours.parent().context("no parent")?)?;
-    symlink(dist(""), ours)?;
-
     let core = cluster_api::core_provider(&dir.join("core"))?;
     let mut files = release::Files::read(&core.dir)?;
     files.add("bootstrap-components.yaml", KUBEADM);
     let mut files = files.below(&format!("{CLUSTER_API}/releases/download/{}", core.version));
     files.add(&format!("github.com/{CLUSTER_API}/@v/list"), core.version);
-    let (go_mod, repository) =
-        (fs::read_to_string(repo::root().join("go.mod"))?, release::REPOSITORY.replace("https://", ""));
+    let go_mod = fs::read_to_string(repo::root().join("go.mod"))?;
     let module =
         go_mod.lines().find_map(|line| line.strip_prefix("module ")).context("go.mod names no module")?;
-    // The first two are releases of the Go implementation. They have no files here, and clusterctl tries them before a
-    // pre-release. The tag v3.99.0 has none either, so that it has to skip a version whatever ours is.
-    let ours = format!("{}\nv3.99.0", release::TAG);
-    for (module, tags) in
-        [(&*repository, "v1.10.0"), (&format!("{repository}/v2"), "v2.1.0"), (module, &ours)]
-    {
-        files.add(&format!("{module}/@v/list"), tags);
-    }
+    files.add(&format!("{module}/@v/list"), release::TAG);
     files.write(&folder)?;
     Ok(folder)
 }

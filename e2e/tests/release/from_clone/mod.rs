@@ -1,0 +1,97 @@
+//! Installation from a clone of the last commit, by the commands in README. It needs no `dist/`.
+
+mod developer;
+
+use anyhow::{Context, Result, ensure};
+use developer::{Developer, REGISTRY};
+use testbed::cluster_api;
+
+use crate::user::{User, commands};
+
+const IMAGES: &str = "kubectl get deployments -n k0smotron -o jsonpath='{..containers[*].image}'";
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn docker_builds_the_manager_image() -> Result<()> {
+    let developer = Developer::start().await?;
+    developer.runs("docker build --build-arg BUILDER=$K0SMOTRON_BUILDER_IMAGE --tag built .")?;
+    prints(&developer, "docker run --rm --network none built version", env!("CARGO_PKG_VERSION"))?;
+    let extension = "docker run --rm --network none --entrypoint /extension-webhook-server built --help";
+    prints(&developer, extension, "--logging-format")
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn cargo_installs_the_manager() -> Result<()> {
+    let developer = Developer::start().await?;
+    for source in ["--path clone/crates/manager", "--git file:///home/clone manager"] {
+        developer.runs(&format!("cd; cargo install --locked {source}"))?;
+        prints(&developer, "cd; manager bundle standalone; cargo uninstall manager", "kind: Deployment")?;
+    }
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn hack_install_gives_a_manager_that_makes_clusters() -> Result<()> {
+    let developer = &Developer::start().await?;
+    developer
+        .runs("cd; cargo install --locked --git file:///home/clone cli --root from-git; rm -rf .cargo/git")?;
+    let user = &User::start().await?;
+    let _registry = developer.joins(user).await?;
+
+    let printed = developer.runs(&commands("README.md", "Install it in your cluster")?)?;
+    ensure!(printed.starts_with("Installing k0smotron (standalone) into context kind-bed"), "{printed}");
+    ensure!(printed.contains("kube-node-lease"), "{printed}");
+    prints(developer, IMAGES, "localhost/k0smotron:")?;
+    user.progress.log("the image has come by kind, and the plugin from a path has made a cluster");
+
+    let generation = "kubectl get deployments -n k0smotron -o jsonpath='{..metadata.generation}'";
+    developer.runs("hack/install")?;
+    ensure!(developer.runs(generation)? == "1", "a second run has changed the manager");
+    leaves_other_installations_alone(developer)?;
+    developer.runs(
+        "kubectl delete deployment --all -n k0smotron --cascade=foreground
+         kubectl delete --ignore-not-found -k install/standalone",
+    )?;
+
+    // From here on, the test bed's agent does the work of cert-manager.
+    cluster_api::install_cert_manager_crds(&user.cluster).await?;
+    developer.runs(&commands("README.md", "With Cluster API")?)?;
+    refuses(developer, "hack/install", "add --clusterctl")?;
+    cluster_api::test_namespace_is_gone(&user.cluster).await?;
+    developer.runs(&format!("hack/install --clusterctl --registry {REGISTRY}/team/k0smotron"))?;
+    let images = developer.runs(IMAGES)?;
+    ensure!(images.matches(REGISTRY).count() == 3, "the providers run {images}");
+    let generate = "clusterctl generate cluster a --config target/clusterctl/clusterctl.yaml --flavor hcp --list-variables";
+    prints(developer, generate, "REMOTE_MACHINE_ADDRESS")?;
+    let up = "cd; rm -rf clone; PATH=~/from-git/bin:$PATH kubectl k0smotron up -- kubectl get namespaces";
+    prints(developer, up, "kube-system")?;
+    user.progress.log("the image has come from a registry, and the plugin from git has made a cluster");
+    Ok(())
+}
+
+fn leaves_other_installations_alone(developer: &Developer) -> Result<()> {
+    refuses(developer, "hack/install --clusterctl", "leave out --clusterctl")?;
+    refuses(developer, "hack/install --kind absent", "kind has no cluster absent")?;
+    refuses(developer, "hack/install --registry example.com/k0smotron:1", "without scheme and tag")?;
+    refuses(developer, "hack/install --context absent", "absent")?;
+    for (mark, message) in [
+        ("controller-gen.kubebuilder.io/version", "the Go implementation"),
+        ("meta.helm.sh/release-name", "upgrade it with Helm"),
+    ] {
+        developer.runs(&format!("kubectl annotate crd clusters.k0smotron.io {mark}=any"))?;
+        refuses(developer, "hack/install", message)?;
+        developer.runs(&format!("kubectl annotate crd clusters.k0smotron.io {mark}-"))?;
+    }
+    Ok(())
+}
+
+fn prints(developer: &Developer, script: &str, part: &str) -> Result<()> {
+    let printed = developer.runs(script)?;
+    ensure!(printed.contains(part), "`{script}` has printed no {part:?}: {printed}");
+    Ok(())
+}
+
+fn refuses(developer: &Developer, script: &str, part: &str) -> Result<()> {
+    let printed = developer.runs(&format!("! {script}")).context("it was not refused")?;
+    ensure!(printed.contains(part) && !printed.contains("Building"), "`{script}`: {printed}");
+    Ok(())
+}
