@@ -2,7 +2,7 @@
 # the Secret `hetzner` with an API token in the key `hcloud`, and Services of type LoadBalancer that the workers can
 # reach. Set the location and the name of an SSH key of your project.
 #
-# Written for the Hetzner provider 1.1.8, whose CRDs the tests do not have; not run in a cloud.
+# Written for the Hetzner provider 1.1.8; not run in a cloud.
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: Cluster
 metadata:

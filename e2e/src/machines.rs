@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use anyhow::Result;
+use anyhow::{Result, anyhow, bail, ensure};
 use testbed::machine::fleet::{self, FleetMachine};
 use testbed::machine::{Machine, MachineOptions, Mount};
 
@@ -91,23 +91,22 @@ pub fn upgrades_to(last: &K0s) -> Result<Vec<K0s>> {
 }
 
 /// A k0s that removes a dead etcd member at once, and its successor. With `K0S_BINARY` they are that program and
-/// `K0S_BINARY_NEXT`, or the same program again.
+/// `K0S_BINARY_NEXT`.
 pub fn versions_for_repairs() -> Result<(K0s, K0s)> {
     let next = given_or_found(NEXT, STOPS_FIRST)?;
-    Ok((K0s::find("v1.34.3+k0s.0")?, next))
+    let first = K0s::find("v1.34.3+k0s.0")?;
+    ensure!(first.version != next.version, "set {NEXT} to a k0s that is newer than {}", first.version);
+    Ok((first, next))
 }
 
-/// The version for an update: `K0S_BINARY_NEXT`, or the next build, which is downloaded if this k0s is real. `None` if
-/// it cannot be downloaded, or if `K0S_BINARY` has a version whose successor is not known.
-pub fn next_version(k0s: &K0s) -> Result<Option<K0s>> {
+/// The version for an update: `K0S_BINARY_NEXT`, or the next build, which is downloaded if this k0s is real.
+pub fn next_version(k0s: &K0s) -> Result<K0s> {
     match named_by(NEXT) {
-        Some(given) => given.map(Some),
-        None if !k0s.genuine() => K0s::stand_in(NEXT_VERSION).map(Some),
-        None if k0s.version == VERSION => {
-            let next = downloaded(NEXT_VERSION)?;
-            Ok(next.inspect_err(|why| eprintln!("k0s: no update to {NEXT_VERSION}: {why}; set {NEXT}")).ok())
-        }
-        None => Ok(None),
+        Some(given) => given,
+        None if !k0s.genuine() => K0s::stand_in(NEXT_VERSION),
+        None if k0s.version == VERSION => downloaded(NEXT_VERSION)?
+            .map_err(|why| anyhow!("cannot download k0s {NEXT_VERSION}: {why}; set {NEXT} to a newer k0s")),
+        None => bail!("the successor of k0s {} is not known; set {NEXT} to a newer k0s", k0s.version),
     }
 }
 

@@ -34,7 +34,10 @@ fn the_tests_of_k0s_alone_pass() -> Result<()> {
     testbed::debian::ensure(&["iproute2"])?;
     let mut go = stand_in::go("test");
     go.arg(with_integration_tests()).args(["-vet=off", "-count=1", "-timeout=15m", "-v", "./integration"]);
-    if std::env::var_os("K0S_BINARY").is_none_or(|path| path.is_empty()) {
+    let is_set = |name| std::env::var_os(name).is_some_and(|path| !path.is_empty());
+    if is_set("K0S_BINARY") {
+        ensure!(is_set("K0S_BINARY_NEXT"), "set K0S_BINARY_NEXT to the k0s to which the tests update");
+    } else {
         go.env("K0S_STANDIN_BUNDLE", stand_in::bundle(k0s::VERSION)?);
     }
     run(&mut go)

@@ -1,8 +1,6 @@
-//! Everything that is written can be read back: by us, by a shell and by Ignition.
+//! Everything that is written can be read back: by us and by a shell.
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking, its helpers too")]
-
-mod ignition;
 
 use bootstrap_data::{
     Argv, Command, File, NodeSetup, Permissions, Rendering, cloud_config, from_json, parse, quote_posix,

@@ -213,3 +213,14 @@ impl<F> Change<F> {
         self.before.as_deref().map(&facts) != self.after.as_deref().map(&facts)
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::Key;
+
+    #[test]
+    fn keys_are_printed_as_users_write_them() {
+        assert_eq!(Key::new("ns", "n").to_string(), "ns/n");
+        assert_eq!(Key::new("", "n").to_string(), "n");
+    }
+}

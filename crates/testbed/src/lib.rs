@@ -37,6 +37,9 @@ pub mod image;
 pub mod machine;
 pub mod manual;
 pub mod metrics_server;
+#[cfg_attr(target_os = "linux", path = "mount/linux.rs")]
+#[cfg_attr(not(target_os = "linux"), path = "mount/unsupported.rs")]
+mod mount;
 pub mod network_policies;
 pub mod postgres;
 pub mod process;
@@ -51,7 +54,7 @@ pub use cluster::{Cluster, ClusterOptions};
 pub use control_plane::{ControlPlaneOnly, Reusable};
 pub use run_dir::Port;
 
-/// Whether to run the long versions of tests (`K0SMOTRON_LONG_DAY=1`, see CONTRIBUTING.md).
+/// Whether to run the long versions of tests (`K0SMOTRON_LONG_DAY=1`, see e2e/README.md).
 pub fn is_long_run() -> bool {
     std::env::var_os("K0SMOTRON_LONG_DAY").is_some_and(|value| value == "1")
 }

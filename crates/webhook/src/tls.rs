@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use axum::serve::Listener;
-use nix::sys::socket::setsockopt;
-use nix::sys::socket::sockopt::TcpUserTimeout;
+#[cfg(target_os = "linux")]
+use nix::sys::socket::{setsockopt, sockopt::TcpUserTimeout};
 use rustls::crypto::{CryptoProvider, aws_lc_rs};
 use rustls::server::ResolvesServerCert;
 use rustls::{ServerConfig, SupportedProtocolVersion, version};
@@ -20,6 +20,7 @@ use crate::peers::{Peer, Peers};
 /// A connection whose handshake takes longer is closed.
 const HANDSHAKE: Duration = Duration::from_secs(5);
 /// A connection is closed if its client reads nothing of an answer for this long.
+#[cfg(target_os = "linux")]
 const UNREAD_MILLIS: u32 = 30_000;
 /// Connections that may wait for the server after their handshake.
 const WAITING: usize = 16;
@@ -145,6 +146,7 @@ impl TlsListener {
                 let Some(peer) = peers.admit(address.ip()) else { continue };
                 // Otherwise the end of an answer may wait 40 ms for an acknowledgement. It fails if the client is gone.
                 let _ = stream.set_nodelay(true);
+                #[cfg(target_os = "linux")]
                 let _ = setsockopt(&stream, TcpUserTimeout, &UNREAD_MILLIS);
                 let (acceptor, sender) = (acceptor.clone(), sender.clone());
                 tokio::spawn(async move {

@@ -78,13 +78,9 @@ async fn without_retries(kubeconfig: &Path) -> Result<Client> {
 async fn restarts_in_its_window_without_a_failed_request(run: &TestRun, kubeconfig: &Path) -> Result<()> {
     let mut spec =
         json!({"rollout": {"surge": true, "window": {"schedule": "0 0 29 2 *", "durationMinutes": 1}}});
-    match machines::next_version(&run.bed.k0s)? {
-        Some(next) => {
-            images::import_k0s(&run.bed.cluster, &next)?;
-            spec["version"] = json!(next.version);
-        }
-        None => spec["resources"] = json!({"requests": {"cpu": "10m"}}),
-    }
+    let next = machines::next_version(&run.bed.k0s)?;
+    images::import_k0s(&run.bed.cluster, &next)?;
+    spec["version"] = json!(next.version);
     let uid = async || Ok(pods(run, NAME).await?.first().context("no pod")?.uid());
     let before: Result<_> = uid().await;
     let before = before?;

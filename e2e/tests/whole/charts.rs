@@ -15,10 +15,7 @@ pub const NAME: &str = "charts";
 
 pub async fn survive_a_restart(run: &TestRun) -> Result<()> {
     let k0s = machines::previous_minor_version()?;
-    if !k0s.genuine() {
-        run.log("skipped: the stand-in for k0s installs no charts");
-        return Ok(());
-    }
+    ensure!(k0s.genuine(), "the stand-in installs no charts; set K0S_BINARY_PREVIOUS to a real k0s 1.35");
     images::import_k0s(&run.bed.cluster, &k0s)?;
     run.apply(&[chart(), cluster(&k0s.version, &["first"])]).await?;
     hosted_ready(run, NAME, 1, 1).await?;

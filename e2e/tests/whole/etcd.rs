@@ -7,7 +7,7 @@ use anyhow::{Result, ensure};
 use e2e::k0s::K0s;
 use e2e::writer::Writer;
 use e2e::{images, machines};
-use serde_json::{Value, json};
+use serde_json::json;
 use testbed::Cluster;
 use testbed::agent::StorageClass;
 
@@ -34,17 +34,17 @@ pub async fn a_hosted_etcd_survives_while_its_manager_is_killed_repeatedly(run: 
 }
 
 async fn scenario(run: &TestRun, name: &str, port: u16) -> Result<()> {
-    let spec = |replicas: i64, (version, api, size): &(String, Value, &str)| {
+    let spec = |replicas: i64, (version, size): &(String, &str)| {
         let of_etcd = json!({"storageClass": StorageClass::GrowsWhenMounted.name(), "size": size});
         let data =
             json!({"spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": size}}}});
-        let spec = json!({"version": version, "replicas": replicas, "k0sConfig": {"spec": {"api": api}},
+        let spec = json!({"version": version, "replicas": replicas, "k0sConfig": {"spec": {"api": {}}},
             "service": {"type": "NodePort", "apiPort": port, "konnectivityPort": port + 1},
             "persistence": {"type": "pvc", "autoDeletePVCs": true, "persistentVolumeClaim": data},
             "storage": {"etcd": {"scaleDownDelaySeconds": 0, "autoDeletePVCs": true, "persistence": of_etcd}}});
         [hosted(name, &spec)]
     };
-    let mut runs = (run.version().to_owned(), json!({}), "1Gi");
+    let mut runs = (run.version().to_owned(), "1Gi");
     run.apply(&spec(1, &runs)).await?;
     hosted_ready(run, name, 1, 1).await?;
     run.log(&format!("{name}: one control plane with one etcd member"));
@@ -74,20 +74,14 @@ async fn scenario(run: &TestRun, name: &str, port: u16) -> Result<()> {
     acknowledged("a lost member was replaced")?;
 
     let before = control_plane(run, name).await?;
-    runs.2 = "2Gi";
+    runs.1 = "2Gi";
     run.apply(&spec(3, &runs)).await?;
-    until_grown(run, name, runs.2).await?;
+    until_grown(run, name, runs.1).await?;
     ensure!(control_plane(run, name).await? == before, "pods whose volumes grow in use have restarted");
     acknowledged("all volumes have grown")?;
 
-    let change = if let Some(next) = next_version(run).await? {
-        runs.0.clone_from(&next.version);
-        next.version
-    } else {
-        // With only one version of k0s the pods are replaced for another reason.
-        runs.1 = json!({"extraArgs": {"event-ttl": "30m"}});
-        "with another argument".to_owned()
-    };
+    let change = next_version(run).await?.version;
+    runs.0.clone_from(&change);
     run.apply(&spec(3, &runs)).await?;
     let tag = runs.0.replace("+k0s", "-k0s");
     eventually("all replicas are replaced", || async {
@@ -137,13 +131,11 @@ async fn control_plane(run: &TestRun, name: &str) -> Result<BTreeMap<String, Str
 
 /// The version for the change; its image is imported into the test bed. It may have to be built, so this runs in a
 /// separate thread.
-async fn next_version(run: &TestRun) -> Result<Option<K0s>> {
+async fn next_version(run: &TestRun) -> Result<K0s> {
     let (k0s, state) = (run.bed.k0s.clone(), run.bed.cluster.state().to_owned());
     tokio::task::spawn_blocking(move || {
         let next = machines::next_version(&k0s)?;
-        if let Some(next) = &next {
-            images::import_k0s(&Cluster::attach(&state)?, next)?;
-        }
+        images::import_k0s(&Cluster::attach(&state)?, &next)?;
         Ok(next)
     })
     .await?

@@ -52,6 +52,7 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
         "" => Box::pin(all_scenarios(run)).await?,
         // It is a part of the start.
         "standalone" => {}
+        "smoke" => Box::pin(smoke(run)).await?,
         "hosted" => Box::pin(hosted(run)).await?,
         "machines" => Box::pin(on_machines(run)).await?,
         "faults" => with_other_namespaces_left_alone(run, &[], Box::pin(faults(run))).await?,
@@ -142,13 +143,20 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
             availability::NAME,
             observed::NAME,
             hosting::NAME,
-            charts::NAME,
         ];
         for name in machines::LONG.into_iter().chain(sites::LONG).chain(others) {
             long_scenarios(run, &[name]).await?;
         }
     }
     rights::no_manager_has_a_right_that_it_never_uses(run).await
+}
+
+async fn smoke(run: &TestRun) -> Result<()> {
+    let (fleet, demo) = (Fleet::start(run).await?, Hosted::first());
+    template::a_cluster_comes_up_from_the_template(run, &fleet, &demo).await?;
+    template::pods_logs_exec_and_services_work_through_the_hosted_control_plane(run, &demo).await?;
+    template::a_deleted_cluster_leaves_nothing_and_its_host_joins_another(run, &fleet, &demo).await?;
+    fleet.stop().await
 }
 
 async fn hosted(run: &TestRun) -> Result<()> {

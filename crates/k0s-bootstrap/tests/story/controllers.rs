@@ -17,7 +17,14 @@ async fn c4_one_controller_initializes_a_cluster_and_all_others_join() -> Result
     for n in 1..=if testbed::is_long_run() { 5 } else { 2 } {
         Box::pin(killed(&world, n)).await.with_context(|| format!("killed after every {n} writes"))?;
     }
-    Box::pin(crate::controller_host::no_second_cluster(&world)).await.context("on a host")
+    Ok(())
+}
+
+#[tokio::test]
+#[ignore = "needs root; run sudo hack/test"]
+async fn c4_a_host_initializes_no_second_cluster() -> Result<()> {
+    let world = World::new().await?;
+    Box::pin(crate::controller_host::no_second_cluster(&world)).await
 }
 
 async fn lifecycle(world: &World) -> Result<()> {

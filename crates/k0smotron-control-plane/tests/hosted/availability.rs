@@ -12,7 +12,7 @@ use testbed::faults::FaultHandle;
 
 use crate::etcds::Etcds;
 use crate::killed_manager::Killed;
-use crate::members::{etcd_is, members, root};
+use crate::members::{etcd_is, members};
 use crate::runs::with_each_failure;
 use crate::stories::{a_restarted_manager_writes_nothing, available, has};
 use crate::world::World;
@@ -23,10 +23,8 @@ fn on_sql(replicas: i32) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root; run sudo hack/test"]
 async fn h69_three_members_wake_up_with_their_data_also_if_the_manager_is_killed() -> Result<()> {
-    if !root() {
-        return Ok(());
-    }
     let world = World::new().await?;
     let failures: &[_] = if testbed::is_long_run() { &[Killed::AfterWrite(1)] } else { &[] };
     let outcomes = with_each_failure(&world, failures, async |run| {

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 use testbed::faults::FaultHandle;
 
 use crate::etcds::Etcds;
-use crate::members::{etcd_is, members, root};
+use crate::members::{etcd_is, members};
 use crate::world::World;
 
 const PODS: [&str; 3] = ["kmc-one-etcd-0", "kmc-one-etcd-1", "kmc-one-etcd-2"];
@@ -29,10 +29,8 @@ async fn sizes(etcds: &Etcds) -> Result<Vec<u64>> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root; run sudo hack/test"]
 async fn an_etcd_that_is_mostly_free_space_shrinks_under_a_writer() -> Result<()> {
-    if !root() {
-        return Ok(());
-    }
     let mebibytes: usize = if testbed::is_long_run() { 300 } else { 8 };
     let world = World::new().await?;
     let _manager = world.manager(&FaultHandle::new())?;

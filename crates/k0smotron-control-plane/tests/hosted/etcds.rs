@@ -54,6 +54,7 @@ impl Drop for Etcds {
 
 impl Etcds {
     pub fn of(world: &World, cluster: &str) -> Result<Self> {
+        testbed::debian::require_root()?;
         let dir = world.server.dir().join("etcds").join(world.namespace());
         let network = NETWORK.fetch_add(1, Ordering::Relaxed);
         fs::create_dir_all(&dir)?;

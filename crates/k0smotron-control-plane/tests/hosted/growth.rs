@@ -13,7 +13,7 @@ use testbed::faults::FaultHandle;
 
 use crate::etcds::Etcds;
 use crate::lifecycle::ctl;
-use crate::members::{etcd_is, members, root};
+use crate::members::{etcd_is, members};
 use crate::runs::{Run, failures, with_each_failure};
 use crate::stories::{available, sqlite};
 use crate::world::World;
@@ -71,10 +71,8 @@ fn sizes(world: &World) -> Result<[String; 2]> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root; run sudo hack/test"]
 async fn h35_three_members_and_a_data_volume_grow_whenever_the_manager_is_killed() -> Result<()> {
-    if !root() {
-        return Ok(());
-    }
     let world = World::new().await?;
     let outcomes =
         with_volumes(&world, Box::pin(with_each_failure(&world, failures(false), grow_all))).await?;

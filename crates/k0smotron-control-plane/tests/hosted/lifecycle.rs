@@ -8,7 +8,7 @@ use kube::api::{DeleteParams, PostParams};
 use serde_json::json;
 
 use crate::etcds::Etcds;
-use crate::members::{cluster_id, etcd_is, id_of, members, root};
+use crate::members::{cluster_id, etcd_is, id_of, members};
 use crate::runs::{Run, failures, with_each_failure};
 use crate::stories::available;
 use crate::world::World;
@@ -87,10 +87,8 @@ async fn a_cluster_with_a_pvc_keeps_it_until_its_deletion_whenever_the_manager_i
 
 /// With real members of etcd, and with data in them (H-30, H-31).
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root; run sudo hack/test"]
 async fn an_etcd_keeps_its_quorum_and_its_data_whenever_the_manager_is_killed() -> Result<()> {
-    if !root() {
-        return Ok(());
-    }
     with_each_failure(&World::new().await?, failures(true), etcd).await?;
     Ok(())
 }

@@ -34,21 +34,11 @@ pub fn id_of(cluster: &HostedCluster, name: &str) -> Option<String> {
         .clone()
 }
 
-pub fn root() -> bool {
-    let yes = nix::unistd::geteuid().is_root();
-    if !yes {
-        eprintln!("skipped: members of etcd run in mount namespaces, which needs root");
-    }
-    yes
-}
-
 /// The cluster of etcd stays the same all the time, with its data (H-30, H-31).
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs root; run sudo hack/test"]
 async fn an_etcd_grows_to_three_survives_the_loss_of_a_volume_and_shrinks_to_one_with_its_data() -> Result<()>
 {
-    if !root() {
-        return Ok(());
-    }
     let world = World::new().await?;
     let faults = FaultHandle::new();
     let _manager = world.manager(&faults)?;

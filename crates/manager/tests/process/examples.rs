@@ -1,7 +1,7 @@
 //! Manifests for other infrastructure providers fit the CRDs that those publish.
 
 use std::fs;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use anyhow::{Context as _, Result, ensure};
 use manager::bundle::{self, Bundle, IMAGE};
@@ -11,52 +11,13 @@ use testbed::tools::{self, Files};
 use testbed::{Port, cluster_api, yaml};
 
 use crate::bed::{Bed, eventually};
+use crate::example_files::{HETZNER, MANIFESTS, METAL3_RBAC, in_repository};
 
 const INFRASTRUCTURE: &str = "infrastructure.cluster.x-k8s.io";
-const METAL3_RBAC: &str = "docs/examples/metal3-rbac.yaml";
-
-/// The module of a provider, and the folder in it that has `crd/bases`.
-type Provider = (Files, &'static str);
-
-const MANIFESTS: [(&str, Option<Provider>); 9] = [
-    ("docs/examples/aws.yaml", Some((Files::AwsProvider, "config"))),
-    ("docs/examples/aws-existing-vpc.yaml", Some((Files::AwsProvider, "config"))),
-    ("docs/examples/aws-machines.yaml", Some((Files::AwsProvider, "config"))),
-    // e2e/tools/providers lacks the module of this provider, so only the objects of other kinds are checked.
-    ("docs/examples/hetzner.yaml", None),
-    ("docs/examples/kubevirt.yaml", Some((Files::KubeVirtProvider, "config"))),
-    (METAL3_RBAC, None),
-    ("docs/examples/openstack.yaml", Some((Files::OpenStackProvider, "config"))),
-    ("docs/examples/vsphere.yaml", Some((Files::VSphereProvider, "config/default"))),
-    (
-        "templates/clusterclass-k0smotron-docker.yaml",
-        Some((Files::DockerProvider, "infrastructure/docker/config")),
-    ),
-];
-
-#[test]
-fn each_example_is_listed_says_that_it_has_not_run_and_has_the_objects_that_it_refers_to() -> Result<()> {
-    for entry in fs::read_dir(in_repository("docs/examples"))? {
-        let path = entry?.path();
-        let name = path.display();
-        ensure!(MANIFESTS.iter().any(|(file, _)| path.ends_with(file)), "add {name} to MANIFESTS");
-        ensure!(fs::read_to_string(&path)?.contains("not run in a cloud"), "{name} lacks the notice");
-        let objects = yaml::read(&path)?;
-        for wanted in objects.iter().flat_map(references) {
-            let fits =
-                |one: &Value| one["kind"] == wanted["kind"] && one["metadata"]["name"] == wanted["name"];
-            ensure!(objects.iter().any(fits), "{name} lacks {wanted}");
-        }
-    }
-    Ok(())
-}
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_examples_and_the_docker_class_pass_a_strict_dry_run() -> Result<()> {
-    // It downloads the providers' modules, and their CRDs are large.
-    if !testbed::is_long_run() {
-        return Ok(());
-    }
+#[ignore = "downloads the modules of providers; run sudo hack/test long"]
+async fn long_run_the_examples_and_the_docker_class_pass_a_strict_dry_run() -> Result<()> {
     let (bed, port) = (Bed::bare(ControlPlaneOptions::default()).await?, Port::reserve()?);
     bed.install_cluster_api().await?;
     bed.server.apply_crds(&cluster_api::crds_of(&["machinedeployments", "clusterclasses"])?).await?;
@@ -66,21 +27,42 @@ async fn the_examples_and_the_docker_class_pass_a_strict_dry_run() -> Result<()>
     manager.until_ready().await?;
 
     for (file, provider) in MANIFESTS {
-        let (foreign, others): (Vec<_>, Vec<_>) = yaml::read(&in_repository(file))?
-            .into_iter()
-            .partition(|object| text(&object["apiVersion"]).starts_with(INFRASTRUCTURE));
+        let (foreign, others) = foreign_and_other_objects(file)?;
         dry_run(&bed, &json!({"apiVersion": "v1", "kind": "List", "items": others})).context(file)?;
-        let Some(provider) = provider else { continue };
-        ensure!(!foreign.is_empty(), "{file} has no object of its provider");
-        for mut object in foreign {
-            bed.server.apply_crds(&[crd_of(&object, provider)?]).await?;
-            dry_run(&bed, &object).context(file)?;
-            object["spec"]["misspelt"] = true.into();
-            let refusal = dry_run(&bed, &object).unwrap_err().to_string();
-            assert!(refusal.contains("unknown field") && refusal.contains("misspelt"), "{refusal}");
+        if let Some((module, folder)) = provider {
+            fit_their_crds(&bed, foreign, &tools::files(module)?.join(folder)).await.context(file)?;
+        } else {
+            ensure!(foreign.is_empty() || file == HETZNER, "name the provider of {file} in MANIFESTS");
         }
     }
     the_role_lets_metal3_read_control_planes(&bed).await
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs a checkout of the provider; run hack/test hetzner"]
+async fn long_run_hetzner_objects_pass_a_strict_dry_run() -> Result<()> {
+    let source = std::env::var("K0SMOTRON_HETZNER_SOURCE").context(
+        "set K0SMOTRON_HETZNER_SOURCE to the absolute path of a checkout of syself/cluster-api-provider-hetzner",
+    )?;
+    let bed = Bed::bare(ControlPlaneOptions::default()).await?;
+    fit_their_crds(&bed, foreign_and_other_objects(HETZNER)?.0, &Path::new(&source).join("config")).await
+}
+
+fn foreign_and_other_objects(file: &str) -> Result<(Vec<Value>, Vec<Value>)> {
+    let objects = yaml::read(&in_repository(file))?.into_iter();
+    Ok(objects.partition(|object| text(&object["apiVersion"]).starts_with(INFRASTRUCTURE)))
+}
+
+async fn fit_their_crds(bed: &Bed, objects: Vec<Value>, config: &Path) -> Result<()> {
+    ensure!(!objects.is_empty(), "the example has no object of its provider");
+    for mut object in objects {
+        bed.server.apply_crds(&[crd_of(&object, config)?]).await?;
+        dry_run(bed, &object)?;
+        object["spec"]["misspelt"] = true.into();
+        let refusal = dry_run(bed, &object).unwrap_err().to_string();
+        assert!(refusal.contains("unknown field") && refusal.contains("misspelt"), "{refusal}");
+    }
+    Ok(())
 }
 
 async fn the_role_lets_metal3_read_control_planes(bed: &Bed) -> Result<()> {
@@ -99,9 +81,9 @@ async fn the_role_lets_metal3_read_control_planes(bed: &Bed) -> Result<()> {
 }
 
 /// The CRD of an object, with only the version in which the object is written.
-fn crd_of(object: &Value, (module, folder): Provider) -> Result<Value> {
-    let file = format!("{folder}/crd/bases/{INFRASTRUCTURE}_{}s.yaml", text(&object["kind"]).to_lowercase());
-    let crd = yaml::read(&tools::files(module)?.join(file))?.remove(0);
+fn crd_of(object: &Value, config: &Path) -> Result<Value> {
+    let file = format!("crd/bases/{INFRASTRUCTURE}_{}s.yaml", text(&object["kind"]).to_lowercase());
+    let crd = yaml::read(&config.join(file))?.remove(0);
     Ok(with_one_version(&crd, |version| text(&object["apiVersion"]).ends_with(text(&version["name"]))))
 }
 
@@ -118,21 +100,6 @@ fn dry_run(bed: &Bed, object: &Value) -> Result<String> {
     ])
 }
 
-/// References that name an API group. Those to Secrets, which users create themselves, do not.
-fn references(value: &Value) -> Vec<&Value> {
-    let has = |field: &str| value.get(field).is_some();
-    match value {
-        Value::Object(_) if has("name") && (has("apiGroup") || has("apiVersion")) => vec![value],
-        Value::Object(fields) => fields.values().flat_map(references).collect(),
-        Value::Array(items) => items.iter().flat_map(references).collect(),
-        _ => Vec::new(),
-    }
-}
-
 fn text(value: &Value) -> &str {
     value.as_str().unwrap()
-}
-
-pub fn in_repository(path: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../..").join(path)
 }

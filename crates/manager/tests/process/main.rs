@@ -5,9 +5,11 @@
 mod bed;
 mod data_size;
 mod diagnostics;
+mod example_files;
 mod examples;
 mod extension;
 mod forbidden;
+mod helm;
 mod infrastructure;
 mod late_core;
 mod leadership;

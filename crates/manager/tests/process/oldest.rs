@@ -4,33 +4,19 @@ use anyhow::{Context as _, Result};
 use kube::api::PostParams;
 use manager::bundle::{self, Bundle, IMAGE, NAMESPACE};
 use serde_json::json;
+use testbed::Port;
 use testbed::control_plane::{ControlPlaneOptions, install_with_local_webhooks};
 use testbed::tools::OLDEST_KUBERNETES;
-use testbed::{Port, yaml};
 
 use crate::bed::{Bed, account, eventually};
-use crate::examples::in_repository;
+use crate::example_files::in_repository;
 
 const TENANT: &str = "tenant";
 
-#[test]
-fn the_charts_and_the_manual_name_the_minimum_that_is_tested() -> Result<()> {
-    let (minor, _) = OLDEST_KUBERNETES.trim_start_matches('v').rsplit_once('.').unwrap();
-    for chart in ["k0smotron", "k0smotron-crds"] {
-        let chart = yaml::read(&in_repository(&format!("charts/{chart}/Chart.yaml")))?;
-        assert_eq!(chart[0]["kubeVersion"], format!(">={minor}.0-0"));
-    }
-    let page = std::fs::read_to_string(in_repository("docs/install.md"))?;
-    assert!(page.contains(&format!("Kubernetes {minor} or newer")));
-    Ok(())
-}
-
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_manifests_install_and_a_tenant_gets_the_objects_of_hosted_control_planes() -> Result<()> {
-    // It downloads a second kube-apiserver.
-    if !testbed::is_long_run() {
-        return Ok(());
-    }
+#[ignore = "downloads a second kube-apiserver; run sudo hack/test long"]
+async fn long_run_the_manifests_install_and_a_tenant_gets_the_objects_of_hosted_control_planes() -> Result<()>
+{
     let bed =
         Bed::bare(ControlPlaneOptions { oldest_apiserver: true, ..ControlPlaneOptions::default() }).await?;
     assert_eq!(bed.admin.apiserver_version().await?.git_version, OLDEST_KUBERNETES);

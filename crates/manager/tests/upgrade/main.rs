@@ -39,7 +39,6 @@ use managers::Release;
 const ISOLATED: &str = "K0SMOTRON_TEST_IS_ISOLATED";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs a manager from the git history; run hack/test upgrade"]
 async fn an_upgrade_and_the_way_back_restart_no_pod_and_replace_no_machine() -> Result<()> {
     let base =
         env::var("K0SMOTRON_MANAGER_BASE").context("set K0SMOTRON_MANAGER_BASE, or run hack/test upgrade")?;
@@ -102,7 +101,7 @@ fn again_in_a_network_namespace() -> Result<()> {
             "sh",
         ])
         .arg(env::current_exe()?)
-        .args(["--ignored", "--nocapture"])
+        .arg("--nocapture")
         .env(ISOLATED, "1")
         .status()?;
     ensure!(status.success(), "the test has failed in its network namespace");

@@ -17,7 +17,7 @@ use std::time::{Duration, Instant};
 use anyhow::Result;
 use kube::ResourceExt;
 use kube::api::{DeleteParams, Patch, PatchParams, PostParams};
-use reconcile::{Key, Scope};
+use reconcile::Scope;
 use serde_json::json;
 use testbed::faults::{Fault, FaultHandle, Rule};
 
@@ -222,12 +222,6 @@ async fn an_object_that_fails_is_not_reconciled_at_each_change() -> Result<()> {
     let attempts = faults.count("patch", "configmaps");
     assert!(attempts < CHANGES / 3, "{attempts} attempts for {CHANGES} changes");
     Ok(())
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn keys_are_printed_as_users_write_them() {
-    assert_eq!(Key::new("ns", "n").to_string(), "ns/n");
-    assert_eq!(Key::new("", "n").to_string(), "n");
 }
 
 /// Several managers can share an API server (H-66).

@@ -49,6 +49,7 @@ fn install_packages() {
 impl Host {
     /// Starts a host that root may enter with [`Host::key`].
     pub fn start() -> Self {
+        testbed::debian::require_root().unwrap();
         install_packages();
         let dir = tempfile::Builder::new().prefix("remote-host-").tempdir().unwrap();
         let at = |name: &str| dir.path().join(name);

@@ -126,8 +126,7 @@ pub fn mounted_below(folder: &Path) -> Vec<PathBuf> {
 /// Unmounts everything at a folder and below it.
 pub fn unmount_below(folder: &Path) -> Result<()> {
     for point in mounted_below(folder) {
-        nix::mount::umount2(&point, nix::mount::MntFlags::MNT_DETACH)
-            .with_context(|| format!("unmount {}", point.display()))?;
+        crate::mount::detach(&point)?;
     }
     Ok(())
 }

@@ -278,6 +278,7 @@ mod tests {
     }
 
     #[test]
+    #[cfg_attr(not(target_os = "linux"), ignore = "needs a Linux binary and ldd")]
     fn an_image_contains_a_program_with_its_libraries_and_has_the_same_bytes_each_time() -> Result<()> {
         let dir = tempfile::tempdir()?;
         let build = |name: &str| {

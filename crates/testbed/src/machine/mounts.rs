@@ -1,27 +1,9 @@
 //! Mounts, and the removal of folders without deleting what is mounted in them.
 
 use anyhow::{Context, Result, bail};
-use nix::mount::{MntFlags, MsFlags, mount, umount2};
 use std::path::{Path, PathBuf};
 
-/// Mounts an overlay of `upper` over `lower` at `target`.
-pub(super) fn overlay(lower: &Path, upper: &Path, work: &Path, target: &Path) -> Result<()> {
-    let options =
-        format!("lowerdir={},upperdir={},workdir={}", lower.display(), upper.display(), work.display());
-    mount(Some("overlay"), target, Some("overlay"), MsFlags::empty(), Some(options.as_str()))
-        .with_context(|| format!("mounting an overlay at {}", target.display()))
-}
-
-/// Makes `folder` a private mount point.
-///
-/// On computers whose `/` is a shared mount (all with systemd), mounts in a machine would otherwise appear outside of
-/// it.
-pub(super) fn isolate(folder: &Path) -> Result<()> {
-    let none = None::<&str>;
-    mount(Some(folder), folder, none, MsFlags::MS_BIND, none)
-        .and_then(|()| mount(none, folder, none, MsFlags::MS_PRIVATE, none))
-        .with_context(|| format!("making {} a private mount", folder.display()))
-}
+pub(super) use crate::mount::{isolate, overlay};
 
 /// All mount points at `folder` and below it, deepest first.
 pub(super) fn below(folder: &Path) -> Result<Vec<PathBuf>> {
@@ -39,7 +21,7 @@ pub(super) fn below(folder: &Path) -> Result<Vec<PathBuf>> {
 /// Unmounts everything at `folder` and below it.
 pub(super) fn unmount_below(folder: &Path) -> Result<()> {
     for path in below(folder)? {
-        umount2(&path, MntFlags::MNT_DETACH).with_context(|| format!("unmounting {}", path.display()))?;
+        crate::mount::detach(&path)?;
     }
     Ok(())
 }

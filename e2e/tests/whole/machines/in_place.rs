@@ -41,8 +41,7 @@ pub async fn workers_of_a_full_pool_are_updated_in_place(run: &TestRun, next: &K
     ensure!(topology::version(first) != topology::version(next), "this scenario needs K0S_BINARY_PREVIOUS");
     e2e::images::import_k0s(&run.bed.cluster, first)?;
     let pool = Pool::start(&run.bed, &run.namespace, WORKERS, JOIN_PORT).await?;
-    let downloads =
-        Downloads::of(run, &pool, &[first, next].into_iter().chain(&last).collect::<Vec<_>>()).await?;
+    let downloads = Downloads::of(run, &pool, &[first, next, &last]).await?;
     let demo = Demo { name: NAME.into(), namespace: run.namespace.clone() };
     let mut objects = pool.cluster_of_class(&run.bed, &demo, "hcp-topology", 1, WORKERS)?;
     topology::set_variable(topology::cluster(&mut objects)?, "k0s", downloads.variable());
@@ -77,13 +76,11 @@ pub async fn workers_of_a_full_pool_are_updated_in_place(run: &TestRun, next: &K
     ensure!(this.plans().get_opt(k0s::PLAN_NAME).await?.is_none(), "a Plan is left");
     this.log(&format!("the same Machines run {}, after {took:.0?}, one at a time", next.version));
 
-    if let Some(last) = &last {
-        let by_hand = this.is_updated_by_hand(last).await?;
-        let ratio = took.as_secs_f64() / by_hand.as_secs_f64();
-        this.log(&format!(
-            "the same Plans by hand took {by_hand:.0?}; we took {ratio:.2} times as long (target: 1.3)"
-        ));
-    }
+    let by_hand = this.is_updated_by_hand(&last).await?;
+    let ratio = took.as_secs_f64() / by_hand.as_secs_f64();
+    this.log(&format!(
+        "the same Plans by hand took {by_hand:.0?}; we took {ratio:.2} times as long (target: 1.3)"
+    ));
     run.delete(CAPI_CLUSTER, NAME).await?;
     extension.remove().await
 }

@@ -74,6 +74,7 @@ impl OnMachines<'_> {
     async fn shrinks_to_one_unless_that_destroys_the_quorum(&self) -> Result<usize> {
         let version = self.run.version();
         if !stops_first(version) {
+            ensure!(!testbed::is_long_run(), "set K0S_BINARY_OLD to a k0s from v1.35.1 to v1.35.4");
             self.log(&format!("{version} can go to one controller; set K0S_BINARY_OLD to test the refusal"));
             self.scale_without_pause(1).await?;
             return self.scale_without_pause(2).await.map(|()| 1);

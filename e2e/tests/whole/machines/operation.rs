@@ -43,18 +43,10 @@ impl<'a> Operation<'a> {
         let steps = async {
             this.users_see_which_machine_is_handled(Box::pin(this.a_destroyed_host_is_replaced())).await?;
             this.samples_were_taken()?;
-            if next.version == this.run.version() {
-                this.log("set K0S_BINARY_NEXT to test an update");
-            } else {
-                let what = format!("all were updated in place to {}", next.version);
-                this.observed_with_gaps_of(
-                    LONGEST_GAP,
-                    &what,
-                    Box::pin(this.updates_in_place(downloads, next)),
-                )
+            let what = format!("all were updated in place to {}", next.version);
+            this.observed_with_gaps_of(LONGEST_GAP, &what, Box::pin(this.updates_in_place(downloads, next)))
                 .await?;
-                this.samples_were_taken()?;
-            }
+            this.samples_were_taken()?;
             let argument = this.edit_with_argument(json!({}), "--verbose");
             this.replaces_all_and_keeps_voters("a new argument", 3, argument).await?;
             this.samples_were_taken()?;

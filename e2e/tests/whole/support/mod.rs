@@ -13,7 +13,7 @@ mod workload;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Result, bail};
 use e2e::bed::{Bed, BedOptions};
 use e2e::k0s::{self, K0s};
 use e2e::progress::Progress;
@@ -119,7 +119,7 @@ impl TestRun {
 
     /// The k0s to which scenarios update.
     pub fn next_version(&self) -> Result<K0s> {
-        e2e::machines::next_version(&self.bed.k0s)?.context("this scenario needs K0S_BINARY_NEXT")
+        e2e::machines::next_version(&self.bed.k0s)
     }
 
     pub fn kubeconfig(&self) -> PathBuf {

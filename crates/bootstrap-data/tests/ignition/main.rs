@@ -1,8 +1,11 @@
 //! Ignition data and the translation of Butane documents, judged by the libraries of Ignition and Butane themselves.
 
+#![allow(clippy::unwrap_used, clippy::panic, reason = "a test fails by panicking, its helpers too")]
+
 mod data;
 mod documents;
 mod refusals;
+mod refused;
 
 use std::io::Write as _;
 use std::process::{Command, Stdio};
