@@ -13,6 +13,7 @@ jobs:
     steps:
     - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       with: {persist-credentials: false}
+    - run: hack/set-repository "$GITHUB_REPOSITORY"
     - run: hack/manual site
     - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
       with: {name: site, path: site, if-no-files-found: error}

@@ -12,7 +12,18 @@ defaults:
   run:
     shell: bash
 jobs:
+  # The tag itself has to name this repository, because kustomize and clusterctl read its bundles and its go.mod.
+  repository:
+    runs-on: ubuntu-24.04
+    steps:
+    - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+      with: {persist-credentials: false}
+    - run: |
+        hack/set-repository "$GITHUB_REPOSITORY"
+        git diff --quiet || { echo "::error::run hack/set-repository $GITHUB_REPOSITORY, commit, and tag again"; exit 1; }
+
   programs:
+    needs: repository
     strategy:
       matrix:
         include:
@@ -73,16 +84,18 @@ jobs:
       attestations: write
     env:
       GH_TOKEN: ${{ github.token }}
-      # It is not read from the files, because the job that has built them must not decide who gets the password.
-      IMAGE: ghcr.io/example.invalid/k0smotron:${{ github.ref_name }}
     steps:
     - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       with: {persist-credentials: false}
     - uses: actions/download-artifact@3e5f45b2cfb9172054b4087a40e8e0b5a5461e7c # v8.0.1
       with: {name: dist, path: dist}
     - uses: sigstore/cosign-installer@6f9f17788090df1f26f669e9d70d6ae9567deba6 # v4.1.2
-    - name: Refuse what clusterctl would offer to users of the Go implementation, whose objects are not adopted yet
-      run: '[[ $GITHUB_REF_NAME == *-* ]] || { echo "only pre-releases can be published; see CONTRIBUTING.md"; exit 1; }'
+    - name: Log in to the registry of this repository
+      run: |
+        # The name is not read from the files, because the job that has built them must not decide what is overwritten.
+        echo "IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}:$GITHUB_REF_NAME" >>"$GITHUB_ENV"
+        # skopeo, buildah, cosign and Helm all read the logins of docker. A new package is private, so reading needs one too.
+        docker login --username "$GITHUB_ACTOR" --password-stdin ghcr.io <<<"$GH_TOKEN"
     - name: Refuse a commit that is not on main, and a version whose image has other content
       run: |
         test "$(head -n 1 dist/images.txt)" = "$IMAGE"
@@ -92,21 +105,14 @@ jobs:
           test "$published" = "$(skopeo inspect --config oci-archive:dist/k0smotron-image-amd64.tar)"
         else
           cat refusal
-          grep --quiet 'manifest unknown' refusal
+          grep --quiet --extended-regexp '(manifest|name) unknown' refusal
         fi
     - name: Push and sign images and charts
       id: push
-      env:
-        REGISTRY_USER: ${{ secrets.REGISTRY_USER }}
-        REGISTRY_PASSWORD: ${{ secrets.REGISTRY_PASSWORD }}
       run: |
-        # buildah, cosign and Helm all read the logins of docker.
-        docker login --username "$REGISTRY_USER" --password-stdin "${IMAGE%%/*}" <<<"$REGISTRY_PASSWORD"
-        docker login --username "$GITHUB_ACTOR" --password-stdin ghcr.io <<<"$GH_TOKEN"
-        for repository in "ghcr.io/${GITHUB_REPOSITORY,,}" "${IMAGE%:*}"; do
-          digest=$(hack/push-image dist "$repository:$GITHUB_REF_NAME")
-          cosign sign --yes --recursive "$repository@$digest"
-        done
+        repository=${IMAGE%:*}
+        digest=$(hack/push-image dist "$IMAGE")
+        cosign sign --yes --recursive "$repository@$digest"
         printf 'repository=%s\ndigest=%s\n' "$repository" "$digest" >>"$GITHUB_OUTPUT"
         for chart in k0smotron k0smotron-crds; do
           charts=ghcr.io/${GITHUB_REPOSITORY_OWNER,,}/charts

@@ -20,6 +20,8 @@ pub use api::crd::NAMESPACE;
 pub(crate) use webhooks::{CERTIFICATE_DIR, WebhookNames};
 
 /// The image of this version. The committed files name it, so that a tag of the repository installs its own release.
+/// `hack/set-repository` keeps it in line with `repository` in Cargo.toml.
+#[rustfmt::skip]
 pub const IMAGE: &str = concat!("ghcr.io/example.invalid/k0smotron:v", env!("CARGO_PKG_VERSION"));
 const PROVIDER_LABEL: (&str, &str) = ("cluster.x-k8s.io/provider", "k0sproject-k0smotron");
 
