@@ -8422,8 +8422,6 @@ spec:
           limits:
             memory: 1Gi
         securityContext:
-          runAsUser: 65532
-          runAsGroup: 65532
           allowPrivilegeEscalation: false
           readOnlyRootFilesystem: true
           capabilities:

@@ -114,10 +114,10 @@ fn p_24_the_pod_meets_the_restricted_level() {
             (&Value::Bool(true), &Value::Bool(false))
         );
         assert_eq!(security["capabilities"]["drop"][0], "ALL");
-        assert_eq!(
-            (&pod["securityContext"]["runAsNonRoot"], &security["runAsUser"]),
-            (&Value::Bool(true), &65532.into())
-        );
+        assert_eq!(pod["securityContext"]["runAsNonRoot"], true);
+        for id in ["runAsUser", "runAsGroup", "fsGroup"] {
+            assert!(security.get(id).or(pod["securityContext"].get(id)).is_none(), "OpenShift assigns {id}");
+        }
         assert!(container["resources"]["limits"].get("cpu").is_none());
     }
 }

@@ -92,9 +92,8 @@ fn container(program: &Program, image: &str) -> Value {
             "requests": { "cpu": "10m", "memory": "64Mi" },
             "limits": { "memory": "1Gi" },
         },
+        // The image names the user. OpenShift replaces that one, but would refuse a pod that names it.
         "securityContext": {
-            "runAsUser": 65532,
-            "runAsGroup": 65532,
             "allowPrivilegeEscalation": false,
             "readOnlyRootFilesystem": true,
             "capabilities": { "drop": ["ALL"] },
