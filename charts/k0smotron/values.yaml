@@ -28,6 +28,36 @@ priorityClassName: ""
 networkPolicy:
   enabled: true
 
+# Each field replaces the default one. The defaults meet the Pod Security level restricted. They leave the user to the
+# image (65532) or to OpenShift.
+podSecurityContext: {}
+securityContext: {}
+
+# HTTP_PROXY, HTTPS_PROXY and NO_PROXY of the containers. Connections to API servers, etcd and hosts do not use this
+# proxy; see docs/helm.md.
+proxy:
+  httpProxy: ""
+  httpsProxy: ""
+  # Separated by commas.
+  noProxy: ""
+
+certManager:
+  # cert-manager issues the webhook certificates, whatever webhooks.certs says. Set it for the chart k0smotron-crds first.
+  enabled: false
+  # An issuer that fills in ca.crt, such as {kind: ClusterIssuer, name: company-ca}. Without one, the chart adds its own CA.
+  issuerRef: {}
+
+serviceMonitor:
+  # Lets the Prometheus operator scrape the manager, with a ServiceAccount for that purpose.
+  enabled: false
+  # For the serviceMonitorSelector of your Prometheus.
+  labels: {}
+  # Empty values mean those of Prometheus.
+  interval: ""
+  scrapeTimeout: ""
+  relabelings: []
+  metricRelabelings: []
+
 # The rest is for the manager only. For example: {InPlaceUpdates: true}
 featureGates: {}
 # Handle only objects with the label cluster.x-k8s.io/watch-filter and this value.

@@ -9,6 +9,20 @@
   {{- $_ := mergeOverwrite $container.resources ($values.resources | default dict) }}
   {{- $_ := mergeOverwrite $pod.nodeSelector ($values.nodeSelector | default dict) }}
   {{- $_ := set $pod "tolerations" (concat $pod.tolerations ($values.tolerations | default list)) }}
+  {{- range $field, $value := $values.podSecurityContext }}{{ $_ := set $pod.securityContext $field $value }}{{ end }}
+  {{- range $field, $value := $values.securityContext }}{{ $_ := set $container.securityContext $field $value }}{{ end }}
+
+  {{- $extraEnv := ternary ($values.extraEnv | default list) list (eq $container.name "manager") }}
+  {{- with $values.proxy }}
+    {{- /* With an empty entry, the client library would refuse every kubeconfig. */}}
+    {{- $direct := regexSplit "[,\\s]" (.noProxy | default "") -1 | compact | join "," }}
+    {{- $variables := dict "HTTP_PROXY" .httpProxy "HTTPS_PROXY" .httpsProxy "NO_PROXY" $direct }}
+    {{- range $extraEnv }}{{ $_ := unset $variables .name }}{{ end }}
+    {{- range $name, $value := $variables }}
+      {{- if $value }}{{ $_ := set $container "env" (append $container.env (dict "name" $name "value" $value)) }}{{ end }}
+    {{- end }}
+  {{- end }}
+  {{- $_ := set $container "env" (concat $container.env $extraEnv) }}
 
   {{- $_ := set .spec "replicas" (int $values.replicas) }}
   {{- if gt .spec.replicas 1 }}
@@ -28,7 +42,7 @@
       "namespace" (join "," $values.namespaces)
       "log-level" $values.logLevel
       "image-registry" $values.images.registry
-      "webhook-certs" (ternary "files" "" (eq $values.webhooks.certs "files"))
+      "webhook-certs" (ternary "files" "" (and (eq $values.webhooks.certs "files") (not ($values.certManager).enabled)))
     }}
     {{- if or $values.watchFilter $values.namespaces }}
       {{- /* The manager would derive the name of its Lease from these, so two would lead during an upgrade that changes
@@ -40,6 +54,5 @@
       {{- if $value }}{{ $_ := set $container "args" (append $container.args (printf "--%s=%s" $flag $value)) }}{{ end }}
     {{- end }}
     {{- $_ := set $container "args" (concat $container.args ($values.extraArgs | default list)) }}
-    {{- $_ := set $container "env" (concat $container.env ($values.extraEnv | default list)) }}
   {{- end }}
 {{- end }}

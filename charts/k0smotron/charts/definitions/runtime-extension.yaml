@@ -1,0 +1,1 @@
+../../../../clusterctl/runtime-extension-components.yaml

@@ -1,0 +1,1 @@
+../../../../install/standalone/install-standalone.yaml
