@@ -10,7 +10,7 @@ RUN cd /src && \
     find . -type f -path '*/src/*' ! -path '*/src/bin/*' ! -name lib.rs ! -name main.rs -delete && \
     find . -type d -empty -delete && \
     find . -name lib.rs -exec sh -c 'echo "//! Empty." >"$0"' {} \; -o \
-      -name '*.rs' -exec sh -c 'echo "/*! Empty. */ fn main() {}" >"$0"' {} \;
+      -name '*.rs' -exec sh -c 'echo "/*! Empty. */ fn main() { }" >"$0"' {} \;
 
 FROM $BUILDER AS build
 WORKDIR /src
