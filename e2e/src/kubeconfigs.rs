@@ -5,9 +5,10 @@ use std::path::Path;
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
 
-/// Merges the kubeconfig files of the clusters. The contexts are `demo`, which is the current one, and `management`.
+/// Merges the kubeconfig files of the clusters. The contexts are `demo` and `management`. The latter is current,
+/// because the plugin and clusterctl work there.
 pub fn both(demo: &Path, management: &Path) -> Result<String> {
-    let mut merged = json!({ "apiVersion": "v1", "kind": "Config", "current-context": "demo" });
+    let mut merged = json!({ "apiVersion": "v1", "kind": "Config", "current-context": "management" });
     for (name, path) in [("demo", demo), ("management", management)] {
         let text = std::fs::read_to_string(path).with_context(|| path.display().to_string())?;
         let config: Value = serde_saphyr::from_str(&text).with_context(|| path.display().to_string())?;

@@ -5,7 +5,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use sha2::{Digest, Sha256};
 use testbed::tools::{self, Tool};
 
@@ -15,7 +15,7 @@ use crate::{repo, run};
 /// Its folder in the repository.
 const SOURCE: &str = "e2e/k0s-stand-in";
 /// The programs that it contains.
-const PARTS: [Tool; 14] = [
+const PARTS: [Tool; 12] = [
     Tool::KubeApiserver,
     Tool::KubeControllerManager,
     Tool::KubeScheduler,
@@ -24,13 +24,15 @@ const PARTS: [Tool; 14] = [
     Tool::KubeProxy,
     Tool::Pause,
     Tool::Etcd,
-    Tool::Etcdctl,
-    Tool::Etcdutl,
     Tool::Kine,
     Tool::KonnectivityServer,
     Tool::KonnectivityAgent,
     Tool::Coredns,
 ];
+/// The programs that only `k0s backup` and `k0s restore` run.
+const BACKUP_TOOLS: [Tool; 2] = [Tool::Etcdctl, Tool::Etcdutl];
+/// The environment variable with which the quickstart leaves them out.
+const NO_BACKUP_TOOLS: &str = "K0SMOTRON_NO_BACKUP_TOOLS";
 /// The Debian packages whose programs it contains.
 const PACKAGES: [&str; 9] = [
     "containerd",
@@ -57,9 +59,13 @@ pub fn go(verb: &str) -> Command {
 pub fn bundle(version: &str) -> Result<PathBuf> {
     testbed::debian::ensure(&PACKAGES)?;
     let source = repo::root().join(SOURCE);
-    let paths = tools::ensure(&PARTS)?;
+    let mut parts = PARTS.to_vec();
+    if std::env::var_os(NO_BACKUP_TOOLS).is_none() {
+        parts.extend(BACKUP_TOOLS);
+    }
+    let paths = tools::ensure(&parts)?;
     let mut folders = BTreeSet::new();
-    for part in PARTS {
+    for part in parts {
         folders.insert(paths.get(part)?.parent().context("the tool has no folder")?.display().to_string());
     }
     let folders: Vec<String> = folders.into_iter().collect();
@@ -80,13 +86,9 @@ pub fn bundle(version: &str) -> Result<PathBuf> {
     fs::create_dir_all(&work).with_context(|| format!("cannot create {}", work.display()))?;
     let programs = work.join("build");
     fs::create_dir_all(&programs)?;
-    let built = go("build")
-        .args(["-ldflags", "-s -w", "-o"])
-        .arg(&programs)
-        .args([".", "./network-agent"])
-        .status()
-        .context("cannot run go")?;
-    ensure!(built.success(), "go build of the k0s stand-in failed");
+    let flags = ["-ldflags", "-s -w", "-o", &programs.to_string_lossy()];
+    tools::progress::go_build("the k0s stand-in", go, &flags, &[".", "./network-agent"])
+        .context("cannot build the k0s stand-in")?;
     let (program, out) = (programs.join("k0s-stand-in").display().to_string(), work.display().to_string());
     run::output(&program, &["make-bundle", "--bin", &folders.join(","), "--out", &out, "--play", version])?;
     // The list of files contains absolute paths, which change with the name of the folder.

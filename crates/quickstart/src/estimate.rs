@@ -7,8 +7,8 @@ use crate::steps::Step;
 pub enum State {
     /// It has not started.
     Waiting,
-    /// It started this many seconds ago.
-    Running(f64),
+    /// It started this many seconds ago, and has this fraction left to compile.
+    Running(f64, f64),
     /// It has finished after this many seconds.
     Done(f64),
 }
@@ -25,9 +25,11 @@ pub fn remaining(steps: &[Step], states: &[State]) -> f64 {
         let own = match state {
             State::Done(_) => 0.0,
             State::Waiting => step.seconds * pace,
-            // If a step takes longer than expected, its remaining time is unknown. A tenth of its expected time is
-            // assumed.
-            State::Running(since) => (step.seconds * pace - since).max(step.seconds * pace / 10.0),
+            // A step that is late still needs the time for what it has not compiled, and at least a tenth of its time.
+            State::Running(since, left) => {
+                let expected = step.seconds * pace;
+                (expected - since).max(expected * left.max(0.1))
+            }
         };
         let begins = steps.iter().zip(&ends).filter(|(other, _)| step.needs.contains(&other.name));
         let begins = begins.map(|(_, end)| *end).fold(0.0, f64::max);
@@ -105,12 +107,14 @@ mod tests {
     #[test]
     fn a_step_that_is_late_still_has_some_time_left() {
         let mut states = FIRST;
-        states[STEPS.len() - 1] = State::Running(10_000.0);
+        states[STEPS.len() - 1] = State::Running(10_000.0, 0.0);
         for state in &mut states[..STEPS.len() - 1] {
             *state = State::Done(0.1);
         }
         assert!(remaining(&STEPS, &states) > 1.0);
         assert_eq!(text(remaining(&STEPS, &states)), "a few seconds left");
+        states[STEPS.len() - 1] = State::Running(10_000.0, 0.5);
+        assert!(remaining(&STEPS, &states) >= STEPS[STEPS.len() - 1].seconds / 2.0);
         assert_eq!(text(61.0), "about 70 s left");
         assert_eq!(text(610.0), "about 11 min left");
     }

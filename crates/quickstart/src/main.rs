@@ -1,6 +1,7 @@
 //! `hack/quickstart`: starts a first cluster on this machine. Programs are built as the user, and clusters are
 //! started as root. It shows what it is doing and how much longer it takes.
 
+mod activity;
 mod estimate;
 mod root;
 mod run;
@@ -63,7 +64,7 @@ fn up() -> ExitCode {
             manager: given.map_or_else(|| target.join("manager"), PathBuf::from),
             log: log.clone(),
         };
-        let ended = run::all(&steps::STEPS, programs, &mut show::Show::start())?;
+        let ended = run::all(&steps::STEPS, programs)?;
         match ended {
             Ok(output) => {
                 shell::prepare(&target.join("demo"))?;

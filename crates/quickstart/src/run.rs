@@ -1,7 +1,7 @@
 //! Runs the steps, each as soon as those that it needs have finished, and shows their progress.
 
 use std::fs::File;
-use std::io::{BufRead, BufReader, Read, Write};
+use std::io::{Read, Write};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
@@ -9,9 +9,10 @@ use std::time::Instant;
 
 use anyhow::{Context, Result, anyhow};
 
+use crate::activity::{self, Activity};
 use crate::estimate::{self, State};
 use crate::root;
-use crate::show::Show;
+use crate::show::{self, Show};
 use crate::steps::{Program, Step};
 
 /// The paths of programs and files.
@@ -40,8 +41,7 @@ struct Progress {
     times: Vec<(Option<Instant>, Option<f64>)>,
     /// Process IDs of running programs of root.
     of_root: Vec<u32>,
-    /// The last line that each step has written.
-    last_lines: Vec<String>,
+    activities: Vec<Activity>,
     /// Settings that finished steps have printed for the following ones.
     settings: Vec<(String, String)>,
     /// The output of the step that finished last.
@@ -58,12 +58,16 @@ struct Run {
 
 /// Runs all steps and returns the output of the last one. After a failure the caller must end this process, which
 /// also ends the steps that are still running.
-pub fn all(steps: &'static [Step], programs: Programs, show: &mut Show) -> Result<Result<String, Failure>> {
+pub fn all(steps: &'static [Step], programs: Programs) -> Result<Result<String, Failure>> {
     let log = File::create(&programs.log).with_context(|| programs.log.display().to_string())?;
+    let mut show = Show::start(log.try_clone()?);
     let progress = Progress {
         times: vec![(None, None); steps.len()],
-        last_lines: vec![String::new(); steps.len()],
-        settings: vec![("K0SMOTRON_MANAGER".to_owned(), programs.manager.display().to_string())],
+        activities: vec![Activity::default(); steps.len()],
+        settings: vec![
+            ("K0SMOTRON_MANAGER".to_owned(), programs.manager.display().to_string()),
+            ("K0SMOTRON_NO_BACKUP_TOOLS".to_owned(), "1".to_owned()),
+        ],
         ..Progress::default()
     };
     let run = Arc::new(Run { steps, programs, progress: Mutex::new(progress), changed: Condvar::new() });
@@ -75,7 +79,7 @@ pub fn all(steps: &'static [Step], programs: Programs, show: &mut Show) -> Resul
             }
         });
     }
-    run.watch(show);
+    run.watch(&mut show);
     show.clear();
     let mut progress = run.progress();
     Ok(match progress.failure.take() {
@@ -136,6 +140,7 @@ impl Run {
         let ours = |program: &Path| {
             let mut command = Command::new("setpriv");
             command.args(["--pdeathsig", "TERM", "--"]).arg(program);
+            command.envs(activity::SETTINGS).envs(settings.iter().cloned());
             command
         };
         let mut command = match step.program {
@@ -148,7 +153,7 @@ impl Run {
         Ok(command)
     }
 
-    /// Reads the output of a step. Errors go to the log, and their last line is shown.
+    /// Reads the output of a step. Its messages go to the log.
     fn follow(&self, number: usize, child: &mut Child, mut log: File) -> Result<(String, Vec<String>)> {
         let mut stdout = child.stdout.take().context("no standard output")?;
         let stderr = child.stderr.take().context("no standard error")?;
@@ -158,11 +163,12 @@ impl Run {
                 stdout.read_to_end(&mut text).map(|_| String::from_utf8_lossy(&text).into_owned())
             });
             let mut lines = Vec::new();
-            for line in BufReader::new(stderr).split(b'\n') {
-                let line = String::from_utf8_lossy(&line?).into_owned();
-                let _ = writeln!(log, "{}: {line}", self.steps[number].name);
-                self.progress().last_lines[number].clone_from(&line);
-                lines.push(line);
+            for line in activity::lines(stderr) {
+                if self.progress().activities[number].read(&line) {
+                    // One write, so that the lines of concurrent steps do not mix.
+                    let _ = log.write_all(format!("{}: {line}\n", self.steps[number].name).as_bytes());
+                    lines.push(line);
+                }
             }
             let output = output.join().map_err(|_| anyhow!("reading the output of a step panicked"))??;
             Ok((output, lines))
@@ -193,11 +199,8 @@ impl Run {
                 break;
             }
             show.running(&self.now(&progress));
-            progress = self
-                .changed
-                .wait_timeout(progress, show.interval())
-                .unwrap_or_else(PoisonError::into_inner)
-                .0;
+            progress =
+                self.changed.wait_timeout(progress, show::INTERVAL).unwrap_or_else(PoisonError::into_inner).0;
         }
         if progress.failure.is_some() {
             let pids = std::mem::take(&mut progress.of_root);
@@ -206,25 +209,23 @@ impl Run {
         }
     }
 
-    /// A line with the running steps, the number of finished ones and the remaining time.
-    fn now(&self, progress: &Progress) -> String {
+    /// A line with the number of finished steps and the remaining time, and one for each running step.
+    fn now(&self, progress: &Progress) -> Vec<String> {
         let states: Vec<State> = progress
             .times
             .iter()
-            .map(|times| match times {
+            .zip(&progress.activities)
+            .map(|(times, activity)| match times {
                 (_, Some(took)) => State::Done(*took),
-                (Some(began), None) => State::Running(began.elapsed().as_secs_f64()),
+                (Some(began), None) => State::Running(began.elapsed().as_secs_f64(), activity.left()),
                 (None, None) => State::Waiting,
             })
             .collect();
         let done = states.iter().filter(|state| matches!(state, State::Done(_))).count();
-        let running = || (0..states.len()).filter(|number| matches!(states[*number], State::Running(_)));
-        let doing: Vec<_> = running().map(|number| self.steps[number].doing).collect();
         let left = estimate::text(estimate::remaining(self.steps, &states));
-        let last = running().map(|number| progress.last_lines[number].trim()).rfind(|line| !line.is_empty());
-        let last = last.map(|line| format!(" ({})", line.chars().take(100).collect::<String>()));
-        let number = states.len();
-        format!("{done} of {number} done, {left}: {}{}", doing.join(", "), last.unwrap_or_default())
+        let running = (0..states.len()).filter(|number| matches!(states[*number], State::Running(..)));
+        let running = running.map(|number| progress.activities[number].text(self.steps[number].doing));
+        std::iter::once(format!("step {} of {}, {left}", done + 1, states.len())).chain(running).collect()
     }
 }
 

@@ -63,6 +63,31 @@ pub fn open(command: &[&str]) -> ExitCode {
     }
 }
 
+/// An earlier shell may have switched it. Empty if there is none.
+fn current_context(folder: &Path) -> Result<String> {
+    let mut kubectl = Command::new(folder.join("bin/kubectl"));
+    kubectl.args(["config", "current-context"]).env("KUBECONFIG", folder.join(KUBECONFIG));
+    let out = kubectl.output().context("cannot run kubectl; run `hack/quickstart` again")?;
+    Ok(String::from_utf8_lossy(&out.stdout).trim().to_owned())
+}
+
+fn greeting(context: &str) -> String {
+    let next = match context {
+        "management" => ", the cluster that runs k0smotron.",
+        _ => ". First run `kubectl config use-context management`.",
+    };
+    format!(
+        "The current context is `{context}`{next}
+
+  kubectl --context demo get nodes    the k0s cluster `demo`
+  kubectl k0smotron describe demo     its parts and their state
+  clusterctl describe cluster demo    the same in Cluster API's view
+  kubectl k0smotron up                creates another cluster
+  exit                                leaves the clusters running
+"
+    )
+}
+
 fn try_open(command: &[&str]) -> Result<ExitCode> {
     let folder = folder()?;
     if !folder.join(VERSION).exists() {
@@ -71,15 +96,7 @@ fn try_open(command: &[&str]) -> Result<ExitCode> {
     let shell = std::env::var("SHELL").unwrap_or_else(|_| "/bin/bash".to_owned());
     let mut child = match command {
         [] => {
-            eprintln!("kubectl get nodes                                   the new cluster, `demo`");
-            eprintln!(
-                "kubectl --context management get pods -A            the cluster that runs its control plane"
-            );
-            eprintln!("kubectl k0smotron --context management describe demo");
-            eprintln!("clusterctl --kubeconfig-context management describe cluster demo");
-            eprintln!(
-                "exit                                                leaves this shell; the clusters keep running"
-            );
+            eprintln!("{}", greeting(&current_context(&folder)?));
             Command::new(shell)
         }
         [program, args @ ..] => {

@@ -1,59 +1,67 @@
-//! Shows the progress: on a terminal in one line that is updated, otherwise with a new line from time to time.
+//! Shows the progress: on a terminal in lines that are redrawn, in logs with new lines from time to time.
 
+use std::fs::File;
 use std::io::{IsTerminal, Write};
 use std::time::{Duration, Instant};
 
-/// Writes to standard error.
+/// How often a terminal is redrawn.
+pub const INTERVAL: Duration = Duration::from_millis(500);
+const LOG_INTERVAL: Duration = Duration::from_secs(15);
+
+/// Writes to standard error and to the log.
 pub struct Show {
     began: Instant,
     terminal: bool,
-    last: Option<Instant>,
+    log: File,
+    /// When the running steps were last logged.
+    logged: Duration,
+    /// The number of lines to erase before the next output.
+    drawn: usize,
 }
 
 impl Show {
-    #[allow(clippy::disallowed_methods)] // only for display
-    pub fn start() -> Self {
-        Self { began: Instant::now(), terminal: std::io::stderr().is_terminal(), last: None }
-    }
-
-    /// How long to wait until [`Show::running`] is called again, if nothing changes.
-    pub fn interval(&self) -> Duration {
-        if self.terminal { Duration::from_secs(1) } else { Duration::from_secs(30) }
+    pub fn start(log: File) -> Self {
+        let terminal =
+            std::io::stderr().is_terminal() && std::env::var_os("TERM").is_none_or(|it| it != "dumb");
+        Self { began: Instant::now(), terminal, log, logged: Duration::ZERO, drawn: 0 }
     }
 
     /// Writes a line that stays.
     pub fn line(&mut self, text: &str) {
-        let clear = if self.terminal { "\r\x1b[K" } else { "" };
-        eprintln!("{clear}[{}] {text}", clock(self.began.elapsed()));
+        self.clear();
+        let line = self.with_time(text);
+        eprintln!("{line}");
+        let _ = writeln!(self.log, "{line}");
     }
 
-    /// Shows the running steps. Without a terminal, a line is written every half a minute.
-    pub fn running(&mut self, text: &str) {
+    /// Shows a summary, and a line for each running step.
+    pub fn running(&mut self, lines: &[String]) {
+        let text = self.with_time(&lines.join("\n          "));
         if self.terminal {
-            // Line wrapping is turned off, because only a single line can be updated. The terminal cuts it off at its
-            // edge.
-            eprint!("\r\x1b[K\x1b[?7l[{}] {text}\x1b[?7h", clock(self.began.elapsed()));
-            let _ = std::io::stderr().flush();
-        } else if self.last.unwrap_or(self.began).elapsed() >= self.interval() {
-            self.last = Some(now());
-            self.line(text);
+            self.clear();
+            // Wrapping is turned off, because the number of lines on the screen would be unknown. The carriage returns are
+            // for the raw mode into which sudo can put the terminal.
+            eprint!("\r\x1b[?7l{}\x1b[?7h\r\n", text.replace('\n', "\r\n"));
+            self.drawn = lines.len();
+        }
+        if self.began.elapsed() >= self.logged + LOG_INTERVAL {
+            self.logged = self.began.elapsed();
+            let _ = writeln!(self.log, "{text}");
+            if !self.terminal {
+                eprintln!("{text}");
+            }
         }
     }
 
-    /// Clears the line that is updated.
-    pub fn clear(&self) {
-        if self.terminal {
-            eprint!("\r\x1b[K");
+    /// Erases the lines that are redrawn.
+    pub fn clear(&mut self) {
+        if self.drawn > 0 {
+            eprint!("\r\x1b[{}A\x1b[J", std::mem::take(&mut self.drawn));
         }
     }
-}
 
-#[allow(clippy::disallowed_methods)]
-fn now() -> Instant {
-    Instant::now()
-}
-
-/// Minutes and seconds.
-fn clock(time: Duration) -> String {
-    format!("{:2}:{:02}", time.as_secs() / 60, time.as_secs() % 60)
+    fn with_time(&self, text: &str) -> String {
+        let seconds = self.began.elapsed().as_secs();
+        format!("[{:2}:{:02}] {text}", seconds / 60, seconds % 60)
+    }
 }

@@ -42,6 +42,7 @@ pub const STEPS: [Step; 11] = [
         args: &[
             "build",
             "--locked",
+            "--config=crates/quickstart/cargo-config.toml",
             "--workspace",
             "--bin",
             "manager",
@@ -50,12 +51,12 @@ pub const STEPS: [Step; 11] = [
             "--bin",
             "kubectl-k0smotron",
         ],
-        remedy: "cargo build --locked --workspace --bins",
+        remedy: CONTINUE,
     },
     Step {
         name: "kubernetes",
         needs: &[],
-        doing: "downloading or building Kubernetes and etcd",
+        doing: "preparing Kubernetes and etcd",
         seconds: 570.0,
         program: Program::Quickstart,
         args: &["tools", "kubernetes"],
@@ -64,7 +65,7 @@ pub const STEPS: [Step; 11] = [
     Step {
         name: "cluster-api",
         needs: &["kubernetes"],
-        doing: "downloading or building Cluster API",
+        doing: "preparing Cluster API",
         seconds: 70.0,
         program: Program::Quickstart,
         args: &["tools", "cluster-api"],
@@ -91,7 +92,7 @@ pub const STEPS: [Step; 11] = [
     Step {
         name: "k0s",
         needs: &["packages", "cluster-api"],
-        doing: "downloading k0s or building its stand-in",
+        doing: "preparing k0s or its stand-in",
         seconds: 60.0,
         program: Program::Demo,
         args: &["k0s"],

@@ -10,7 +10,7 @@ use anyhow::{Context, Result, bail};
 use serde::Deserialize;
 
 use crate::group::{Group, source};
-use crate::{Tool, cache};
+use crate::{Tool, cache, progress};
 
 /// The arguments of `go build`, except package, output and linker flags. Debug information is left out, because the
 /// linker would drop it. Large generated packages that do little at runtime are compiled without inlining, which
@@ -68,7 +68,7 @@ fn in_group(group: Group, tools: &[Tool]) -> Result<()> {
             [Tool::Pause] => pause(group, &bin)?,
             _ => {
                 eprintln!("tools: building {names}");
-                go(group, &missing, &bin).with_context(|| format!("cannot build {names}"))?;
+                go(group, &missing, &names, &bin).with_context(|| format!("cannot build {names}"))?;
             }
         }
         eprintln!("tools: built {names} in {:.0} s", start.elapsed().as_secs_f64());
@@ -102,7 +102,7 @@ fn result(tool: Tool) -> &'static str {
     package.rsplit('/').find(|part| !major(part)).unwrap_or(package)
 }
 
-fn go(group: Group, tools: &[Tool], bin: &Path) -> Result<()> {
+fn go(group: Group, tools: &[Tool], names: &str, bin: &Path) -> Result<()> {
     let unfinished = bin.join(".unfinished");
     let with_c = tools.iter().any(|tool| WITH_C.contains(tool));
     let mut link = group.link_flags()?;
@@ -110,17 +110,21 @@ fn go(group: Group, tools: &[Tool], bin: &Path) -> Result<()> {
     if tools.contains(&Tool::Kine) {
         link.push_str(" -linkmode external -extldflags -static");
     }
-    let mut command = ends_with_us("go");
-    command.current_dir(group.dir()).arg("build").args(FLAGS).args(["-ldflags", &link, "-o"]);
-    // With the slash, `go build` writes into a folder also if there is only one program.
+    let command = |verb: &str| {
+        let mut command = ends_with_us("go");
+        command.current_dir(group.dir()).arg(verb).args(FLAGS);
+        // sqlite is a single C file, which one processor compiles. With few optimisations that takes half the time.
+        isolate(&mut command).env("CGO_ENABLED", if with_c { "1" } else { "0" }).env("CGO_CFLAGS", "-O1 -g0");
+        command
+    };
     let packages: BTreeSet<&str> = tools.iter().filter_map(|tool| source(*tool).1).collect();
-    command.arg(unfinished.join("")).args(&packages);
-    // sqlite is a single C file, which one processor compiles. With few optimisations that takes half the time.
-    isolate(&mut command).env("CGO_ENABLED", if with_c { "1" } else { "0" }).env("CGO_CFLAGS", "-O1 -g0");
-    run(&mut command)?;
+    let packages: Vec<&str> = packages.into_iter().collect();
+    // With the slash, `go build` writes into a folder also if there is only one program.
+    let folder = format!("{}/", unfinished.display());
+    progress::go_build(names, command, &["-ldflags", &link, "-o", &folder], &packages)?;
     // Several tools can be the same program. All of them are now available, not only those that were requested.
     let all = Tool::ALL.into_iter().chain(tools.iter().copied());
-    for tool in all.filter(|tool| source(*tool).1.is_some_and(|package| packages.contains(package))) {
+    for tool in all.filter(|tool| source(*tool).1.is_some_and(|package| packages.contains(&package))) {
         let path = bin.join(tool.name());
         if !path.exists() {
             fs::hard_link(unfinished.join(result(tool)), path)

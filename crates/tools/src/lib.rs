@@ -13,6 +13,7 @@ pub mod download;
 mod group;
 mod oldest;
 pub mod pages;
+pub mod progress;
 mod releases;
 
 use std::collections::BTreeMap;

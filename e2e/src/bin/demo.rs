@@ -6,9 +6,10 @@ use anyhow::{Context, Result};
 use clap::{Parser, Subcommand};
 use e2e::bed::{self, Bed};
 use e2e::demo::Demo;
+use e2e::host_images::HostImages;
 use e2e::k0s::K0s;
 use e2e::progress::Progress;
-use e2e::{images, k0s, kubeconfigs, machines, repo, table};
+use e2e::{images, k0s, kubeconfigs, machines, repo, stand_in, table};
 use testbed::cluster::{self, Cluster, ClusterOptions};
 use testbed::machine::{fleet, rootfs};
 use testbed::{agent, debian};
@@ -63,7 +64,7 @@ async fn main() -> Result<()> {
     match args.command {
         Command::Packages => debian::ensure(&debian::PACKAGES)?,
         Command::Rootfs => drop(rootfs::ensure().await?),
-        Command::K0s => println!("{}", K0s::find(k0s::VERSION)?.setting()),
+        Command::K0s => println!("{}", prepare_k0s()?.setting()),
         Command::Management => {
             let keep = Some(std::env::current_exe()?);
             Cluster::attach_or_start(ClusterOptions { state, keep }).await?;
@@ -83,6 +84,15 @@ async fn main() -> Result<()> {
         Command::Agent => Box::pin(agent::run(agent::Options::of(&Cluster::attach(&state)?.dir()))).await?,
     }
     Ok(())
+}
+
+fn prepare_k0s() -> Result<K0s> {
+    let k0s = K0s::find(k0s::VERSION)?;
+    // Otherwise a later step would build them as root, whose Go build cache is empty.
+    if HostImages::of(&k0s)? == HostImages::Substitutes {
+        stand_in::host_images(&k0s.version)?;
+    }
+    Ok(k0s)
 }
 
 async fn create(state: &Path, demo: &Demo) -> Result<String> {

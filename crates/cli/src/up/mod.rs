@@ -133,7 +133,10 @@ async fn create(management: &Management, manifest: &Value) -> Result<Value> {
             management.command("connect", name)
         ),
         Some(404) if !output::cause(&error).contains("namespaces") => {
-            anyhow!("this cluster does not serve clusters.k0smotron.io; install k0smotron, or see --context")
+            anyhow!(
+                "k0smotron is not installed in this cluster, which does not serve clusters.k0smotron.io; choose the \
+                 management cluster with --context, or run `hack/install` in a clone of k0smotron"
+            )
         }
         Some(..500) => error.context(format!("cannot create cluster {name}")),
         _ => error.context(format!("cluster {name} may have been created, and `{}` deletes it", management.command("down", name))),
