@@ -4,7 +4,7 @@
 fn the_page_of_its_flags_is_current() -> anyhow::Result<()> {
     testbed::manual::ensure_help_is_current(
         "docs/reference/plug-in.md",
-        "Flags of the plug-in",
+        "Plugin flags",
         env!("CARGO_BIN_EXE_kubectl-k0smotron"),
         &["up", "connect", "down", "describe", "kubeconfig", "token", "support-bundle", "convert"],
     )

@@ -1,16 +1,20 @@
 //! What can be checked of the manual without a cluster.
 #![allow(clippy::unwrap_used, reason = "a test")]
 
+use std::collections::BTreeSet;
+use std::fmt::Write as _;
+use std::fs;
 use std::path::Path;
 
 use anyhow::Result;
+use serde::Deserialize;
 use testbed::manual::{self, Page};
 
 #[test]
 fn the_page_of_flags_is_current() -> Result<()> {
     manual::ensure_help_is_current(
         "docs/reference/flags.md",
-        "Flags of the manager",
+        "Manager flags",
         env!("CARGO_BIN_EXE_manager"),
         &[],
     )
@@ -39,7 +43,8 @@ fn links_lead_to_files_and_headings_that_exist() -> Result<()> {
             .replace(' ', "-")
     };
     let mut broken = Vec::new();
-    for page in Page::all()? {
+    let others = [Page::read("e2e/README.md")?, Page::read("bench/README.md")?];
+    for page in Page::all()?.into_iter().chain(others) {
         for link in &page.links {
             let (file, heading) = link.split_once('#').unwrap_or((link, ""));
             let target = match file.strip_prefix(&in_repository) {
@@ -64,7 +69,7 @@ fn links_lead_to_files_and_headings_that_exist() -> Result<()> {
 #[test]
 fn addresses_of_releases_name_this_version() -> Result<()> {
     let releases = format!("{}/releases/download/v", release::REPOSITORY);
-    let before = [&releases, "example.invalid/k0smotron:v", "release.yml@refs/tags/v", "\nVERSION="];
+    let before = [&releases, "ghcr.io/example.invalid/k0smotron:v", "release.yml@refs/tags/v", "\nVERSION="];
     for page in Page::all()? {
         for rest in before.into_iter().flat_map(|before| page.text.split(before).skip(1)) {
             let version = rest.split(|it: char| !it.is_alphanumeric() && !".-".contains(it)).next();
@@ -72,4 +77,99 @@ fn addresses_of_releases_name_this_version() -> Result<()> {
         }
     }
     Ok(())
+}
+
+/// The content of `annotations.yaml`.
+#[derive(Deserialize)]
+struct Names {
+    sections: Vec<Section>,
+    records: Vec<String>,
+    foreign: Vec<String>,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Section {
+    title: String,
+    intro: Option<String>,
+    settings: Vec<Setting>,
+}
+
+/// An annotation or a label that users set.
+#[derive(Deserialize)]
+struct Setting {
+    name: String,
+    place: String,
+    value: String,
+    effect: String,
+}
+
+fn names() -> Result<Names> {
+    Ok(serde_saphyr::from_str(&fs::read_to_string(manual::file("crates/manager/tests/annotations.yaml"))?)?)
+}
+
+/// Whether a string is a qualified name of k0smotron, k0s or Cluster API, other than an API version.
+fn is_qualified_name(text: &str) -> bool {
+    text.chars().all(|it| it.is_ascii_alphanumeric() || "./-_".contains(it))
+        && text.split_once('/').is_some_and(|(domain, name)| {
+            ["k0smotron.io", "k0sproject.io", "cluster.x-k8s.io"].iter().any(|it| domain.ends_with(it))
+                && !name.is_empty()
+                && !name.starts_with("v1")
+        })
+}
+
+/// The qualified names in the tenant policy and in the string literals of shipped code.
+/// Most constants are private, so this reads the sources.
+fn names_in_code() -> Result<BTreeSet<String>> {
+    let (mut names, mut paths) = (BTreeSet::new(), vec![manual::file("crates")]);
+    while let Some(path) = paths.pop() {
+        if ["tests", "tests.rs", "testbed", "tools", "quickstart"].iter().any(|it| path.ends_with(it)) {
+            continue;
+        }
+        if path.is_dir() {
+            paths.extend(fs::read_dir(path)?.map(|entry| entry.unwrap().path()));
+        } else if path.extension().is_some_and(|it| it == "rs") {
+            let text = fs::read_to_string(path)?;
+            let shipped = text.split("#[cfg(test)]\nmod tests {").next().unwrap();
+            names.extend(shipped.split('"').filter(|it| is_qualified_name(it)).map(str::to_owned));
+        }
+    }
+    let policy = fs::read_to_string(manual::file("install/tenant-policy.yaml"))?;
+    let words = policy.split(|it: char| it.is_whitespace() || "'\"{:".contains(it));
+    names.extend(words.filter(|it| is_qualified_name(it)).map(str::to_owned));
+    Ok(names)
+}
+
+#[test]
+fn every_annotation_and_label_in_the_code_is_classified_once() -> Result<()> {
+    let Names { sections, records, foreign } = names()?;
+    let settings = sections.into_iter().flat_map(|section| section.settings).map(|setting| setting.name);
+    let mut missing = names_in_code()?;
+    let extra: Vec<_> = settings.chain(records).chain(foreign).filter(|name| !missing.remove(name)).collect();
+    assert!(
+        missing.is_empty() && extra.is_empty(),
+        "in crates/manager/tests/annotations.yaml, add {missing:?} and remove the unused or repeated {extra:?}"
+    );
+    Ok(())
+}
+
+#[test]
+fn the_page_of_annotations_is_current() -> Result<()> {
+    let Names { sections, records, .. } = names()?;
+    let mut page = format!("{}\n\n# Annotations and labels\n", manual::GENERATED);
+    for Section { title, intro, settings } in sections {
+        writeln!(page, "\n## {title}")?;
+        page.extend(intro.map(|intro| format!("\n{intro}\n")));
+        for Setting { name, place, value, effect } in settings {
+            writeln!(page, "\n### `{name}`\n\n{place}. Value: {value}.\n\n{effect}")?;
+        }
+    }
+    page.push_str(
+        "\n## Set by k0smotron\n\nThese annotations, labels and finalizers hold the managers' state. Keep them in backups, and \
+         change one only when a message or a guide tells you to.\n\n",
+    );
+    for name in records {
+        writeln!(page, "- `{name}`")?;
+    }
+    manual::ensure_current("docs/reference/annotations.md", &page)
 }

@@ -1,0 +1,265 @@
+# The source of docs/reference/annotations.md. The test `manual` requires an entry for every name that the code has in the
+# domains of k0smotron, k0s and Cluster API.
+sections:
+- title: Any cluster
+  settings:
+  - name: k0smotron.io/delete-after
+    place: Annotation on a standalone `k0smotron.io` Cluster, or on a Cluster API Cluster with a k0smotron control plane
+    value: a duration such as `8h`
+    effect: >-
+      Deletes the cluster when its [time to live](../kubectl-k0smotron.md#time-to-live) is over.
+      **The time counts from creation, so an older cluster is deleted at once.**
+  - name: k0smotron.io/allow-downgrade
+    place: Annotation on a K0sControlPlane or a `k0smotron.io` Cluster
+    value: the target k0s version
+    effect: Allows a rollback to an older minor version. **Kubernetes does not support downgrades; back up first.**
+  - name: cluster.x-k8s.io/paused
+    place: Annotation on any object that k0smotron reconciles
+    value: any
+    effect: Stops reconciling the object. Only its `Paused` condition is still written.
+  - name: cluster.x-k8s.io/watch-filter
+    place: Label on any object that k0smotron reconciles
+    value: a manager's `--watch-filter`
+    effect: A manager with that [flag](flags.md) handles only objects with a matching label.
+  - name: cluster.x-k8s.io/cluster-name
+    place: Label on a Secret that you supply, such as a [CA](../certificates.md)
+    value: the cluster's name
+    effect: The manager watches Secrets with this label. It reads other Secrets only when it needs them.
+  - name: cluster.x-k8s.io/managed-by
+    place: Annotation on an infrastructure cluster, such as an AWSCluster or a RemoteCluster
+    value: "`k0smotron`, or the name of another manager"
+    effect: >-
+      The infrastructure provider leaves the object alone. With `k0smotron`, a [K0smotronControlPlane](../hosted-cluster-api.md) marks it
+      as provisioned once the API has an address.
+- title: Hosted control planes
+  intro: >-
+    A K0smotronControlPlane does not pass these annotations on. Set them on the object named here, for example with
+    `kubectl annotate clusters.k0smotron.io NAME KEY=VALUE --overwrite`.
+  settings:
+  - name: k0smotron.io/restart-at
+    place: &hosted Annotation on a `k0smotron.io` Cluster
+    value: any new string, such as the time
+    effect: >-
+      Restarts the control plane pods, or the etcd pods if the value starts with `etcd/`. Removing the annotation restarts
+      those pods again, and switching between the two forms restarts both sets. The restart waits for the
+      [rollout window](../availability.md). **With sqlite on an emptyDir, a restart loses all data.**
+  - name: k0smotron.io/replace-etcd-member
+    place: *hosted
+    value: an etcd pod name or member ID
+    effect: >-
+      Replaces the member and **deletes its PVC**; the new member copies the data from the others. A pod name takes effect
+      once, so remove the annotation before you use the same name again.
+  - name: k0smotron.io/reuse-volumes
+    place: *hosted
+    value: &true '`"true"`'
+    effect: Starts on the PVCs left by a deleted cluster of the same name, with all of that cluster's data.
+  - name: k0smotron.io/skip-route-check
+    place: *hosted
+    value: *true
+    effect: Switches to new [Ingress or Gateway host names](../one-address.md) even though the manager cannot reach them.
+  - name: k0smotron.io/take-over
+    place: *hosted
+    value: the value shown in the `Reconciled` condition
+    effect: >-
+      Lets a restored Cluster take over its control plane in a [hosting cluster](../hosting.md). Make sure that the original
+      Cluster is gone. The manager removes the annotation.
+  - name: k0smotron.io/abandon-hosting-cluster
+    place: *hosted
+    value: *true
+    effect: Finishes a deletion without waiting for the hosting cluster, and leaves the objects there.
+  - name: k0smotron.io/allow-use-from
+    place: Annotation on a hosting cluster's kubeconfig Secret
+    value: namespaces, separated by commas
+    effect: Lets clusters in these namespaces use the Secret, and so **run pods in the hosting cluster**.
+  - name: k0smotron.io/delete-without-workers
+    place: Annotation on a K0smotronControlPlane
+    value: *true
+    effect: Lets a deletion proceed while the Cluster still has workers, which can then no longer be drained.
+  - name: k0smotron.io/cluster-ref-namespace
+    place: Annotation on a JoinTokenRequest
+    value: the Cluster's namespace
+    effect: Holds v1beta1's `spec.clusterRef.namespace` in v1beta2. Keep it when you edit a converted request.
+- title: Control planes on machines
+  settings:
+  - name: k0smotron.io/pause-rollout
+    place: &machines Annotation on a K0sControlPlane
+    value: &on anything but `"false"`
+    effect: Outdated Machines are neither replaced nor updated. Scaling and repair continue.
+  - name: k0smotron.io/retry-join
+    place: *machines
+    value: any new string
+    effect: >-
+      Confirms that failed joins left no member in etcd, so that joining resumes. First run the commands in the
+      `DanglingMemberSuspected` message.
+  - name: k0smotron.io/same-database
+    place: *machines
+    value: the digest shown in the message that rejects the change
+    effect: >-
+      Confirms that a new storage address leads to the same database. **If it does not, the next controller initializes a
+      second cluster.**
+  - name: k0smotron.io/tunnel-endpoint
+    place: *machines
+    value: the Cluster's new endpoint as `host:port`
+    effect: Lets the [tunnel](../tunnel.md) clients switch to that endpoint. Check it first; a wrong one cuts off the cluster.
+  - name: k0smotron.io/skip-etcd-leave
+    place: &controller Annotation on a control plane Machine
+    value: *on
+    effect: >-
+      Releases a deleted Machine without asking its member to leave etcd. **A member that stays still counts towards quorum**,
+      so remove it yourself.
+  - name: cluster.x-k8s.io/delete-machine
+    place: *controller
+    value: any
+    effect: Prefers this Machine when scaling down.
+  - name: cluster.x-k8s.io/remediate-machine
+    place: *controller
+    value: any
+    effect: Treats the Machine as unhealthy, so that it is replaced as soon as that is safe.
+  - name: cluster.x-k8s.io/skip-remediation
+    place: *controller
+    value: any
+    effect: Keeps the Machine when a health check fails.
+  - name: machine.cluster.x-k8s.io/certificates-expiry
+    place: *controller
+    value: an RFC 3339 time
+    effect: Overrides the expiry time used for rollouts before [certificates](../certificates.md) expire.
+- title: Hosts and nodes
+  intro: See [Remote machines](../remote-machines.md) for SSH, pools and cleanup.
+  settings:
+  - name: k0smotron.io/retry-provision
+    place: &remote Annotation on a RemoteMachine
+    value: *true
+    effect: Retries a failed bootstrap now. The manager removes the annotation.
+  - name: k0smotron.io/force-provision
+    place: *remote
+    value: *true
+    effect: >-
+      Uses the host whatever is on it. **An existing k0s is reset, with all its data.** The manager replaces the value with the
+      host's current owner, so the permission does not extend to a later owner.
+  - name: k0smotron.io/accept-new-host-key
+    place: *remote
+    value: *true
+    effect: Forgets the recorded SSH host key, for example after a reinstall. The manager removes the annotation.
+  - name: k0smotron.io/skip-clean-up
+    place: *remote
+    value: *true
+    effect: Lets a deletion finish without cleaning the host. k0s and its credentials stay there.
+  - name: k0smotron.io/mark-clean
+    place: Annotation on a PooledRemoteMachine
+    value: *true
+    effect: Returns a host that you have cleaned to its pool. The manager removes the annotation.
+  - name: k0smotron.io/ssh-host-key
+    place: Annotation on a PooledRemoteMachine
+    value: a fingerprint, written by the manager
+    effect: Pins the first SSH host key seen. Remove it after reinstalling a free host.
+  - name: k0smotron.io/machine-name
+    place: Label on a Node in the workload cluster
+    value: a Machine's name
+    effect: Links the Node to that Machine. Set it when several Nodes fit (`AmbiguousNode`).
+- title: Tenants
+  intro: These take effect with the [tenant policy](../customising.md#tenants).
+  settings:
+  - name: k0smotron.io/tenant
+    place: Label on a Namespace
+    value: *true
+    effect: Applies the policy to the hosted control planes in that namespace.
+  - name: k0smotron.io/host-suffix
+    place: Annotation on a tenant's Namespace
+    value: a suffix such as `.shop.example.com`
+    effect: Allows host names with that suffix. Without it, the tenant may publish none.
+
+# State that managers keep on objects, and their finalizers.
+records:
+- jointokenrequests.k0smotron.io/finalizer
+- k0s.controlplane.cluster.x-k8s.io/k0s-config
+- k0s.controlplane.cluster.x-k8s.io/k0s-config-hash
+- k0smotron.io/addresses
+- k0smotron.io/authorities
+- k0smotron.io/bootstrap-inputs
+- k0smotron.io/clean-up
+- k0smotron.io/cluster
+- k0smotron.io/cluster-spec-hash
+- k0smotron.io/cluster-uid
+- k0smotron.io/config-hash
+- k0smotron.io/control-plane-worker-enabled
+- k0smotron.io/conversion-dropped-service.
+- k0smotron.io/created-from
+- k0smotron.io/creating
+- k0smotron.io/dangling
+- k0smotron.io/endpoint-settings-for
+- k0smotron.io/finalizer
+- k0smotron.io/frpc-config
+- k0smotron.io/handover
+- k0smotron.io/host-owner
+- k0smotron.io/hosted-as
+- k0smotron.io/issued-for
+- k0smotron.io/join-token-expires
+- k0smotron.io/join-token-id
+- k0smotron.io/join-token-inputs
+- k0smotron.io/joined-at
+- k0smotron.io/joining-since
+- k0smotron.io/last-failure
+- k0smotron.io/leave
+- k0smotron.io/leaves-at-shutdown
+- k0smotron.io/machine-template
+- k0smotron.io/marked-to-leave-at
+- k0smotron.io/monitoring-patches
+- k0smotron.io/network
+- k0smotron.io/not-clean
+- k0smotron.io/pooled-machine
+- k0smotron.io/reached-through
+- k0smotron.io/retried-join
+- k0smotron.io/revision
+- k0smotron.io/role
+- k0smotron.io/storage-and-network
+- k0smotron.io/stored-form
+- k0smotron.io/template-data-source
+- k0smotron.io/template-endpoint
+- k0smotron.io/template-for-new-address
+- k0smotron.io/template-inputs
+- k0smotron.io/template-lacks-ip-family
+- k0smotron.io/template-layout
+- k0smotron.io/template-output
+- k0smotron.io/template-rendered
+- k0smotron.io/token-request
+- k0smotron.io/tunnel
+- k0smotron.io/tunnel-client
+- k0smotron.io/unhealthy-since
+- k0smotron.io/update-attempt
+- k0smotron.io/update-digest
+- k0smotron.io/volumes-kept-since
+- k0sproject.io/cluster-id
+- pre-terminate.delete.hook.machine.cluster.x-k8s.io/kcp-cleanup
+- remotemachine.k0smotron.io/finalizer
+
+# Names that Cluster API and k0s define and document. The page leaves them out.
+foreign:
+- cluster.x-k8s.io/cloned-from-groupkind
+- cluster.x-k8s.io/cloned-from-name
+- cluster.x-k8s.io/control-plane
+- cluster.x-k8s.io/control-plane-name
+- cluster.x-k8s.io/deployment-name
+- cluster.x-k8s.io/drain
+- cluster.x-k8s.io/pool-name
+- cluster.x-k8s.io/provider
+- cluster.x-k8s.io/secret
+- cluster.x-k8s.io/set-name
+- clusterctl.cluster.x-k8s.io/block-move
+- clusterctl.cluster.x-k8s.io/delete-for-move
+- clusterctl.cluster.x-k8s.io/move
+- clusterctl.cluster.x-k8s.io/skip-crd-name-preflight-check
+- controlplane.cluster.x-k8s.io/remediation-for
+- controlplane.cluster.x-k8s.io/remediation-in-progress
+- in-place-updates.internal.cluster.x-k8s.io/move-machines-to-machineset
+- k0s.k0sproject.io/controller-lease
+- k0s.k0sproject.io/last-applied-configuration
+- k0s.k0sproject.io/shutdown
+- k0s.k0sproject.io/shutdown-on-leave
+- k0s.k0sproject.io/stack-checksum
+- k0sproject.io/autopilot-signal-data
+- node.cluster.x-k8s.io/uninitialized
+- node.k0sproject.io/role
+- runtime.cluster.x-k8s.io/inject-ca-from-secret
+- runtime.cluster.x-k8s.io/pending-hooks
+- topology.cluster.x-k8s.io/owned
+- topology.internal.cluster.x-k8s.io/upgrade-step
