@@ -47,9 +47,12 @@ async fn hack_install_gives_a_manager_that_makes_clusters() -> Result<()> {
     developer.runs("hack/install")?;
     ensure!(developer.runs(generation)? == "1", "a second run has changed the manager");
     leaves_other_installations_alone(developer)?;
+    developer.runs("kubectl apply --server-side -k install/all; hack/install")?;
+    developer.runs("! kubectl get deployments -n k0smotron -o yaml | grep enable-controller=standalone")?;
+    refuses(developer, "hack/install --clusterctl", "leave out --clusterctl")?;
     developer.runs(
         "kubectl delete deployment --all -n k0smotron --cascade=foreground
-         kubectl delete --ignore-not-found -k install/standalone",
+         kubectl delete --ignore-not-found -k install/all",
     )?;
 
     // From here on, the test bed's agent does the work of cert-manager.
