@@ -71,7 +71,7 @@ jobs:
           dist
           !dist/programs
         if-no-files-found: error
-    - run: sudo --set-home hack/test build tools installs from_clone rebuild released
+    - run: sudo --set-home hack/test build tools helm installs from_clone rebuild released
 
   publish:
     needs: dist

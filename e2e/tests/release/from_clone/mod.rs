@@ -47,9 +47,13 @@ async fn hack_install_gives_a_manager_that_makes_clusters() -> Result<()> {
     developer.runs("hack/install")?;
     ensure!(developer.runs(generation)? == "1", "a second run has changed the manager");
     leaves_other_installations_alone(developer)?;
-    developer.runs("kubectl apply --server-side -k install/all; hack/install")?;
+    developer
+        .runs("kubectl apply --server-side --field-manager hack-install -k install/all; hack/install")?;
     developer.runs("! kubectl get deployments -n k0smotron -o yaml | grep enable-controller=standalone")?;
     refuses(developer, "hack/install --clusterctl", "leave out --clusterctl")?;
+    developer
+        .runs("kubectl delete deployment --all -n k0smotron; kubectl apply --server-side -k install/all")?;
+    refuses(developer, "hack/install", "would drop its settings")?;
     developer.runs(
         "kubectl delete deployment --all -n k0smotron --cascade=foreground
          kubectl delete --ignore-not-found -k install/all",
@@ -65,10 +69,14 @@ async fn hack_install_gives_a_manager_that_makes_clusters() -> Result<()> {
     ensure!(images.matches(REGISTRY).count() == 3, "the providers run {images}");
     let generate = "clusterctl generate cluster a --config target/clusterctl/clusterctl.yaml --flavor hcp --list-variables";
     prints(developer, generate, "REMOTE_MACHINE_ADDRESS")?;
-    let up = "cd; rm -rf clone; PATH=~/from-git/bin:$PATH kubectl k0smotron up -- kubectl get namespaces";
+    let up =
+        "cd; mv clone away; PATH=~/from-git/bin:$PATH kubectl k0smotron up -- kubectl get ns; mv away clone";
     prints(developer, up, "kube-system")?;
     user.progress.log("the image has come from a registry, and the plugin from git has made a cluster");
-    Ok(())
+
+    developer.runs(r#"kubectl patch deployment -n k0smotron k0smotron-controller-manager-bootstrap --type json \
+        -p '[{"op": "add", "path": "/spec/template/spec/containers/0/args/-", "value": "--watch-filter=ours"}]'"#)?;
+    refuses(developer, "hack/install --clusterctl", "K0SMOTRON_WATCH_FILTER=ours")
 }
 
 fn leaves_other_installations_alone(developer: &Developer) -> Result<()> {
