@@ -53,6 +53,12 @@ sections:
     place: *hosted
     value: &true '`"true"`'
     effect: Starts on the PVCs left by a deleted cluster of the same name, with all of that cluster's data.
+  - name: k0smotron.io/start-empty
+    place: *hosted
+    value: the token shown in the `DataMissing` message
+    effect: >-
+      **Gives up the [lost data](../storage.md#lost-data)** and starts the cluster empty. The token applies to this loss only. The
+      manager removes the annotation.
   - name: k0smotron.io/skip-route-check
     place: *hosted
     value: *true
@@ -180,15 +186,19 @@ records:
 - k0smotron.io/cluster
 - k0smotron.io/cluster-spec-hash
 - k0smotron.io/cluster-uid
+- k0smotron.io/config-correction
 - k0smotron.io/config-hash
 - k0smotron.io/control-plane-worker-enabled
 - k0smotron.io/conversion-dropped-service.
 - k0smotron.io/created-from
 - k0smotron.io/creating
 - k0smotron.io/dangling
+- k0smotron.io/dynamic-part
 - k0smotron.io/endpoint-settings-for
+- k0smotron.io/etcd-upgrade-from
 - k0smotron.io/finalizer
 - k0smotron.io/frpc-config
+- k0smotron.io/generated-for
 - k0smotron.io/handover
 - k0smotron.io/host-owner
 - k0smotron.io/hosted-as
@@ -198,6 +208,7 @@ records:
 - k0smotron.io/join-token-inputs
 - k0smotron.io/joined-at
 - k0smotron.io/joining-since
+- k0smotron.io/key-in-use
 - k0smotron.io/last-failure
 - k0smotron.io/leave
 - k0smotron.io/leaves-at-shutdown
@@ -208,9 +219,11 @@ records:
 - k0smotron.io/not-clean
 - k0smotron.io/pooled-machine
 - k0smotron.io/reached-through
+- k0smotron.io/reported-addresses
 - k0smotron.io/retried-join
 - k0smotron.io/revision
 - k0smotron.io/role
+- k0smotron.io/served-as
 - k0smotron.io/storage-and-network
 - k0smotron.io/stored-form
 - k0smotron.io/template-data-source
@@ -227,6 +240,7 @@ records:
 - k0smotron.io/unhealthy-since
 - k0smotron.io/update-attempt
 - k0smotron.io/update-digest
+- k0smotron.io/used-by
 - k0smotron.io/volumes-kept-since
 - k0sproject.io/cluster-id
 - pre-terminate.delete.hook.machine.cluster.x-k8s.io/kcp-cleanup
