@@ -1,12 +1,12 @@
 //! What a reconcile does besides plain writes: issuing certificates, writing Secrets, and changes in etcd and in the
 //! workload cluster. Everything can be repeated after a crash.
 
+mod dynamic_config;
+
 use anyhow::{Context as _, anyhow, bail};
 use api::HostedCluster;
-
-use api::hosted::{CertificateType, DynamicConfigStatus};
+use api::hosted::CertificateType;
 use cluster_api::ValidationError;
-
 use jiff::Timestamp;
 use kube::ResourceExt as _;
 use kube::api::DynamicObject;
@@ -14,55 +14,21 @@ use pki::{Ca, CertificateTemplate, KeyKind, PemPair};
 use reconcile::Reconcile;
 use workload::keys::{self, Purpose};
 
-use super::certificates::{EtcdCertificate, kubeconfig_issued_for};
-use super::etcd::{Connection, Member};
-use super::exposure::kubeconfig_server;
+use super::clients::etcd::Connection;
+use super::clients::hosted::Hosted;
+use super::model::members::Member;
+use super::model::observed::{Observed, Source};
+use super::model::wanted::Wanted;
 use super::objects::config::{config_secret, revision};
 use super::objects::etcd::{domain, peers};
 use super::objects::{nats, secrets, worker_proxy};
-use super::observe::{Observed, Source, targets};
+use super::observe::targets;
+use super::rules::address::exposure::kubeconfig_server;
+use super::rules::certificates::{EtcdCertificate, kubeconfig_issued_for};
+use super::rules::spec::accepted;
 use super::situation::Situation;
-use super::wanted::Wanted;
 
-use super::{Hosted, accepted};
-
-/// One such act.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Action {
-    /// Generate CAs and issue certificates of etcd, each into its Secret.
-    MakeKeys {
-        /// The CAs that are missing.
-        cas: Vec<CertificateType>,
-        /// The certificates that are missing or must be renewed.
-        certificates: Vec<EtcdCertificate>,
-    },
-    /// Write a revision of the k0s configuration into the Secret of this name.
-    WriteConfig(String),
-    /// Issue the certificate of the proxy on workers, and write it with the manifest that contains it.
-    WriteWorkerProxy,
-    /// Issue the client certificate of the sidecars for metrics.
-    WriteMetricsClient,
-    /// Generate the certificate of the replicas of NATS into the Secret of this name.
-    WriteNatsCertificate(String),
-    /// Record the spec as the last valid one.
-    RecordSpec,
-    /// Issue the kubeconfig.
-    WriteKubeconfig,
-    /// Apply the dynamic configuration in the workload cluster.
-    PushConfig(DynamicConfigStatus),
-    /// Add this pod to etcd as a learner.
-    AddLearner(String),
-    /// Make the learner with this id a voting member of etcd.
-    Promote(String),
-    /// Move the leadership of etcd away from this pod.
-    MoveLeader(String),
-    /// Remove the member with this id from etcd.
-    Remove(String),
-    /// Defragment the member in this pod.
-    Defragment(String),
-    /// End the alarm with which etcd refuses writes, through the member in this pod.
-    Disarm(String),
-}
+pub use super::plan::action::Action;
 
 /// Does it; `true` if that changed something.
 pub(super) async fn act(

@@ -41,19 +41,21 @@ use jiff::{SignedDuration, Timestamp};
 use k0s::quorum;
 use workload::keys::KubeconfigState;
 
-use super::claims::{former_claims, other_size_of_nats};
-use super::defragment::{self, Defragment};
-use super::exposure::Exposure;
-use super::facts::{Seen, SetFact, pod_problem};
-use super::growth::{Growth, Stage};
-use super::membership::{MemberStep, Membership};
+use super::model::facts::{Seen, SetFact, pod_problem};
+use super::model::observed::{Observed, Source, count};
 use super::objects::config::dynamic_part;
-use super::observe::{Observed, Source, count};
-use super::replacement::{self, Replace};
-use super::retention::{self, Keep};
-use super::rollout::{RESTART_AT_LATEST, Restart, Rollout};
+use super::rules::address::exposure::Exposure;
+use super::rules::address::routing;
+use super::rules::etcd::defragment::{self, Defragment};
+use super::rules::etcd::membership::{MemberStep, Membership};
+use super::rules::pods::rollout::{RESTART_AT_LATEST, Restart, Rollout};
+use super::rules::pods::{hibernation, surge};
+use super::rules::storage::claims::{former_claims, other_size_of_nats};
+use super::rules::storage::database_in_pod;
+use super::rules::storage::growth::{Growth, Stage};
+use super::rules::storage::replacement::{self, Replace};
+use super::rules::storage::retention::{self, Keep};
 use super::situation::Situation;
-use super::{database_in_pod, hibernation, routing, surge};
 
 /// The next step for a cluster that is not being deleted and has a valid spec.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -191,7 +193,9 @@ pub fn decide(situation: &Situation<'_>) -> Step {
         return step;
     }
     let etcd_restarts = !matches!(etcd_next, Restart::Nothing | Restart::OutsideWindow(_));
-    if let Some(step) = defragment::next(situation, &members).filter(|_| !etcd_restarts) {
+    if let Some(step) =
+        defragment::step(seen, situation.membership.as_ref().filter(|_| !etcd_restarts), &members)
+    {
         return Step::Defragment(step);
     }
     wait(situation, &members, &[etcd_next, next])
@@ -282,7 +286,7 @@ fn restart_control_plane(
             all || (urgent && ready >= quorum(size))
         }
     };
-    if surge::must_begin(situation) {
+    if surge::is_possible(situation.seen) && situation.replicas == 1 {
         return (etcd_is_healthy && !database_in_pod::forbids_second_pod(situation.seen))
             .then_some(Step::Surge);
     }

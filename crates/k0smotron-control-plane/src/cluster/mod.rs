@@ -1,80 +1,47 @@
 //! Kind `Cluster` of `k0smotron.io`: a control plane in pods.
 //!
 //! A reconcile observes everything once ([`observe`]), derives what it means ([`situation`]), decides one step
-//! ([`decide`]) and turns it into effects ([`plan`]). The generated objects are in [`objects`], what users read is in
-//! [`status`] and [`events`], and what is more than a plain write is in [`act`].
+//! ([`decide`]) and turns it into effects ([`plan`]). A layer imports only from itself and from lower ones, and the
+//! first four are pure: 1 `model`, 2 [`objects`], 3 `rules`, 4 [`situation`], [`decide`], [`plan`] and [`status`],
+//! 5 `clients`, 6 [`observe`] and [`act`].
 
-pub mod accepted;
 pub mod act;
-mod budgets;
-pub mod certificates;
-mod claims;
-pub mod customise;
-mod database_in_pod;
+mod clients;
 pub mod decide;
-pub mod defragment;
-mod dynamic_config;
-mod etcd;
-pub mod events;
-mod expiry;
-pub mod exposure;
-pub mod facts;
-pub mod growth;
-mod hibernation;
-mod hosted;
-pub mod hosting;
-pub mod inputs;
-pub mod labels;
-pub mod membership;
-pub mod names;
-mod not_taken_over;
+mod model;
 pub mod objects;
 pub mod observe;
 pub mod plan;
-mod prefixes;
-mod preview;
-pub mod quantity;
-pub mod record;
-pub mod replacement;
-mod retention;
-pub mod rollout;
-pub mod routing;
+mod released;
+mod rules;
 pub mod situation;
 pub mod status;
-mod surge;
-pub mod template;
 #[cfg(test)]
 mod tests;
-mod trial;
-mod upgrade;
-pub mod validation;
-pub mod volumes;
-pub mod wanted;
-mod window;
 
-use std::collections::HashMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use api::hosted::{DynamicConfigStatus, HostedClusterStatus};
+use api::HostedCluster;
+use api::hosted::HostedClusterStatus;
 use api::reasons::cluster::{control_plane_exposed, reconciled};
-use api::{HostedCluster, JoinTokenRequest};
-use jiff::Timestamp;
 use reconcile::{
     Cache, Change, Condition, Context, Controller, Effect, FieldManager, Key, Plan, Reads, Reconcile,
     Triggers,
 };
 use tokio::sync::mpsc;
-use workload::{PushFailure, References, WorkloadClusters};
+use workload::{References, WorkloadClusters};
 
-use act::Action;
-use facts::SecretFact;
-use hosted::Hosted;
-use hosting::{Hosting, HostingClusters, Problem};
-use observe::Observed;
-use routing::{Attempt, TLS_ROUTE};
-use trial::Trial;
+use clients::hosted::Hosted;
+use clients::hosting::HostingClusters;
+use clients::{Management, expiry};
+use model::hosting::{Hosting, Problem};
+use model::observed::Observed;
+use model::routes::TLS_ROUTE;
+use observe::trial;
+use plan::action::Action;
 
-pub use wanted::Operator;
+pub use model::wanted::Operator;
+pub use released::*;
 
 /// What the controller needs to know of its process.
 #[derive(Clone, Debug)]
@@ -123,44 +90,6 @@ struct Clusters {
     elsewhere: HostingClusters,
 }
 
-/// What belongs to the management cluster or to this process, wherever pods run.
-struct Management {
-    context: Context,
-    operator: Operator,
-    clusters: Cache<HostedCluster>,
-    secrets: Cache<SecretFact>,
-    requests: Cache<JoinTokenRequest>,
-    workloads: WorkloadClusters,
-    references: References,
-    memory: Mutex<HashMap<Key, Memory>>,
-}
-
-/// What is remembered of a cluster between reconciles. A manager that has restarted does without it, and sends a few
-/// requests again. If it restarts while `returned` is true, it does not notice that another workload cluster has taken
-/// the place of the former one, and the dynamic configuration is applied there only with the next change.
-#[derive(Clone, Debug, Default)]
-struct Memory {
-    /// What was applied last in the workload cluster.
-    pushed: Option<DynamicConfigStatus>,
-    /// The last attempt to do so, if it failed.
-    push_failed: Option<PushFailure>,
-    /// What the API server answered about the last changed spec.
-    trial: Option<Trial>,
-    /// The last handshake through the routes.
-    attempt: Option<Attempt>,
-    /// When the current defragmentation was due, and the pods whose turn has come since.
-    defragmented: (Timestamp, Vec<String>),
-    /// How often etcd has been asked without an answer since the last one.
-    etcd_tries: u32,
-    /// A number of Ready replicas, and how often the workload cluster has been asked without an answer since there were
-    /// so many.
-    workload_tries: (i32, u32),
-    /// No replica was Ready for a while, and since then the workload cluster has not told which one it is.
-    returned: bool,
-    /// Since when the nodes of the workload cluster have been unknown while an upgrade needs them.
-    nodes_unknown_since: Option<Timestamp>,
-}
-
 /// The other clusters that want a host name which a cluster has taken or given up.
 fn rivals(clusters: Cache<HostedCluster>) -> impl Fn(&Change<HostedCluster>) -> Vec<Key> {
     move |change| {
@@ -181,7 +110,7 @@ impl Controller for Clusters {
 
     const NAME: &'static str = "cluster";
     const FIELD_MANAGER: FieldManager = FieldManager::OPERATOR;
-    const FINALIZER: Option<&'static str> = Some("k0smotron.io/finalizer");
+    const FINALIZER: Option<&'static str> = Some(labels::FINALIZER);
     const FAILURE_CONDITION: Option<&'static str> = Some(reconciled::TYPE);
 
     async fn observe(&self, reconcile: &Reconcile<HostedCluster>) -> anyhow::Result<Self::Observed> {

@@ -1,4 +1,4 @@
-//! What is known of a cluster in one reconcile.
+//! Layer 6: every read of a reconcile.
 //!
 //! Nearly everything comes from the caches. Requests are made only for objects that the caches lack, and, while
 //! something changes there, to etcd and to the workload cluster. The objects of a new cluster are not looked for: they
@@ -8,267 +8,39 @@ mod database;
 mod defragmentation;
 mod expansion;
 mod foreign_objects;
-pub(super) mod former;
 mod members;
+mod records;
 mod routes;
 mod secrets;
+pub(super) mod trial;
 mod workload_cluster;
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use api::hosted::{DynamicConfigStatus, HostedClusterStatus, HostedControlPlaneSpec};
 use api::{HostedCluster, JoinTokenRequest};
-use cluster_api::ValidationError;
-use cluster_api::names::{FINALIZER_ORPHAN, LABEL_CLUSTER_NAME};
-use jiff::Timestamp;
-use kube::api::DynamicObject;
+use cluster_api::names::LABEL_CLUSTER_NAME;
 use kube::{Resource as _, ResourceExt as _};
-use reconcile::{Controller, Entry, Reconcile};
-use serde::{Deserialize, Serialize};
-use workload::{PushFailure, Reach};
+use reconcile::{Cache, Entry, Key, Reconcile};
 
-use super::budgets::{self, BudgetFact};
-use super::etcd::{Database, MemberList};
-use super::facts::{ClaimFact, ConfigMapFact, NodeFact, PodFact, SecretFact, Seen, ServiceFact, SetFact};
-use super::hosting::{Hosting, Problem};
-use super::labels::{CLUSTER_UID, Origin};
-use super::names::Names;
-use super::routing::Routes;
-use super::wanted::Operator;
-use super::{Clusters, Hosted, accepted, claims, exposure, not_taken_over, replacement, validation};
+use super::clients::hosted::Hosted;
+use super::model::facts::{BudgetFact, Seen};
+use super::model::hosting::{Hosting, Problem};
+use super::model::labels::{CLUSTER_UID, FINALIZER, Origin};
+use super::model::names::Names;
+use super::plan::not_taken_over;
+use super::rules::address::exposure;
+use super::rules::adoption::former;
+use super::rules::adoption::traces::is_orphaned;
+use super::rules::spec::validation;
 
+pub use super::model::observed::{
+    ForeignObject, Observed, RefusedExpansion, Request, Source, WorkloadFacts, count,
+};
 pub(super) use members::targets;
 
 /// How long a reconcile waits for the nodes of a hosting cluster when they are first needed.
 const FIRST_LIST: Duration = Duration::from_secs(10);
-
-/// Every fact of a reconcile.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase", default)]
-pub struct Observed {
-    /// The time.
-    pub now: Timestamp,
-    /// Settings of the manager.
-    pub operator: Operator,
-    /// The metadata of the cluster.
-    pub origin: Origin,
-    /// Its generation.
-    pub generation: Option<i64>,
-    /// When it was created.
-    pub created: Option<Timestamp>,
-    /// It is being deleted.
-    pub deleting: bool,
-    /// Since when.
-    pub deleted: Option<Timestamp>,
-    /// The cluster in which its pods run.
-    pub hosting: Hosting,
-    /// It has our finalizer.
-    pub has_finalizer: bool,
-    /// Its other finalizers.
-    pub other_finalizers: Vec<String>,
-    /// The spec to follow: that of the user, or the last valid one.
-    pub spec: HostedControlPlaneSpec,
-    /// The errors of the user's spec by itself.
-    pub errors: Vec<ValidationError>,
-    /// All errors of the user's spec, if `spec` is the last valid one.
-    pub refused: Vec<ValidationError>,
-    /// The user's spec names another data source than the last valid one, which is followed.
-    pub refused_has_other_source: bool,
-    /// When to try the user's spec again, although it has not changed.
-    pub retry: Option<Timestamp>,
-    /// The status that was written last.
-    pub status: HostedClusterStatus,
-    /// Its Services, including those of a former type.
-    pub services: Vec<Seen<ServiceFact>>,
-    /// Its Ingress or TLSRoutes.
-    pub routes: Routes,
-    /// Its Secrets, and those that the spec refers to.
-    pub secrets: Vec<Seen<SecretFact>>,
-    /// Its ConfigMaps.
-    pub config_maps: Vec<Seen<ConfigMapFact>>,
-    /// The StatefulSet of the control plane.
-    pub control_plane: Option<Seen<SetFact>>,
-    /// The StatefulSet of etcd.
-    pub etcd: Option<Seen<SetFact>>,
-    /// Pods of the control plane.
-    pub pods: Vec<Seen<PodFact>>,
-    /// Pods of etcd.
-    pub etcd_pods: Vec<Seen<PodFact>>,
-    /// PVCs of both.
-    pub claims: Vec<Seen<ClaimFact>>,
-    /// Its PodDisruptionBudgets, and those of users in its namespace.
-    pub budgets: Vec<Seen<BudgetFact>>,
-    /// Its NetworkPolicies.
-    pub policies: Vec<Seen<()>>,
-    /// The nodes, if the endpoint is the address of one of them.
-    pub nodes: Vec<Seen<NodeFact>>,
-    /// Join token requests for this cluster, if it is being deleted.
-    pub requests: Vec<Request>,
-    /// The credentials for a database of the user.
-    pub source: Source,
-    /// Objects of a deleted cluster of this name that still exist.
-    pub former: Vec<String>,
-    /// Objects of others under names that this cluster needs (H-7).
-    pub foreign: Vec<ForeignObject>,
-    /// Kind and name of the objects that it needs and that were not found, without Secrets.
-    pub absent: Vec<(String, String)>,
-    /// Why PVCs may not grow.
-    pub refused_expansions: Vec<RefusedExpansion>,
-    /// The answer of etcd, if it was asked.
-    pub members: Option<Reach<MemberList>>,
-    /// The databases of all members, if a defragmentation is due.
-    pub databases: Option<Reach<Vec<Database>>>,
-    /// The pods whose turn has come in that defragmentation.
-    pub defragmented: Vec<String>,
-    /// How often etcd has been asked without an answer since the last one.
-    pub etcd_tries: u32,
-    /// The answer of the workload cluster, if it was asked.
-    pub workload: Option<Reach<WorkloadFacts>>,
-    /// How often the workload cluster has been asked without an answer since the number of Ready replicas changed.
-    pub workload_tries: u32,
-    /// Since when the nodes of the workload cluster have been unknown while an upgrade needs them.
-    pub nodes_unknown_since: Option<Timestamp>,
-    /// The dynamic configuration that this process applied last in the workload cluster.
-    pub pushed: Option<DynamicConfigStatus>,
-    /// The last attempt to apply it, if that failed.
-    pub push_failed: Option<PushFailure>,
-}
-
-/// The credentials for a database of the user, of which only a digest is kept.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub enum Source {
-    /// None is needed.
-    #[default]
-    None,
-    /// Their digest.
-    Known(String),
-    /// The same for a data source that names no server, so that the data is somewhere in the pod.
-    InPod(String),
-    /// Why it is not known.
-    Missing(String),
-}
-
-/// What the workload cluster answered.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase", default)]
-pub struct WorkloadFacts {
-    /// The uid of its namespace `kube-system`, which identifies it.
-    pub uid: String,
-    /// Name and kubelet version of its nodes, if they were asked for.
-    pub kubelets: Vec<(String, String)>,
-}
-
-/// An object of somebody else under a name that this cluster needs.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ForeignObject {
-    /// Its kind and name.
-    pub object: String,
-    /// Kind and name of its controlling owner.
-    pub owner: Option<String>,
-}
-
-/// Something keeps the volumes of a StatefulSet from growing.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RefusedExpansion {
-    /// The name of the StatefulSet.
-    pub set: String,
-    /// The field with the size of the volumes.
-    pub field: String,
-    /// Cause and remedy.
-    pub message: String,
-}
-
-/// A join token request for this cluster.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase", default)]
-pub struct Request {
-    /// Its namespace.
-    pub namespace: String,
-    /// Its name.
-    pub name: String,
-    /// Its uid.
-    pub uid: String,
-}
-
-impl Observed {
-    /// The Secret of this name.
-    pub fn secret(&self, name: &str) -> Option<&Seen<SecretFact>> {
-        self.secrets.iter().find(|secret| secret.name == name)
-    }
-
-    /// The Service of this name.
-    pub fn service(&self, name: &str) -> Option<&Seen<ServiceFact>> {
-        self.services.iter().find(|service| service.name == name)
-    }
-
-    /// The ConfigMap of this name.
-    pub fn config_map(&self, name: &str) -> Option<&Seen<ConfigMapFact>> {
-        self.config_maps.iter().find(|map| map.name == name)
-    }
-
-    /// Whether the objects of the cluster stay when it is deleted (`--cascade=orphan`). Garbage collection does not
-    /// wait for the manager, so it may have removed the owner references and then its finalizer.
-    pub fn orphans(&self) -> bool {
-        self.other_finalizers.iter().any(|one| one == FINALIZER_ORPHAN)
-            || self.control_plane.iter().chain(&self.etcd).any(|set| is_orphaned(set, &self.origin.uid))
-            || replacement::confirmed_record(self).is_some_and(|record| is_orphaned(record, &self.origin.uid))
-            || self.orphans_elsewhere()
-    }
-
-    /// Garbage collection does not reach into a hosting cluster, so only the Secrets in the management cluster show it.
-    /// After a move their label has the former uid.
-    fn orphans_elsewhere(&self) -> bool {
-        self.hosting != Hosting::Here
-            && match accepted::record_of(self) {
-                Some(record) => record.controller.is_none(),
-                None => self
-                    .secret(&Names::new(&self.origin.name).secret("kubeconfig"))
-                    .is_some_and(|it| is_orphaned(it, &self.origin.uid)),
-            }
-    }
-
-    /// Whether pods may have run. None can have before there was a StatefulSet. That may be missing too, for example
-    /// after a restore of only the custom resources, so the other traces count as well.
-    pub fn has_run(&self) -> bool {
-        self.has_served() || claims::any_used(self) || self.control_plane.is_some()
-    }
-
-    /// Whether a pod is or has been Ready.
-    pub fn has_served(&self) -> bool {
-        self.ready() > 0
-            || self.status.version.is_some()
-            || self.secret(&Names::new(&self.origin.name).secret("kubeconfig")).is_some()
-    }
-
-    /// Whether nothing shows that a cluster of this name has run. Only then are objects created without looking for
-    /// them first.
-    fn is_new(&self) -> bool {
-        !self.has_run() && self.claims.is_empty()
-    }
-
-    /// Whether this object is among those that were not found.
-    pub fn lacks(&self, object: &DynamicObject) -> bool {
-        let kind = object.types.as_ref().map_or("", |types| &types.kind);
-        self.absent.iter().any(|absent| absent.0 == kind && Some(&absent.1) == object.metadata.name.as_ref())
-    }
-
-    /// How many control plane pods are Ready.
-    pub fn ready(&self) -> i32 {
-        count(self.pods.iter().filter(|pod| pod.fact.ready_since.is_some() && !pod.deleting).count())
-    }
-}
-
-/// Whether an object was created for the cluster with this uid and has no owner any more.
-fn is_orphaned<F>(object: &Seen<F>, uid: &str) -> bool {
-    object.controller.is_none() && object.labels.get(CLUSTER_UID).is_some_and(|label| label == uid)
-}
-
-/// A count in the type that the API uses.
-pub fn count(number: usize) -> i32 {
-    i32::try_from(number).unwrap_or(i32::MAX)
-}
 
 /// Every read of a reconcile.
 pub(super) async fn observe(
@@ -317,7 +89,7 @@ pub(super) async fn observe(
     hosted.try_growths(&mut seen, reconcile).await?;
     hosted.read_members(&mut seen, &reconcile.key).await?;
     hosted.read_databases(&mut seen, &reconcile.key).await?;
-    seen.budgets = budgets::read(&hosted.budgets, &seen);
+    seen.budgets = read_budgets(&hosted.budgets, &seen);
     hosted.read_workload_cluster(&mut seen, &reconcile.key).await?;
     hosted.keep_address_of_held_back_pods(&mut seen, reconcile).await?;
     hosted.try_routes(reconcile, &mut seen).await?;
@@ -338,9 +110,8 @@ pub(super) fn itself(hosted: &Hosted, reconcile: &Reconcile<HostedCluster>) -> O
         annotations: object.annotations().clone(),
         root_owner: None,
     };
-    let finalizer = Clusters::FINALIZER.unwrap_or_default();
     let (our_finalizer, other_finalizers): (Vec<_>, Vec<_>) =
-        object.finalizers().iter().cloned().partition(|one| one == finalizer);
+        object.finalizers().iter().cloned().partition(|one| one == FINALIZER);
     let deleted = object.meta().deletion_timestamp.as_ref().map(|time| time.0);
     let mut spec = object.spec.clone();
     // Its errors are among those of the reconcile.
@@ -429,4 +200,16 @@ fn requests_for(hosted: &Hosted, uid: &str) -> Vec<Request> {
 
 fn all<F: Clone>(entries: Vec<Arc<Entry<F>>>) -> Vec<Seen<F>> {
     entries.into_iter().map(|entry| Seen::of(&entry)).collect()
+}
+
+/// The budgets that matter to a cluster.
+fn read_budgets(cache: &Cache<BudgetFact>, seen: &Observed) -> Vec<Seen<BudgetFact>> {
+    let (namespace, names) = (&seen.origin.namespace, Names::new(&seen.origin.name));
+    let own = [names.control_plane(), names.etcd()];
+    let mut all: Vec<_> = own.iter().filter_map(|name| cache.get(&Key::new(&**namespace, &**name))).collect();
+    if seen.spec.effective_replicas() > 1 || seen.etcd_pods.len() > 1 {
+        let of_a_user = |budget: &Entry<BudgetFact>| budget.fact.selector.is_some();
+        all.extend(cache.list(namespace, &[]).into_iter().filter(|budget| of_a_user(budget)));
+    }
+    all.iter().map(|budget| Seen::of(budget)).collect()
 }

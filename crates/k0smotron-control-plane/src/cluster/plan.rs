@@ -1,6 +1,8 @@
 //! What follows from the decided step: effects, status, events, and when to look again.
 
+pub(super) mod action;
 mod hosting;
+pub(super) mod not_taken_over;
 mod objects;
 mod prune;
 mod prune_routes;
@@ -17,24 +19,25 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Secret};
 use reconcile::{Effect, Event, Next, ObjectId, Plan, PublishWhen};
 
-use super::act::Action;
 use super::decide::{self, Deletion, PodRestart, Step};
-use super::defragment::Defragment;
-use super::etcd::Database;
-use super::facts::{Seen, SetFact};
-use super::hosting::Hosting;
-use super::membership::{DATA_LOST, MemberStep};
-use super::observe::{Observed, Request};
-use super::replacement::{self, Replace};
-use super::retention::{self, Keep};
-use super::rollout::Rollout;
-use super::routing::former;
-use super::situation::Situation;
-use super::upgrade::needs_kubelets;
-use super::{customise, events, not_taken_over, status, validation};
+use super::model::facts::{Seen, SetFact};
+use super::model::hosting::Hosting;
+use super::model::members::Database;
+use super::model::observed::{Observed, Request};
+use super::objects::customise;
+use super::rules::etcd::defragment::Defragment;
+use super::rules::etcd::membership::{DATA_LOST, MemberStep};
+use super::rules::pods::rollout::Rollout;
+use super::rules::pods::upgrade::needs_kubelets;
+use super::rules::spec::validation;
+use super::rules::storage::replacement::{self, Replace};
+use super::rules::storage::retention::{self, Keep};
+use super::situation::{Situation, former_routes};
+use super::status::{self, events};
+use action::Action;
 use objects::{declare, open};
 
-pub use prune::FORMER_SERVICE;
+pub use super::rules::address::exposure::FORMER_SERVICE;
 
 /// A plan of this controller.
 pub type ClusterPlan = Plan<HostedClusterStatus, Action>;
@@ -135,7 +138,7 @@ fn next_timer(situation: &Situation<'_>) -> Next {
         .filter_map(Rollout::timer)
         .chain(situation.timer)
         .chain(prune::former_service_timer(situation))
-        .chain(former::until(situation).filter(|until| *until > seen.now))
+        .chain(former_routes::until(situation).filter(|until| *until > seen.now))
         .chain(seen.retry)
         .chain(seen.routes.retry)
         .chain(seen.push_failed.as_ref().map(|failure| failure.again).filter(|again| *again > seen.now));

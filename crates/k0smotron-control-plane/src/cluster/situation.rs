@@ -1,5 +1,7 @@
 //! What the observation of a cluster means: everything that the rules in [`super::decide`] speak of, derived once.
 
+pub mod former_routes;
+
 use std::collections::BTreeMap;
 
 use api::hosted::CertificateType;
@@ -8,18 +10,23 @@ use cluster_api::ValidationError;
 use jiff::{SignedDuration, Timestamp};
 use workload::keys::KubeconfigState;
 
-use super::certificates::{self, Certificates};
-use super::exposure::{Endpoint, Exposure, exposure, kubeconfig_server, other_addresses};
-use super::facts::{PodFact, Seen, ServiceFact, config_secret};
-use super::growth::{self, Growth};
-use super::inputs;
-use super::membership::Membership;
-use super::objects::{self, config::Discovered, script};
-use super::observe::{Observed, Source, count};
-use super::rollout::Rollout;
-use super::template::{self, Candidate, INPUTS, TRUSTED_CAS, Template};
-use super::wanted::Wanted;
-use super::{customise, database_in_pod, defragment, hibernation, surge, upgrade, validation, window};
+use super::model::endpoint::Endpoint;
+use super::model::facts::{PodFact, Seen, ServiceFact, config_secret};
+use super::model::observed::{Observed, Source, count};
+use super::model::record::Record;
+use super::model::wanted::Wanted;
+use super::objects::config::Discovered;
+use super::objects::template::{self, Candidate, INPUTS, TRUSTED_CAS, Template};
+use super::objects::{self, customise, inputs, script};
+use super::rules::address::exposure::{Exposure, exposure, kubeconfig_server, other_addresses};
+use super::rules::certificates::{self, Certificates};
+use super::rules::etcd::defragment;
+use super::rules::etcd::membership::Membership;
+use super::rules::pods::rollout::Rollout;
+use super::rules::pods::{hibernation, surge, upgrade, window};
+use super::rules::spec::validation;
+use super::rules::storage::database_in_pod;
+use super::rules::storage::growth::{self, Growth};
 
 /// What the observation of a cluster means that is not being deleted.
 pub struct Situation<'a> {
@@ -150,6 +157,11 @@ impl<'a> Situation<'a> {
         }
     }
 
+    /// The record of etcd's members.
+    pub fn record(&self) -> Option<&Record> {
+        self.membership.as_ref()?.record.as_ref()
+    }
+
     fn sooner(&mut self, timer: Option<Timestamp>) {
         self.timer = match (self.timer, timer) {
             (Some(a), Some(b)) => Some(a.min(b)),
@@ -254,11 +266,18 @@ impl<'a> Situation<'a> {
             || self.membership.as_ref().is_some_and(|etcd| hibernation::waits_for_etcd(seen, etcd))
         {
             self.replicas = 0;
-        } else if surge::goes_on(self) {
+        } else if surge::grown(seen).is_some() && self.first_pod_restarts() {
             self.replicas = 2;
         } else if database_in_pod::forbids_second_pod(seen) {
             self.replicas = 1;
         }
+    }
+
+    /// Whether it is about to restart or not back yet.
+    fn first_pod_restarts(&self) -> bool {
+        let first: Vec<_> = self.seen.pods.iter().filter(|pod| pod.ordinal() == Some(0)).collect();
+        !self.control_plane_applied()
+            || self.control_plane_rollout(&first).is_some_and(|rollout| !rollout.is_at_rest())
     }
 
     /// The rollout of the control plane pods.
@@ -278,7 +297,7 @@ impl<'a> Situation<'a> {
             parallel: self.wanted.runs_nats(),
             deadline: self.deadline(),
             closed_until: window::closed_until(self.wanted.spec, self.seen.now)
-                .filter(|_| !surge::has_begun(self)),
+                .filter(|_| !surge::has_begun(self.seen)),
             now: self.seen.now,
         })
     }

@@ -1,6 +1,7 @@
 //! What users read in the status: it tells what is observed, also when a reconcile fails (H-42).
 
 mod conditions;
+pub mod events;
 
 use api::Image;
 use api::hosted::{
@@ -12,16 +13,16 @@ use cluster_api::ValidationError;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use reconcile::{Condition, ConditionStatus};
 
-use super::certificates::{ETCD_CERTIFICATES, cas};
 use super::decide::Step;
-use super::defragment::Defragment;
-use super::growth::Growth;
+use super::model::observed::{Observed, count};
 use super::objects::nats;
-use super::observe::{Observed, count};
-use super::replacement::{self, Replace};
-use super::routing;
-use super::situation::Situation;
-use super::template::{INPUTS, LAYOUT};
+use super::objects::template::{INPUTS, LAYOUT};
+use super::rules::address::routing;
+use super::rules::certificates::{ETCD_CERTIFICATES, cas};
+use super::rules::etcd::defragment::Defragment;
+use super::rules::storage::growth::Growth;
+use super::rules::storage::replacement::{self, Replace};
+use super::situation::{Situation, former_routes};
 
 pub use conditions::invalid_spec;
 
@@ -45,7 +46,7 @@ pub fn of(situation: &Situation<'_>, step: &Step) -> StatusAndConditions {
             node: endpoint.node.clone(),
         });
     }
-    status.routing = routing::status(seen, routing::former::unused_since(situation));
+    status.routing = routing::status(seen, former_routes::unused_since(situation));
     status.etcd = situation.membership.as_ref().map(|_| etcd(situation, step));
     status.certificates = certificates(situation);
     status.dynamic_config = dynamic_config(situation);

@@ -11,11 +11,10 @@ use kube::api::DynamicObject;
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
 
-use super::nats;
-use crate::cluster::customise;
-use crate::cluster::exposure::Endpoint;
-use crate::cluster::labels::Component;
-use crate::cluster::wanted::{Wanted, is_authentication_flag};
+use super::{customise, nats};
+use crate::cluster::model::endpoint::Endpoint;
+use crate::cluster::model::labels::Component;
+use crate::cluster::model::wanted::{Wanted, is_authentication_flag};
 
 /// What the configuration needs to know of the Service and the address of the API.
 #[derive(Clone, Debug, PartialEq, Eq)]

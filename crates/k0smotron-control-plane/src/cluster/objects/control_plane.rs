@@ -7,11 +7,11 @@ use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
 use super::config::{Discovered, ETCD_FILES};
+use super::template::Template;
 use super::{konnectivity, monitoring, nats, probes, script};
-use crate::cluster::labels::{Component, clean};
-use crate::cluster::quantity;
-use crate::cluster::template::Template;
-use crate::cluster::wanted::{DataVolume, Wanted, canonical};
+use crate::cluster::model::labels::{Component, clean};
+use crate::cluster::model::quantity;
+use crate::cluster::model::wanted::{DataVolume, Wanted, canonical};
 
 /// k0s gives files to the user of a component and then sets their mode (CHOWN, FOWNER), writes to files that belong to
 /// other users (DAC_OVERRIDE), and starts and stops components as their own users (SETGID, SETUID, KILL).

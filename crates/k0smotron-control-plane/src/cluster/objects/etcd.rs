@@ -7,10 +7,10 @@ use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
 use super::control_plane::{FORMER_SERVICE_ACCOUNT, affinity, is_not_empty, sized_claim, spread};
-use crate::cluster::labels::{Component, clean};
-use crate::cluster::record::Record;
-use crate::cluster::template::Template;
-use crate::cluster::wanted::{Wanted, canonical};
+use super::template::Template;
+use crate::cluster::model::labels::{Component, clean};
+use crate::cluster::model::record::Record;
+use crate::cluster::model::wanted::{Wanted, canonical};
 
 /// A member with data on its volume starts with that. One without waits until the ConfigMap has a file for it, which
 /// says how to start. As it never starts without that file, it cannot create a second cluster (H-30).

@@ -6,8 +6,8 @@ use kube::api::DynamicObject;
 use serde_json::json;
 
 use super::manifests::{documents, file_name};
-use crate::cluster::labels::Component;
-use crate::cluster::wanted::Wanted;
+use crate::cluster::model::labels::Component;
+use crate::cluster::model::wanted::Wanted;
 
 /// The image of all releases of k0s 1.34, and its tag.
 const IMAGE: (&str, &str) = ("quay.io/k0sproject/apiserver-network-proxy-agent", "v0.33.0");

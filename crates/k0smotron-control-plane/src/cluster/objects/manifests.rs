@@ -3,9 +3,9 @@
 use kube::api::DynamicObject;
 use serde_json::json;
 
-use crate::cluster::exposure::Endpoint;
-use crate::cluster::labels::Component;
-use crate::cluster::wanted::Wanted;
+use crate::cluster::model::endpoint::Endpoint;
+use crate::cluster::model::labels::Component;
+use crate::cluster::model::wanted::Wanted;
 
 /// Tells the workload cluster that k0smotron created it.
 pub fn telemetry(wanted: &Wanted<'_>) -> DynamicObject {

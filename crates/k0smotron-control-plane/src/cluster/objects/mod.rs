@@ -1,9 +1,11 @@
-//! The generated objects, each built by a pure function. They have the form in which the API server stores them, so
+//! Layer 2: the generated objects, each built by a pure function. They have the form in which the API server stores them, so
 //! that an object that is as it should be is recognised without a request.
 
 pub mod config;
 pub mod control_plane;
+pub mod customise;
 pub mod etcd;
+pub mod inputs;
 pub mod konnectivity;
 pub mod manifests;
 pub mod monitoring;
@@ -11,8 +13,10 @@ pub mod nats;
 pub mod policies;
 pub mod probes;
 pub mod routes;
+pub(super) mod sample;
 pub mod script;
 pub mod secrets;
 pub mod service;
 mod stacks;
+pub mod template;
 pub mod worker_proxy;

@@ -6,9 +6,9 @@ use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
 use super::config::Discovered;
-use crate::cluster::customise;
-use crate::cluster::labels::{Component, clean};
-use crate::cluster::wanted::Wanted;
+use super::customise;
+use crate::cluster::model::labels::{Component, clean};
+use crate::cluster::model::wanted::Wanted;
 
 const CONFIG: &str = "/etc/k0smotron/monitoring";
 const CERTIFICATE: &str = "/run/k0smotron/metrics";

@@ -8,8 +8,8 @@ use serde_json::{Value, json};
 
 use super::control_plane::sized_claim;
 use super::secrets;
-use crate::cluster::labels::Component;
-use crate::cluster::wanted::Wanted;
+use crate::cluster::model::labels::Component;
+use crate::cluster::model::wanted::Wanted;
 
 /// The name of the claim template.
 pub const CLAIM: &str = "nats-data";

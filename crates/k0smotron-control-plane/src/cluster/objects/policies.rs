@@ -1,13 +1,15 @@
 //! NetworkPolicies for connections to the pods of a cluster (H-61). What the pods connect to is not limited.
+//! PodDisruptionBudgets for the same pods (H-29).
 
 use std::collections::BTreeMap;
 
 use api::defaults::{METRICS_PORT, NATS_PORT};
+use k0s::quorum;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
-use crate::cluster::labels::Component;
-use crate::cluster::wanted::Wanted;
+use crate::cluster::model::labels::Component;
+use crate::cluster::model::wanted::Wanted;
 
 /// The policy of the control plane pods, which listen at these ports for the API and for konnectivity.
 pub fn of_control_plane(wanted: &Wanted<'_>, ports: (u16, u16)) -> Option<DynamicObject> {
@@ -62,4 +64,31 @@ fn policy(
     let spec =
         json!({"podSelector": {"matchLabels": selector}, "policyTypes": ["Ingress"], "ingress": rules});
     wanted.origin.object(("networking.k8s.io/v1", "NetworkPolicy"), name, component, json!({"spec": spec}))
+}
+
+/// The budget of the control plane. A single pod has none, because that would only block drains.
+pub fn budget_of_control_plane(wanted: &Wanted<'_>) -> Option<DynamicObject> {
+    let spec = json!({
+        "selector": {"matchLabels": wanted.origin.control_plane_selector()},
+        "maxUnavailable": 1,
+        "unhealthyPodEvictionPolicy": "AlwaysAllow",
+    });
+    let helps = wanted.spec.effective_replicas() > 1;
+    helps.then(|| budget(wanted, &wanted.names.control_plane(), Component::ControlPlane, &spec))?
+}
+
+/// The budget of an etcd with so many voting members. It counts these and not the replicas of the StatefulSet, which
+/// differ while a member is added or replaced.
+pub fn budget_of_etcd(wanted: &Wanted<'_>, members: usize) -> Option<DynamicObject> {
+    let spec = json!({
+        "selector": {"matchLabels": wanted.origin.etcd_selector()},
+        "minAvailable": quorum(members).max(members.saturating_sub(1)),
+        "unhealthyPodEvictionPolicy": "IfHealthyBudget",
+    });
+    (members > 1).then(|| budget(wanted, &wanted.names.etcd(), Component::Etcd, &spec))?
+}
+
+fn budget(wanted: &Wanted<'_>, name: &str, component: Component, spec: &Value) -> Option<DynamicObject> {
+    let kind = ("policy/v1", "PodDisruptionBudget");
+    wanted.spec.has_budgets().then(|| wanted.origin.object(kind, name, component, json!({"spec": spec})))
 }

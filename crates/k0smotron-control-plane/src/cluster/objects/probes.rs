@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use crate::cluster::wanted::Wanted;
+use crate::cluster::model::wanted::Wanted;
 
 /// Seconds between two probes, seconds until one has failed, and failures until the pod counts as not ready.
 type Timing = (i32, i32, i32);

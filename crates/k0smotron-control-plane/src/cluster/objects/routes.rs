@@ -5,9 +5,9 @@ use api::hosted::{Gateway, Ingress, ParentRef};
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
-use crate::cluster::labels::Component;
-use crate::cluster::routing::{Host, Port, Routes, TLS_ROUTE};
-use crate::cluster::wanted::Wanted;
+use crate::cluster::model::labels::Component;
+use crate::cluster::model::routes::{Host, Port, Routes, TLS_ROUTE};
+use crate::cluster::model::wanted::Wanted;
 
 /// An Ingress or a TLSRoute.
 pub struct Route<'a> {

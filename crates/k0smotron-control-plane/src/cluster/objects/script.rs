@@ -3,11 +3,10 @@
 use cluster_api::ValidationError;
 use serde_json::json;
 
-use super::{nats, stacks};
-use crate::cluster::customise;
-use crate::cluster::facts::{Seen, SetFact};
-use crate::cluster::labels::Component;
-use crate::cluster::wanted::Wanted;
+use super::{customise, nats, stacks};
+use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::labels::Component;
+use crate::cluster::model::wanted::Wanted;
 
 /// Copies the CAs to where k0s expects them. `server.*` are deleted, so that k0s issues them again for the names in the
 /// current configuration. k0s issues its other certificates at each start anyway, for one year.

@@ -8,8 +8,8 @@ use kube::api::DynamicObject;
 use pki::{PemPair, SecretBytes};
 use workload::keys::{pair_data, secret_body};
 
-use crate::cluster::labels::Component;
-use crate::cluster::wanted::Wanted;
+use crate::cluster::model::labels::Component;
+use crate::cluster::model::wanted::Wanted;
 
 /// A Secret with a certificate (or public key) and its private key.
 pub fn pair(wanted: &Wanted<'_>, name: &str, pair: &PemPair, issued_for: Option<&str>) -> DynamicObject {

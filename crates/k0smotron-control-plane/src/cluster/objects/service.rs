@@ -6,8 +6,8 @@ use api::hosted::ServiceType;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
-use crate::cluster::labels::Component;
-use crate::cluster::wanted::Wanted;
+use crate::cluster::model::labels::Component;
+use crate::cluster::model::wanted::Wanted;
 
 /// The Service. Cluster IPs, and node ports that the API server has chosen, are not set, so that they stay as they are.
 pub fn service(wanted: &Wanted<'_>) -> DynamicObject {

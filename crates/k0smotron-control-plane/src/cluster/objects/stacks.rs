@@ -7,7 +7,7 @@
 use api::defaults::Backend;
 use k0s::Feature;
 
-use crate::cluster::wanted::Wanted;
+use crate::cluster::model::wanted::Wanted;
 
 /// Most folders are complete when k0s has stopped adding files.
 const HOLD: &str = r#"for stack in $stacks; do

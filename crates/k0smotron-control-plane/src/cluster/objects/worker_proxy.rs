@@ -13,7 +13,7 @@ use pki::PemPair;
 use serde_json::{Value, json};
 
 use super::manifests::{documents, file_name};
-use crate::cluster::wanted::Wanted;
+use crate::cluster::model::wanted::Wanted;
 
 const NAME: &str = "k0smotron-haproxy";
 /// Its port on each worker.

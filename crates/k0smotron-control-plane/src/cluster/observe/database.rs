@@ -4,10 +4,11 @@ use api::defaults::{Backend, KineSource};
 use api::{HostedCluster, HostedControlPlaneSpec};
 use jiff::SignedDuration;
 
-use super::{Observed, Source};
-use crate::cluster::facts::data_digest;
+use crate::cluster::clients::hosted::Hosted;
+use crate::cluster::model::facts::data_digest;
+use crate::cluster::model::observed::{Observed, Source};
 use crate::cluster::objects::config::{Credentials, ETCD_FILES};
-use crate::cluster::{Hosted, prefixes};
+use crate::cluster::rules::storage::prefixes;
 
 /// The key with the data source in the Secret of the user.
 const SOURCE_KEY: &str = "K0SMOTRON_KINE_DATASOURCE_URL";

@@ -4,10 +4,13 @@ use futures::future::try_join_all;
 use reconcile::{Key, without_permit};
 use workload::Reach;
 
-use super::{Observed, targets};
-use crate::cluster::etcd::{Connection, Target};
+use super::targets;
+use crate::cluster::clients::etcd::{Connection, Target};
+use crate::cluster::clients::hosted::Hosted;
+use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::etcd::domain;
-use crate::cluster::{Hosted, defragment, validation};
+use crate::cluster::rules::etcd::defragment;
+use crate::cluster::rules::spec::validation;
 
 impl Hosted {
     /// Also asks pods that are not Ready, because none is while etcd has exceeded its quota.

@@ -4,13 +4,16 @@ use api::HostedCluster;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use reconcile::{ObjectId, Reconcile, part_of};
 
-use super::{Observed, RefusedExpansion};
-use crate::cluster::customise;
-use crate::cluster::growth::{self, Growth, Stage};
-use crate::cluster::objects::{control_plane, etcd};
-use crate::cluster::template::Template;
-use crate::cluster::wanted::Wanted;
-use crate::cluster::{Hosted, names, replacement, trial, validation};
+use super::trial;
+use crate::cluster::clients::hosted::Hosted;
+use crate::cluster::model::names;
+use crate::cluster::model::observed::{Observed, RefusedExpansion};
+use crate::cluster::model::wanted::Wanted;
+use crate::cluster::objects::template::Template;
+use crate::cluster::objects::{control_plane, customise, etcd};
+use crate::cluster::rules::spec::validation;
+use crate::cluster::rules::storage::growth::{self, Growth, Stage};
+use crate::cluster::rules::storage::replacement;
 
 impl Hosted {
     /// Finds what is in the way of the next step of each growth.

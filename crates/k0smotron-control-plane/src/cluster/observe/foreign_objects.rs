@@ -7,13 +7,14 @@ use kube::core::PartialObjectMeta;
 use kube::{Api, ResourceExt as _};
 use reconcile::{Cache, Reconcile, Served};
 
-use super::{ForeignObject, Observed};
-use crate::cluster::facts::Seen;
-use crate::cluster::labels::Origin;
-use crate::cluster::names::Names;
+use crate::cluster::clients::hosted::Hosted;
+use crate::cluster::model::facts::Seen;
+use crate::cluster::model::labels::Origin;
+use crate::cluster::model::names::Names;
+use crate::cluster::model::observed::{ForeignObject, Observed};
 use crate::cluster::objects::konnectivity;
 use crate::cluster::objects::routes::{Kind, wanted_routes};
-use crate::cluster::{Hosted, validation};
+use crate::cluster::rules::spec::validation;
 
 /// What has a name that the cluster needs.
 enum Found {

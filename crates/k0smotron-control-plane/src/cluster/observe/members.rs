@@ -10,15 +10,17 @@ use k8s_openapi::api::core::v1::Secret;
 use reconcile::{Key, without_permit};
 use workload::Reach;
 
-use super::Observed;
-use crate::cluster::certificates::EtcdCertificate;
-use crate::cluster::etcd::{Connection, Identity, MemberList, Target};
-use crate::cluster::facts::{PodFact, Seen};
-use crate::cluster::growth::{self, Growth};
-use crate::cluster::membership::Membership;
+use crate::cluster::clients::etcd::{Connection, Identity, Target};
+use crate::cluster::clients::hosted::Hosted;
+use crate::cluster::model::facts::{PodFact, Seen};
+use crate::cluster::model::members::MemberList;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::wanted::{Running, Wanted};
 use crate::cluster::objects::etcd::domain;
-use crate::cluster::wanted::{Running, Wanted};
-use crate::cluster::{Hosted, hibernation, window};
+use crate::cluster::rules::certificates::EtcdCertificate;
+use crate::cluster::rules::etcd::membership::Membership;
+use crate::cluster::rules::pods::{hibernation, window};
+use crate::cluster::rules::storage::growth::{self, Growth};
 
 /// A member in the same cluster answers in milliseconds, and within two seconds while a leader is elected.
 const TIMEOUT: Duration = Duration::from_secs(2);

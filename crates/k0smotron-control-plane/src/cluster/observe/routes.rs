@@ -7,10 +7,14 @@ use cluster_api::ValidationError;
 use jiff::SignedDuration;
 use reconcile::{Key, Reconcile, Served};
 
-use super::{Observed, all};
-use crate::cluster::names::Names;
-use crate::cluster::routing::{self, Attempt, Obstacle, Port};
-use crate::cluster::{Hosted, accepted};
+use super::all;
+use crate::cluster::clients::hosted::Hosted;
+use crate::cluster::model::attempt::Attempt;
+use crate::cluster::model::names::Names;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::routes::{Obstacle, Port};
+use crate::cluster::rules::address::routing;
+use crate::cluster::rules::spec::accepted;
 
 /// A host name may be held by the route of a deleted cluster, whose removal triggers no other cluster.
 const ROUTE_MAY_BE_GONE: SignedDuration = SignedDuration::from_secs(10);

@@ -7,10 +7,11 @@ use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt as _;
 use reconcile::Reconcile;
 
-use super::{Observed, Source, database};
-use crate::cluster::Hosted;
-use crate::cluster::facts::{SecretFact, Seen, hosted_cluster};
-use crate::cluster::names::Names;
+use super::database;
+use crate::cluster::clients::hosted::Hosted;
+use crate::cluster::model::facts::{SecretFact, Seen, hosted_cluster};
+use crate::cluster::model::names::Names;
+use crate::cluster::model::observed::{Observed, Source};
 use crate::cluster::objects::nats;
 
 impl Hosted {

@@ -4,12 +4,12 @@
 use reconcile::Key;
 use workload::Reach;
 
-use super::{Observed, WorkloadFacts};
-use crate::cluster::Hosted;
-use crate::cluster::names::Names;
+use crate::cluster::clients::hosted::Hosted;
+use crate::cluster::model::names::Names;
+use crate::cluster::model::observed::{Observed, WorkloadFacts};
+use crate::cluster::model::wanted::{Running, Wanted};
 use crate::cluster::objects::config::dynamic_part;
-use crate::cluster::upgrade::needs_kubelets;
-use crate::cluster::wanted::{Running, Wanted};
+use crate::cluster::rules::pods::upgrade::needs_kubelets;
 
 /// How often a workload cluster that does not answer is asked for its identity if nothing depends on the answer. There
 /// are new attempts when the number of Ready replicas changes.

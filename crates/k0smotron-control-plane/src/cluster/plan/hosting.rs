@@ -21,14 +21,17 @@ use kube::api::{ApiResource, DynamicObject};
 use reconcile::{Condition, ConditionStatus, Effect, Event, Guard, Next, ObjectId, Plan};
 use serde_json::json;
 
+use super::action::Action;
 use super::{ClusterPlan, delete, reject, remove, remove_request, until};
-use crate::cluster::act::Action;
 use crate::cluster::decide::Deletion;
-use crate::cluster::hosting::{HOSTED_AS, Hosting, Problem, TAKE_OVER, handover, root_owner};
-use crate::cluster::labels::{CLUSTER_UID, Component};
-use crate::cluster::names::Names;
-use crate::cluster::observe::Observed;
-use crate::cluster::{events, status, validation};
+use crate::cluster::model::hosting::{Hosting, Problem};
+use crate::cluster::model::labels::{CLUSTER_UID, Component};
+use crate::cluster::model::names::Names;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::rules::adoption::handover;
+use crate::cluster::rules::adoption::root_owner::{HOSTED_AS, TAKE_OVER, root_owner};
+use crate::cluster::rules::spec::validation;
+use crate::cluster::status::{self, events};
 
 /// Annotation: a deletion does not wait for the hosting cluster.
 pub(super) const ABANDON: &str = "k0smotron.io/abandon-hosting-cluster";

@@ -7,25 +7,23 @@ use reconcile::{Effect, Guard, ObjectId, part_of};
 use serde_json::json;
 use workload::keys::KubeconfigState;
 
-use super::{
-    ClusterPlan,
-    prune::{prune, switched_off},
-    prune_routes,
-};
-use crate::cluster::act::Action;
+use super::action::Action;
+use super::prune::{prune, switched_off};
+use super::{ClusterPlan, prune_routes};
 use crate::cluster::decide::Step;
-use crate::cluster::facts::{ClaimFact, Seen};
-use crate::cluster::labels::CLUSTER_UID;
-use crate::cluster::membership::MemberStep;
-use crate::cluster::names::ordinal;
+use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::model::labels::CLUSTER_UID;
+use crate::cluster::model::names::ordinal;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::record::Record;
 use crate::cluster::objects::{
     config, control_plane, etcd, konnectivity, manifests, monitoring, nats, policies, routes, service,
 };
-use crate::cluster::observe::Observed;
-use crate::cluster::record::Record;
-use crate::cluster::routing::former;
-use crate::cluster::situation::Situation;
-use crate::cluster::{accepted, budgets, claims, hibernation, volumes};
+use crate::cluster::rules::etcd::membership::MemberStep;
+use crate::cluster::rules::pods::{budgets, hibernation};
+use crate::cluster::rules::spec::accepted;
+use crate::cluster::rules::storage::{claims, volumes};
+use crate::cluster::situation::{Situation, former_routes};
 
 /// What does not depend on the address of the Service: the finalizer, the Service itself, and the CAs.
 pub(super) fn open(situation: &Situation<'_>) -> Vec<Effect<Action>> {
@@ -51,12 +49,13 @@ pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &
         }
         endpoint => plan.independent.extend(endpoint.map(Effect::apply)),
     }
-    let routes = routes::wanted_routes(wanted, &situation.seen.routes, !former::are_due(situation));
+    let routes = routes::wanted_routes(wanted, &situation.seen.routes, !former_routes::are_due(situation));
     plan.independent.extend(routes.iter().map(|route| Effect::apply(route.object(wanted))));
     plan.independent.extend(prune_routes::prune(situation));
     plan.independent.extend(switched_off(situation));
     plan.independent.extend(super::hosting::record_handover(situation.seen));
-    plan.independent.extend(budgets::effects(situation));
+    let templates = [situation.template.as_ref(), situation.etcd_template.as_ref()];
+    plan.independent.extend(budgets::effects(situation.seen, wanted, situation.record(), templates));
     let unlabelled = claims::unlabelled(situation.seen, wanted);
     plan.independent.extend(unlabelled.into_iter().map(|claim| Effect::apply(label(situation.seen, claim))));
     let seen = situation.seen;
@@ -106,7 +105,7 @@ fn for_pods(situation: &Situation<'_>, step: &Step) -> Vec<Effect<Action>> {
         effects.push(Effect::Act(Action::WriteConfig(name.clone())));
     }
     // The proxy would refuse the certificates of pods that do not have the new host name yet.
-    let moves = former::exist(situation) && !situation.is_rolled_out() && seen.routes.next.is_none();
+    let moves = former_routes::exist(situation) && !situation.is_rolled_out() && seen.routes.next.is_none();
     if situation.certificates.proxy_due && !(moves && seen.secret(&wanted.names.worker_proxy()).is_some()) {
         effects.push(Effect::Act(Action::WriteWorkerProxy));
     }

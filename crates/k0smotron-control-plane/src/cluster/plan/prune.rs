@@ -1,24 +1,22 @@
 //! Deletes what is no longer needed (H-8): config Secrets that no pod uses, the record of a StatefulSet that has been
 //! replaced, the Service of a former type, and the objects of what has been switched off.
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{ConfigMap, Pod, Secret, Service};
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use reconcile::Effect;
 
+use super::action::Action;
 use super::remove;
-use crate::cluster::act::Action;
-use crate::cluster::facts::{SecretFact, Seen, SetFact};
-use crate::cluster::growth::Growth;
-use crate::cluster::labels::{CLUSTER_UID, COMPONENT};
+use crate::cluster::model::facts::{SecretFact, Seen, SetFact};
+use crate::cluster::model::labels::{CLUSTER_UID, COMPONENT};
+use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::konnectivity;
-use crate::cluster::observe::Observed;
+use crate::cluster::rules::address::exposure::FORMER_SERVICE;
+use crate::cluster::rules::pods::hibernation;
+use crate::cluster::rules::storage::growth::Growth;
+use crate::cluster::rules::storage::replacement;
 use crate::cluster::situation::Situation;
-use crate::cluster::{hibernation, replacement};
-
-/// How long the Service of a former type stays after the new one was created, so that workers and users can learn the
-/// new address (H-38).
-pub const FORMER_SERVICE: SignedDuration = SignedDuration::from_mins(10);
 
 pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
     let (seen, wanted) = (situation.seen, &situation.wanted);

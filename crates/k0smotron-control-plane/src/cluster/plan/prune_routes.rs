@@ -4,18 +4,17 @@ use k8s_openapi::api::networking::v1::Ingress;
 use kube::api::{ApiResource, GroupVersionKind};
 use reconcile::{Effect, ObjectId};
 
-use crate::cluster::act::Action;
-use crate::cluster::facts::Seen;
-
+use super::action::Action;
+use crate::cluster::model::facts::Seen;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::routes::{RouteFact, TLS_ROUTE};
 use crate::cluster::objects::routes::wanted_routes;
-use crate::cluster::observe::Observed;
-use crate::cluster::routing::{RouteFact, TLS_ROUTE, former};
-use crate::cluster::situation::Situation;
+use crate::cluster::situation::{Situation, former_routes};
 
 pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
     let (seen, wanted) = (situation.seen, &situation.wanted);
     let needed = wanted_routes(wanted, &seen.routes, false);
-    let are_due = former::are_due(situation);
+    let are_due = former_routes::are_due(situation);
     delete_routes(seen, |route| {
         needed.iter().all(|needed| needed.name != route.name) && (are_due || is_forbidden(seen, route))
     })

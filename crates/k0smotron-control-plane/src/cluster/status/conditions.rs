@@ -15,16 +15,21 @@ use reconcile::{Condition, ConditionStatus};
 use workload::keys::KubeconfigState;
 
 use crate::cluster::decide::Step;
-use crate::cluster::exposure::Exposure;
-use crate::cluster::facts::pod_problem;
-use crate::cluster::hosting::Hosting;
-use crate::cluster::membership::{MemberStep, Membership, Pod};
-use crate::cluster::objects::{config::dynamic_part, script};
-use crate::cluster::observe::{Observed, Source, count};
-use crate::cluster::record::{Phase, Record};
-use crate::cluster::rollout::{Restart, Rollout};
+use crate::cluster::model::facts::pod_problem;
+use crate::cluster::model::hosting::Hosting;
+use crate::cluster::model::observed::{Observed, Source, count};
+use crate::cluster::model::record::{Phase, Record};
+use crate::cluster::model::routes::Obstacle;
+use crate::cluster::objects::config::dynamic_part;
+use crate::cluster::objects::script;
+use crate::cluster::rules::address::exposure::Exposure;
+use crate::cluster::rules::address::routing;
+use crate::cluster::rules::etcd::membership::{MemberStep, Membership, Pod};
+use crate::cluster::rules::pods::hibernation;
+use crate::cluster::rules::pods::rollout::{Restart, Rollout};
+use crate::cluster::rules::spec::{accepted, preview};
+use crate::cluster::rules::storage::{database_in_pod, volumes};
 use crate::cluster::situation::Situation;
-use crate::cluster::{accepted, database_in_pod, hibernation, preview, routing, volumes};
 
 /// The conditions of a cluster with a valid spec.
 pub(super) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
@@ -109,7 +114,7 @@ fn reason_for(seen: &Observed, errors: &[ValidationError]) -> Reason {
         error.path.starts_with("spec.patches")
             || error.path.split(',').any(|path| path.ends_with(".podTemplate"))
     };
-    match seen.routes.obstacle.as_ref().map(routing::Obstacle::explained) {
+    match seen.routes.obstacle.as_ref().map(Obstacle::explained) {
         Some((reason, error)) if errors.iter().all(|one| one == error) => reason,
         _ if errors.iter().all(is_of_patch) => reconciled::INVALID_PATCH,
         _ => reconciled::INVALID_SPEC,

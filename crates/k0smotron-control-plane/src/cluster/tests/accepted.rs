@@ -8,11 +8,11 @@ use reconcile::ConditionStatus;
 
 use super::settled::{condition, settled};
 use super::world::{effects, with_spec};
-use crate::cluster::accepted;
-use crate::cluster::observe::Observed;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::wanted::{Running, Wanted};
 use crate::cluster::plan::plan;
-use crate::cluster::validation::errors;
-use crate::cluster::wanted::{Running, Wanted};
+use crate::cluster::rules::spec::accepted;
+use crate::cluster::rules::spec::validation::errors;
 
 const VALID: &str = "version: v1.36.3+k0s.2\nreplicas: 3";
 

@@ -4,7 +4,7 @@ use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
 use super::world::{exposed, with_keys, with_spec};
-use crate::cluster::facts::{self, Seen};
+use crate::cluster::model::facts::{self, Seen};
 use crate::cluster::plan::plan;
 
 fn object(body: Value) -> DynamicObject {

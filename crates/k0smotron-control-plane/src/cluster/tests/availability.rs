@@ -5,11 +5,11 @@ use serde_json::json;
 
 use super::settled::{ETCD, SQLITE, condition, settled, three_members};
 use super::world::{applied, changed, effects, reconciled, running, with_spec};
-use crate::cluster::budgets::BudgetFact;
-use crate::cluster::facts::Seen;
-use crate::cluster::observe::{Observed, Source};
+use crate::cluster::model::facts::{BudgetFact, Seen};
+use crate::cluster::model::observed::{Observed, Source};
+use crate::cluster::objects::template;
 use crate::cluster::plan::plan;
-use crate::cluster::{accepted, template};
+use crate::cluster::rules::spec::accepted;
 
 const WINDOW: &str = "rollout: {window: {schedule: 0 2 * * *, durationMinutes: 60}}";
 const SINGLE: &str = "version: v1.36.3+k0s.2\nstorage: {etcd: {replicas: 3}}\nrollout: {surge: true}";

@@ -5,7 +5,7 @@ use reconcile::{ConditionStatus, Effect};
 
 use super::settled::{ETCD, SQLITE, condition, settled};
 use super::world::{after, effects, exposed, kind, running, serving, with_keys, with_spec};
-use crate::cluster::observe::Observed;
+use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::plan;
 
 /// H-14.

@@ -4,7 +4,7 @@ use reconcile::ConditionStatus;
 
 use super::settled::{ETCD, condition, settled};
 use super::world::{after, effects, with_spec};
-use crate::cluster::observe::Observed;
+use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::plan;
 
 /// H-36.

@@ -5,15 +5,14 @@ use std::time::Duration;
 use cluster_api::ValidationError;
 use jiff::SignedDuration;
 use reconcile::{Effect, Next};
-use workload::PushFailure;
-use workload::Reach;
+use workload::{PushFailure, Reach};
 
 use super::settled::{SQLITE, condition, settled};
 use super::world::{after, effects, exposed, with_keys, with_spec};
-use crate::cluster::act::Action;
-use crate::cluster::observe::{Observed, Source, WorkloadFacts};
+use crate::cluster::model::observed::{Observed, Source, WorkloadFacts};
+use crate::cluster::objects::template::NETWORK;
+use crate::cluster::plan::action::Action;
 use crate::cluster::plan::plan;
-use crate::cluster::template::NETWORK;
 
 #[test]
 fn a_version_may_be_written_without_v() {

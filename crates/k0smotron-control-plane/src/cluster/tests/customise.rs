@@ -3,10 +3,11 @@
 use serde_json::{Value, json};
 
 use super::world::{after, applied, effects, exposed, running, serving, with_keys, with_spec};
-use crate::cluster::objects::{config::config, script};
-use crate::cluster::observe::Observed;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::objects::config::config;
+use crate::cluster::objects::script;
 use crate::cluster::plan::plan;
-use crate::cluster::routing;
+use crate::cluster::rules::address::routing;
 use crate::cluster::situation::Situation;
 
 const SET: (&str, &str) = ("StatefulSet", "kmc-one");

@@ -7,10 +7,10 @@ use workload::Reach;
 
 use super::settled::{ETCD, settled, three_members};
 use super::world::{effects, with_spec};
-use crate::cluster::defragment::start;
-use crate::cluster::etcd::Database;
-use crate::cluster::observe::Observed;
+use crate::cluster::model::members::Database;
+use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::plan;
+use crate::cluster::rules::etcd::defragment::start;
 
 const JOB: &str = "storage: {etcd: {defragJob: {enabled: true}}}";
 

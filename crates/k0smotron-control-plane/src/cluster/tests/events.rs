@@ -6,7 +6,7 @@ use workload::Reach;
 
 use super::settled::{condition, settled, three_members};
 use super::world::effects;
-use crate::cluster::observe::Observed;
+use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::{ClusterPlan, plan};
 
 const SQLITE_ON_A_PVC: &str = "version: v1.36.3+k0s.2\nstorage: {type: kine}\npersistence: {type: pvc, persistentVolumeClaim: {spec: {accessModes: [ReadWriteOnce]}}}";

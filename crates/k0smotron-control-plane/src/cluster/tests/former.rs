@@ -5,8 +5,9 @@ use reconcile::ConditionStatus;
 
 use super::settled::{condition, settled};
 use super::world::effects;
-use crate::cluster::observe::{Observed, former};
+use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::plan;
+use crate::cluster::rules::adoption::former;
 
 const SQLITE: &str = "version: v1.36.3+k0s.2\nstorage: {type: kine}";
 

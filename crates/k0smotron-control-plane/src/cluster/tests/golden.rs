@@ -2,7 +2,7 @@
 //! are sent.
 
 use super::world::{as_json, exposed, with_keys, with_spec};
-use crate::cluster::facts::{NodeFact, Seen};
+use crate::cluster::model::facts::{NodeFact, Seen};
 use crate::cluster::plan::plan;
 
 fn check(name: &str, spec: &str) {

@@ -7,9 +7,10 @@ use workload::Reach;
 use super::settled::{condition, settled, three_members};
 use super::world::{after, effects, with_spec};
 use crate::cluster::decide::{Deletion, deletion};
-use crate::cluster::observe::{Observed, RefusedExpansion};
+use crate::cluster::model::observed::{Observed, RefusedExpansion};
 use crate::cluster::plan::plan;
-use crate::cluster::{growth, validation};
+use crate::cluster::rules::spec::validation;
+use crate::cluster::rules::storage::growth;
 
 fn spec(size: &str) -> String {
     format!("version: v1.36.3+k0s.2\nreplicas: 3\nstorage: {{etcd: {{persistence: {{size: {size}}}}}}}")

@@ -7,11 +7,13 @@ use serde_json::json;
 
 use super::settled::{SQLITE, condition, settled};
 use super::world::{applied, effects, with_spec};
-use crate::cluster::facts::Seen;
-use crate::cluster::hosting::{HOSTED_AS, Hosting, Problem, TAKE_OVER, handover, own_root_owner};
-use crate::cluster::labels::CLUSTER_UID;
-use crate::cluster::observe::Observed;
+use crate::cluster::model::facts::Seen;
+use crate::cluster::model::hosting::{Hosting, Problem};
+use crate::cluster::model::labels::CLUSTER_UID;
+use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::plan;
+use crate::cluster::rules::adoption::handover;
+use crate::cluster::rules::adoption::root_owner::{HOSTED_AS, TAKE_OVER, own_root_owner};
 
 /// With a root owner that has this uid in its label, and this annotation.
 fn elsewhere(mut seen: Observed, holder: Option<&str>, hosted_as: Option<&str>) -> Observed {

@@ -4,7 +4,7 @@ use serde_json::json;
 
 use super::settled::{ETCD, condition, settled};
 use super::world::{after, with_spec};
-use crate::cluster::observe::Observed;
+use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::plan;
 
 fn digest(digit: &str) -> String {

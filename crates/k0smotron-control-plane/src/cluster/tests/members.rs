@@ -6,12 +6,12 @@ use workload::Reach;
 
 use super::settled::{condition, settled, three_members};
 use super::world::{after, effects, exposed, running, with_keys, with_spec};
-use crate::cluster::etcd::{Member, MemberList};
-use crate::cluster::membership::Membership;
-use crate::cluster::observe::Observed;
+use crate::cluster::model::members::{Member, MemberList};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::record::Record;
+use crate::cluster::model::wanted::{Running, Wanted};
 use crate::cluster::plan::{ClusterPlan, plan};
-use crate::cluster::record::Record;
-use crate::cluster::wanted::{Running, Wanted};
+use crate::cluster::rules::etcd::membership::Membership;
 
 const ETCD: &str = "version: v1.36.3+k0s.2\nstorage: {etcd: {replicas: 3, scaleDownDelaySeconds: 0}}";
 

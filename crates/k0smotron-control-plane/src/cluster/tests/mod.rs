@@ -14,6 +14,7 @@ mod golden;
 mod growth;
 mod hosting;
 mod images;
+mod layers;
 mod members;
 mod model;
 mod not_taken_over;

@@ -9,9 +9,9 @@ use k0s::quorum;
 use proptest::prelude::*;
 
 use super::world::noon;
-use crate::cluster::etcd::{Member, MemberList};
-use crate::cluster::membership::{Claim, MemberStep, Membership, Pod};
-use crate::cluster::record::{Phase, Record};
+use crate::cluster::model::members::{Member, MemberList};
+use crate::cluster::model::record::{Phase, Record};
+use crate::cluster::rules::etcd::membership::{Claim, MemberStep, Membership, Pod};
 
 const SET: &str = "e";
 

@@ -2,12 +2,13 @@
 
 use super::settled::{SQLITE, condition, settled};
 use super::world::{effects, serving, with_spec};
-use crate::cluster::facts::{Seen, SetFact};
-use crate::cluster::hosting::{Hosting, TAKE_OVER};
-use crate::cluster::labels::CLUSTER_UID;
-use crate::cluster::not_taken_over::unknown_set;
-use crate::cluster::observe::Observed;
+use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::hosting::Hosting;
+use crate::cluster::model::labels::CLUSTER_UID;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::plan::not_taken_over::unknown_set;
 use crate::cluster::plan::plan;
+use crate::cluster::rules::adoption::root_owner::TAKE_OVER;
 
 fn unmark(set: &mut Seen<SetFact>) {
     set.annotations.clear();

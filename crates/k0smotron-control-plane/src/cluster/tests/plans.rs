@@ -5,7 +5,7 @@ use reconcile::{ConditionStatus, Effect, Next};
 
 use super::settled::{ETCD, SQLITE, condition, settled};
 use super::world::{after, created, effects, exposed, with_keys, with_spec};
-use crate::cluster::observe::{ForeignObject, Request};
+use crate::cluster::model::observed::{ForeignObject, Request};
 use crate::cluster::plan::plan;
 
 /// Nothing else can be built before the Service has an address.

@@ -3,8 +3,9 @@
 use jiff::SignedDuration;
 
 use super::world::{after, effects, running, serving, with_spec};
-use crate::cluster::facts::{Seen, ServiceFact};
-use crate::cluster::plan::{FORMER_SERVICE, plan};
+use crate::cluster::model::facts::{Seen, ServiceFact};
+use crate::cluster::plan::plan;
+use crate::cluster::rules::address::exposure::FORMER_SERVICE;
 
 /// H-38: workers and users have ten minutes to learn the new address.
 #[test]

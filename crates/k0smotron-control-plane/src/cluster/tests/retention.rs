@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::settled::settled;
 use super::world::{effects, with_spec};
-use crate::cluster::observe::Observed;
+use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::{ClusterPlan, plan};
 
 const DELETED: &str = "version: v1.36.3+k0s.2\nreplicas: 3\nstorage: {etcd: {autoDeletePVCs: true}}";

@@ -4,13 +4,13 @@ use std::time::Duration;
 
 use jiff::SignedDuration;
 use reconcile::{Effect, Next};
+use workload::Reach;
 
 use super::settled::{ETCD, SQLITE, condition, settled};
 use super::world::{after, effects};
-use crate::cluster::facts;
-use crate::cluster::observe::WorkloadFacts;
+use crate::cluster::model::facts;
+use crate::cluster::model::observed::WorkloadFacts;
 use crate::cluster::plan::plan;
-use workload::Reach;
 
 /// H-23: it is the only effect, and disruptive, so that the driver decides it again on live reads.
 #[test]

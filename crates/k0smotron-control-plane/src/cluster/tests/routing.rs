@@ -9,10 +9,12 @@ use serde_json::{Value, json};
 use workload::Handshake;
 
 use super::world::{after, applied, effects, exposed, noon, running, serving, with_keys, with_spec};
-use crate::cluster::facts::{SecretFact, Seen};
-use crate::cluster::observe::Observed;
+use crate::cluster::model::attempt::Attempt;
+use crate::cluster::model::facts::{SecretFact, Seen};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::routes::Obstacle;
 use crate::cluster::plan::plan;
-use crate::cluster::routing::{self, Attempt, Obstacle};
+use crate::cluster::rules::address::routing;
 
 const INGRESS: &str =
     "storage: {type: kine}\ningress: {apiHost: api.example.com, konnectivityHost: agents.example.com}";
@@ -115,8 +117,10 @@ fn a_route_keeps_its_host_name_for_a_cluster_that_is_restored() {
 
 /// The observation has the Ingress that its plan applies.
 fn with_its_ingress(mut seen: Observed) -> Observed {
-    let fact =
-        routing::route(serde_json::from_value(applied(&seen, ("Ingress", "kmc-one"))).unwrap()).unwrap();
+    let fact = crate::cluster::routing::route(
+        serde_json::from_value(applied(&seen, ("Ingress", "kmc-one"))).unwrap(),
+    )
+    .unwrap();
     seen.routes.objects = vec![Seen { name: "kmc-one".into(), fact, ..Seen::default() }];
     seen
 }
@@ -219,7 +223,7 @@ fn h40_a_route_counts_if_one_of_its_gateways_accepts_it() {
             "metadata": {"name": "r", "generation": 2}, "spec": {"parentRefs": [{"name": "a"}, {"name": "b"}]},
             "status": {"parents": parents},
         });
-        let fact = routing::route(serde_json::from_value(route).unwrap()).unwrap();
+        let fact = crate::cluster::routing::route(serde_json::from_value(route).unwrap()).unwrap();
         (fact.accepted, fact.current, fact.refusal)
     };
     let refusal = Some("Gateway a: Why".to_owned());

@@ -3,11 +3,11 @@
 use workload::Reach;
 
 use super::world::{after, serving};
-use crate::cluster::etcd::{Member, MemberList};
+use crate::cluster::model::members::{Member, MemberList};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::wanted::{Running, Wanted};
 use crate::cluster::objects::config::dynamic_part;
-use crate::cluster::observe::Observed;
 use crate::cluster::plan::{ClusterPlan, plan};
-use crate::cluster::wanted::{Running, Wanted};
 
 pub const SQLITE: &str = "version: v1.36.3+k0s.2\nstorage: {type: kine}";
 pub const ETCD: &str = "version: v1.36.3+k0s.2\nreplicas: 3";

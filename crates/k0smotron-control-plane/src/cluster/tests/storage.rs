@@ -7,13 +7,13 @@ use serde_json::json;
 use super::settled::{condition, settled};
 use super::world::{applied, changed, effects, running, with_spec};
 use crate::cluster::decide::{Step, decide};
-use crate::cluster::facts::{ClaimFact, Seen};
+use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::model::observed::{Observed, RefusedExpansion, Source};
 use crate::cluster::objects::config::{Credentials, config_secret};
 use crate::cluster::objects::nats;
-use crate::cluster::observe::{Observed, RefusedExpansion, Source};
 use crate::cluster::plan::plan;
+use crate::cluster::rules::spec::validation;
 use crate::cluster::situation::Situation;
-use crate::cluster::validation;
 
 const NATS: &str = "version: v1.36.3+k0s.2\nreplicas: 3\nstorage: {type: nats}\n\
     persistence: {type: pvc, persistentVolumeClaim: {spec: {resources: {requests: {storage: 1Gi}}}}}";

@@ -5,11 +5,11 @@ use k8s_openapi::ByteString;
 use serde_json::{Value, from_str, from_value, json};
 
 use super::world::{applied, exposed, with_keys, with_spec};
-use crate::cluster::accepted;
-use crate::cluster::facts::{Seen, SetFact, config_secret};
-use crate::cluster::hosting::handover;
+use crate::cluster::model::facts::{Seen, SetFact, config_secret};
+use crate::cluster::model::record::Record;
 use crate::cluster::objects::script::restarts_itself;
-use crate::cluster::record::Record;
+use crate::cluster::rules::adoption::handover;
+use crate::cluster::rules::spec::accepted;
 
 /// Other values would restart all pods. The image is a default of the CRD, so it is in stored specs.
 #[test]

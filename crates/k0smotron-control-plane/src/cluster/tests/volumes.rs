@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::settled::{condition, settled};
 use super::world::{effects, kind, with_spec};
-use crate::cluster::observe::Observed;
+use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::{ClusterPlan, plan};
 
 const ON_A_PVC: &str = "version: v1.36.3+k0s.2\nstorage: {type: kine}\npersistence: {type: pvc, persistentVolumeClaim: {metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}}";

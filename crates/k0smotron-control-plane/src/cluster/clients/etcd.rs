@@ -1,0 +1,254 @@
+//! A client of etcd. It uses the JSON gateway of etcd and not gRPC, which would need a code generator and a second TLS
+//! library.
+
+mod forward;
+
+use std::time::Duration;
+
+use anyhow::{Context as _, bail};
+use k8s_openapi::api::core::v1::Pod;
+use kube::client::ClientBuilder;
+use kube::config::{AuthInfo, KubeConfigOptions, Kubeconfig, NamedAuthInfo, NamedCluster, NamedContext};
+use kube::{Api, Client};
+use reconcile::{Fence, without_permit};
+use serde_json::{Value, json};
+use workload::Bounded;
+
+use crate::cluster::model::endpoint::host_and_port;
+use crate::cluster::model::members::{Database, MemberList, decimal_id, error_message};
+use forward::Forward;
+
+const PORT: u16 = 2379;
+
+/// The time limit of a request. A change of the members may have to wait for the election of a leader.
+const TIMEOUT: Duration = Duration::from_secs(5);
+/// The same for a defragmentation, which copies the whole database.
+const DEFRAGMENTATION: Duration = Duration::from_mins(5);
+
+/// The size limit of an answer, which usually has a few hundred bytes per member. Users choose the image of etcd, so
+/// an answer may be endless.
+const MAX_BYTES: usize = 256 * 1024;
+
+/// The client certificate for etcd.
+pub struct Identity {
+    /// The certificate of etcd's CA, as PEM.
+    pub ca: Vec<u8>,
+    /// The client certificate, as PEM.
+    pub certificate: Vec<u8>,
+    /// Its key, as PEM.
+    pub key: pki::SecretBytes,
+    /// It closes when this process loses its Lease, because it must not change members then (P-7).
+    pub fence: Fence,
+    /// The pods in a hosting cluster, which are reached through its API server.
+    pub remote: Option<Api<Pod>>,
+}
+
+/// A pod of etcd that can be connected to.
+#[derive(Clone, Debug)]
+pub struct Target {
+    /// Its name.
+    pub pod: String,
+    /// Its address.
+    pub ip: String,
+    /// It is Ready.
+    pub ready: bool,
+}
+
+/// A connection to one member.
+pub struct Connection {
+    client: Client,
+    _forward: Option<Forward>,
+}
+
+impl Connection {
+    /// Connects to a pod. Its certificate must be valid for `<pod>.<domain>`, because the address may belong to a pod
+    /// of another cluster by now. (The domain is the whole one, because the TLS library refuses wildcards like
+    /// `*.<service>`, as it does `*.com`.)
+    pub async fn to(target: &Target, domain: &str, identity: &Identity) -> anyhow::Result<Self> {
+        let encode = |bytes: &[u8]| {
+            use base64::Engine as _;
+            base64::engine::general_purpose::STANDARD.encode(bytes)
+        };
+        let forward = match &identity.remote {
+            Some(pods) => Some(without_permit(Forward::open(pods.clone(), target.pod.clone())).await?),
+            None => None,
+        };
+        let address =
+            forward.as_ref().map_or_else(|| host_and_port(&target.ip, PORT), |it| it.address.to_string());
+        let cluster = kube::config::Cluster {
+            server: Some(format!("https://{address}")),
+            certificate_authority_data: Some(encode(&identity.ca)),
+            tls_server_name: Some(format!("{}.{domain}", target.pod)),
+            ..kube::config::Cluster::default()
+        };
+        let user = AuthInfo {
+            client_certificate_data: Some(encode(&identity.certificate)),
+            client_key_data: Some(encode(identity.key.expose()).into()),
+            ..AuthInfo::default()
+        };
+        let name = || "etcd".to_owned();
+        let file = Kubeconfig {
+            clusters: vec![NamedCluster { name: name(), cluster: Some(cluster), ..NamedCluster::default() }],
+            auth_infos: vec![NamedAuthInfo {
+                name: name(),
+                auth_info: Some(user),
+                ..NamedAuthInfo::default()
+            }],
+            contexts: vec![NamedContext {
+                name: name(),
+                context: Some(kube::config::Context {
+                    cluster: name(),
+                    user: Some(name()),
+                    ..kube::config::Context::default()
+                }),
+                ..NamedContext::default()
+            }],
+            current_context: Some(name()),
+            ..Kubeconfig::default()
+        };
+        let config = kube::Config::from_custom_kubeconfig(file, &KubeConfigOptions::default())
+            .await
+            .context("cannot use the certificates of the etcd client")?;
+        Ok(Self { _forward: forward, ..Self::with(config, &identity.fence)? })
+    }
+
+    fn with(mut config: kube::Config, fence: &Fence) -> anyhow::Result<Self> {
+        config.proxy_url = None;
+        config.connect_timeout = Some(TIMEOUT);
+        config.read_timeout = None;
+        config.write_timeout = Some(TIMEOUT);
+        let client =
+            ClientBuilder::try_from(config).context("cannot use the certificates of the etcd client")?;
+        Ok(Self { client: client.with_layer(fence).with_layer(&Bounded(MAX_BYTES)).build(), _forward: None })
+    }
+
+    async fn call(&self, path: &str, body: &Value) -> anyhow::Result<Value> {
+        self.call_within(TIMEOUT, path, body).await
+    }
+
+    async fn call_within(&self, limit: Duration, path: &str, body: &Value) -> anyhow::Result<Value> {
+        let request = http::Request::post(path)
+            .header("content-type", "application/json")
+            .body(body.to_string().into_bytes())
+            .context("cannot build a request to etcd")?;
+        let answer = tokio::time::timeout(limit, self.client.request_text(request));
+        match without_permit(answer).await {
+            Err(_) => bail!("etcd did not answer {path} within {} s", limit.as_secs()),
+            Ok(Err(kube::Error::Api(status))) => {
+                bail!("etcd refused {path}: {}", error_message(&status.message))
+            }
+            Ok(Err(error)) => Err(error).with_context(|| format!("etcd did not answer {path}")),
+            Ok(Ok(text)) => {
+                serde_json::from_str(&text).with_context(|| format!("etcd's answer to {path} cannot be read"))
+            }
+        }
+    }
+
+    /// The members.
+    pub async fn members(&self) -> anyhow::Result<MemberList> {
+        let list = self.call("/v3/cluster/member/list", &json!({"linearizable": true})).await?;
+        let status = self.call("/v3/maintenance/status", &json!({})).await?;
+        MemberList::read(list, &status)
+    }
+
+    /// The database of this member. The read before it succeeds only with a quorum, and not during a defragmentation.
+    pub async fn database(&self, pod: &str) -> anyhow::Result<Database> {
+        self.call("/v3/kv/range", &json!({"key": "AA==", "count_only": true})).await?;
+        Database::read(pod, &self.call("/v3/maintenance/status", &json!({})).await?)
+    }
+
+    /// Defragments this member, which serves no request meanwhile.
+    pub async fn defragment(&self) -> anyhow::Result<()> {
+        self.call_within(DEFRAGMENTATION, "/v3/maintenance/defragment", &json!({})).await.map(drop)
+    }
+
+    /// Ends the alarms about the quota, which etcd never does by itself; `false` if there are none.
+    pub async fn disarm(&self) -> anyhow::Result<bool> {
+        const ALARM: &str = "/v3/maintenance/alarm";
+        let all = self.call(ALARM, &json!({"action": "GET"})).await?;
+        let alarms: Vec<_> =
+            all["alarms"].as_array().into_iter().flatten().filter(|one| one["alarm"] == "NOSPACE").collect();
+        for alarm in &alarms {
+            self.call(
+                ALARM,
+                &json!({"action": "DEACTIVATE", "memberID": alarm["memberID"], "alarm": "NOSPACE"}),
+            )
+            .await?;
+        }
+        Ok(!alarms.is_empty())
+    }
+
+    /// Adds a learner.
+    pub async fn add_learner(&self, peer_url: &str) -> anyhow::Result<()> {
+        self.call("/v3/cluster/member/add", &json!({"peerURLs": [peer_url], "isLearner": true})).await?;
+        Ok(())
+    }
+
+    /// Whether this pod answers. A learner does, too.
+    pub async fn answers(&self) -> bool {
+        self.call("/v3/maintenance/status", &json!({})).await.is_ok()
+    }
+
+    /// Makes a learner a voting member; `false` if it has not caught up yet.
+    pub async fn promote(&self, id: &str) -> anyhow::Result<bool> {
+        match self.call("/v3/cluster/member/promote", &json!({"ID": decimal_id(id)?})).await {
+            Ok(_) => Ok(true),
+            Err(error) if format!("{error:#}").contains("in sync with leader") => Ok(false),
+            Err(error) => Err(error),
+        }
+    }
+
+    /// Removes a member.
+    pub async fn remove(&self, id: &str) -> anyhow::Result<()> {
+        match self.call("/v3/cluster/member/remove", &json!({"ID": decimal_id(id)?})).await {
+            Err(error) if format!("{error:#}").contains("member not found") => Ok(()),
+            answer => answer.map(drop),
+        }
+    }
+
+    /// Moves the leadership to another member. This must be a connection to the leader.
+    pub async fn move_leader(&self, to: &str) -> anyhow::Result<()> {
+        self.call("/v3/maintenance/transfer-leadership", &json!({"targetID": decimal_id(to)?})).await?;
+        Ok(())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn p_7_a_manager_without_the_lease_removes_no_member() {
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let etcd = format!("http://{}", listener.local_addr().unwrap());
+        let fence = Fence::default();
+        let connection = Connection::with(kube::Config::new(etcd.parse().unwrap()), &fence).unwrap();
+        fence.close();
+        let removed = tokio::select! {
+            removed = connection.remove("ff") => removed,
+            _ = listener.accept() => panic!("etcd was asked"),
+        };
+        let error = format!("{:#}", removed.unwrap_err());
+        assert!(error.contains("no longer leads"), "{error}");
+    }
+
+    #[tokio::test]
+    async fn h62_an_answer_is_not_read_beyond_its_limit() {
+        use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let etcd = format!("http://{}", listener.local_addr().unwrap());
+        let connection =
+            Connection::with(kube::Config::new(etcd.parse().unwrap()), &Fence::default()).unwrap();
+        let never_ends = async {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            assert!(stream.read(&mut [0; 4096]).await.unwrap() > 0);
+            stream.write_all(b"HTTP/1.1 200 OK\r\n\r\n").await.unwrap();
+            let _ = stream.write_all(&vec![b' '; 2 * MAX_BYTES]).await;
+            std::future::pending().await
+        };
+        let answer =
+            tokio::select! { answer = connection.members() => answer, answer = never_ends => answer };
+        let error = format!("{:#}", answer.unwrap_err());
+        assert!(error.contains("length limit exceeded"), "{error}");
+    }
+}

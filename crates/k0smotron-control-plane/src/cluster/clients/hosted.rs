@@ -1,0 +1,192 @@
+//! What is watched where pods run, and which clusters are reconciled when it changes.
+
+use std::sync::{Arc, OnceLock, PoisonError};
+
+use api::HostedCluster;
+use cluster_api::names::LABEL_CLUSTER_NAME;
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::{ConfigMap, Node, PersistentVolumeClaim, Pod, Service};
+use k8s_openapi::api::networking::v1::{Ingress, NetworkPolicy};
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
+use kube::api::ApiResource;
+use reconcile::{Cache, Change, Context, Entry, Key, OptionalKind, Served, Triggered, Triggers};
+use tokio::sync::mpsc::UnboundedSender;
+use workload::{HostingAccess, References};
+
+use super::{Management, Memory};
+use crate::cluster::model::facts::{
+    self, BudgetFact, ClaimFact, ConfigMapFact, NodeFact, PodFact, SecretFact, ServiceFact, SetFact,
+};
+use crate::cluster::model::labels::{CLUSTER_UID, WATCHED};
+use crate::cluster::model::names;
+use crate::cluster::model::routes::{RouteFact, TLS_ROUTE, route};
+use crate::cluster::rules::address::exposure;
+
+/// The objects of hosted control planes in one cluster: the management cluster, or a hosting cluster.
+pub(in crate::cluster) struct Hosted {
+    pub management: Arc<Management>,
+    pub context: Context,
+    /// `None` in the management cluster.
+    pub remote: Option<HostingAccess>,
+    pub services: Cache<ServiceFact>,
+    pub ingresses: Cache<RouteFact>,
+    pub config_maps: Cache<ConfigMapFact>,
+    pub secrets: Cache<SecretFact>,
+    pub sets: Cache<SetFact>,
+    pub budgets: Cache<BudgetFact>,
+    pub policies: Cache<()>,
+    pub pods: Cache<PodFact>,
+    pub claims: Cache<ClaimFact>,
+    pub references: References,
+    // These two need rights beyond a namespace, so in a hosting cluster they are watched only once they are needed.
+    nodes: OnceLock<Cache<NodeFact>>,
+    tls_routes: OnceLock<OptionalKind<RouteFact>>,
+    wake: UnboundedSender<Triggered>,
+}
+
+impl Hosted {
+    /// Starts the watches in the management cluster.
+    pub fn here(management: &Arc<Management>, wake: UnboundedSender<Triggered>) -> Self {
+        let hosted = Self::watch(management, &management.context, management.references.clone(), wake);
+        hosted.nodes.get_or_init(|| hosted.watch_nodes(&hosted.context));
+        hosted.tls_routes();
+        hosted
+    }
+
+    /// Starts the watches in a hosting cluster. They end when its context stops.
+    pub fn elsewhere(
+        management: &Arc<Management>,
+        context: &Context,
+        access: HostingAccess,
+        wake: UnboundedSender<Triggered>,
+    ) -> Self {
+        let (references, changed_references) = References::new(context);
+        let hosted = Self { remote: Some(access), ..Self::watch(management, context, references, wake) };
+        hosted.follow(Triggers::new().signal(changed_references));
+        hosted
+    }
+
+    fn watch(
+        management: &Arc<Management>,
+        context: &Context,
+        references: References,
+        wake: UnboundedSender<Triggered>,
+    ) -> Self {
+        let hosted = Self {
+            management: management.clone(),
+            context: context.clone(),
+            remote: None,
+            services: context.cache(kind::<Service>(), WATCHED, facts::service),
+            ingresses: context.cache(kind::<Ingress>(), WATCHED, route),
+            config_maps: context.cache(kind::<ConfigMap>(), WATCHED, facts::config_map),
+            secrets: workload::secrets(context),
+            sets: context.cache(kind::<StatefulSet>(), WATCHED, facts::set),
+            // Also those of users, because a pod with two budgets cannot be evicted.
+            budgets: context.cache(kind::<PodDisruptionBudget>(), "", facts::budget),
+            policies: context.cache(kind::<NetworkPolicy>(), WATCHED, reconcile::nothing),
+            pods: context.cache(kind::<Pod>(), WATCHED, facts::pod),
+            claims: context.cache(kind::<PersistentVolumeClaim>(), WATCHED, facts::claim),
+            references,
+            nodes: OnceLock::new(),
+            tls_routes: OnceLock::new(),
+            wake,
+        };
+        hosted.follow(
+            Triggers::new()
+                .by(&hosted.services, owner)
+                .by(&hosted.ingresses, owner)
+                .by(&hosted.config_maps, owner)
+                .by(&hosted.sets, owner)
+                .by(&hosted.policies, owner)
+                .by(&hosted.budgets, of_budget(management.clusters.clone()))
+                .by(&hosted.secrets, |change| labelled(change, LABEL_CLUSTER_NAME))
+                .by(&hosted.pods, |change| labelled(change, "cluster"))
+                .by(&hosted.claims, |change| labelled(change, "cluster")),
+        );
+        hosted
+    }
+
+    fn follow(&self, triggers: Triggers) {
+        triggers.send_to::<HostedCluster>(&self.context, &self.wake);
+    }
+
+    /// The nodes, which are watched from now on.
+    pub fn nodes(&self) -> &Cache<NodeFact> {
+        self.nodes.get_or_init(|| self.watch_nodes(&self.context.of_one_controller()))
+    }
+
+    fn watch_nodes(&self, context: &Context) -> Cache<NodeFact> {
+        let nodes = context.cluster_cache(kind::<Node>(), "", facts::node);
+        let on_nodes = self.clusters_that(|cluster| exposure::needs_nodes(&cluster.spec));
+        self.follow(Triggers::new().by(&nodes, move |change| {
+            if change.differs(|node| node.fact.clone()) { on_nodes() } else { Vec::new() }
+        }));
+        nodes
+    }
+
+    /// The TLSRoutes, which are watched from now on.
+    pub fn tls_routes(&self) -> &OptionalKind<RouteFact> {
+        self.tls_routes.get_or_init(|| {
+            let routes = OptionalKind::watch(&self.context, TLS_ROUTE, WATCHED, route);
+            let concerned = self.clusters_that(|cluster| {
+                cluster.spec.gateway.is_some()
+                    || cluster.status.as_ref().is_some_and(|it| it.routing.is_some())
+            });
+            self.follow(Triggers::new().optional(&routes, owner, concerned));
+            routes
+        })
+    }
+
+    /// What is known of TLSRoutes without a new watch.
+    pub fn known_tls_routes(&self) -> Served<RouteFact> {
+        self.tls_routes.get().map_or(Served::Pending, OptionalKind::now)
+    }
+
+    fn clusters_that(&self, fits: fn(&HostedCluster) -> bool) -> impl Fn() -> Vec<Key> + use<> {
+        let clusters = self.management.clusters.clone();
+        move || clusters.all().iter().filter(|entry| fits(&entry.fact)).map(|entry| entry.key()).collect()
+    }
+
+    pub fn remember<T>(&self, key: &Key, with: impl FnOnce(&mut Memory) -> T) -> T {
+        let mut memory = self.management.memory.lock().unwrap_or_else(PoisonError::into_inner);
+        with(memory.entry(key.clone()).or_default())
+    }
+}
+
+fn kind<K: kube::Resource<DynamicType = ()>>() -> ApiResource {
+    ApiResource::erase::<K>(&())
+}
+
+/// The cluster that controls a changed object, or whose root owner that is.
+fn owner<F>(change: &Change<F>) -> Vec<Key> {
+    let mut owners = change.entry().into_iter().flat_map(Entry::owners);
+    let name = match owners.find(|owner| owner.controller == Some(true)) {
+        Some(controller) => facts::hosted_cluster(controller),
+        None => names::of_root_owner(&change.key.name),
+    };
+    name.map(|name| Key::new(&*change.key.namespace, name)).into_iter().collect()
+}
+
+/// The cluster that a label of a changed object names. A change of what no decision uses does not count.
+fn labelled<F: PartialEq + Clone>(change: &Change<F>, label: &str) -> Vec<Key> {
+    let facts = |entry: &Entry<F>| {
+        (entry.fact.clone(), entry.labels().clone(), entry.annotations().clone(), entry.deleting())
+    };
+    if !change.differs(facts) {
+        return Vec::new();
+    }
+    let name = change.entry().and_then(|entry| entry.label(label));
+    name.map(|name| Key::new(&*change.key.namespace, name)).into_iter().collect()
+}
+
+/// The clusters to reconcile when a budget changes otherwise than in its status.
+fn of_budget(clusters: Cache<HostedCluster>) -> impl Fn(&Change<BudgetFact>) -> Vec<Key> {
+    move |change| {
+        let changed = change.differs(|budget| (budget.generation(), budget.labels().clone()));
+        let Some(budget) = change.entry().filter(|_| changed) else { return Vec::new() };
+        if let Some(cluster) = budget.label(CLUSTER_UID).and(budget.label("cluster")) {
+            return vec![Key::new(budget.namespace(), cluster)];
+        }
+        clusters.list(budget.namespace(), &[]).iter().map(|cluster| cluster.key()).collect()
+    }
+}

@@ -1,0 +1,71 @@
+//! Layer 5: caches, connections, and what this process remembers.
+
+pub mod etcd;
+pub mod expiry;
+pub mod hosted;
+pub mod hosting;
+
+use std::collections::{BTreeMap, HashMap};
+use std::sync::Mutex;
+
+use api::hosted::DynamicConfigStatus;
+use api::{HostedCluster, JoinTokenRequest};
+use cluster_api::ValidationError;
+use jiff::Timestamp;
+use reconcile::{Cache, Context, Key};
+use workload::{PushFailure, References, WorkloadClusters};
+
+use super::model::attempt::Attempt;
+use super::model::facts::SecretFact;
+use super::model::wanted::Operator;
+
+/// What belongs to the management cluster or to this process, wherever pods run.
+pub(super) struct Management {
+    pub context: Context,
+    pub operator: Operator,
+    pub clusters: Cache<HostedCluster>,
+    pub secrets: Cache<SecretFact>,
+    pub requests: Cache<JoinTokenRequest>,
+    pub workloads: WorkloadClusters,
+    pub references: References,
+    pub memory: Mutex<HashMap<Key, Memory>>,
+}
+
+/// What is remembered of a cluster between reconciles. A manager that has restarted does without it, and sends a few
+/// requests again. If it restarts while `returned` is true, it does not notice that another workload cluster has taken
+/// the place of the former one, and the dynamic configuration is applied there only with the next change.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Memory {
+    /// What was applied last in the workload cluster.
+    pub pushed: Option<DynamicConfigStatus>,
+    /// The last attempt to do so, if it failed.
+    pub push_failed: Option<PushFailure>,
+    /// What the API server answered about the last changed spec.
+    pub trial: Option<Trial>,
+    /// The last handshake through the routes.
+    pub attempt: Option<Attempt>,
+    /// When the current defragmentation was due, and the pods whose turn has come since.
+    pub defragmented: (Timestamp, Vec<String>),
+    /// How often etcd has been asked without an answer since the last one.
+    pub etcd_tries: u32,
+    /// A number of Ready replicas, and how often the workload cluster has been asked without an answer since there were
+    /// so many.
+    pub workload_tries: (i32, u32),
+    /// No replica was Ready for a while, and since then the workload cluster has not told which one it is.
+    pub returned: bool,
+    /// Since when the nodes of the workload cluster have been unknown while an upgrade needs them.
+    pub nodes_unknown_since: Option<Timestamp>,
+}
+
+/// The generation of a spec, and the annotations that add to it.
+pub(super) type Revision = (Option<i64>, BTreeMap<String, String>);
+
+/// What the API server answered about a spec.
+#[derive(Clone, Debug)]
+pub struct Trial {
+    pub of: Revision,
+    /// Why the spec cannot be followed.
+    pub refusal: Option<ValidationError>,
+    /// Until when the answer counts, unless the spec changes.
+    pub until: Timestamp,
+}

@@ -1,0 +1,353 @@
+//! What the caches keep of each object: the facts that decisions need. Whole objects would take many times the memory,
+//! and those of Secrets would contain private keys.
+
+mod pods;
+
+use std::collections::BTreeMap;
+use std::net::IpAddr;
+
+use jiff::Timestamp;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, OwnerReference};
+use kube::ResourceExt as _;
+use kube::api::DynamicObject;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::labels::{CLUSTER_UID, OURS};
+use super::names::{of_root_owner, ordinal};
+
+pub use pods::{PodFact, config_secret, pod, pod_problem};
+pub use workload::{SecretFact, data_digest};
+
+/// A StatefulSet.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct SetFact {
+    /// `spec.replicas`.
+    pub replicas: i32,
+    /// Its pod template as JSON text, which takes a third of the memory of a parsed value.
+    pub template: String,
+    /// Its volume claim templates in the same form.
+    pub claims: String,
+    /// The StatefulSet controller has observed the newest spec.
+    pub current: bool,
+    /// `status.updateRevision`: the revision of its next pods.
+    pub update_revision: String,
+    /// Its PVCs are deleted with it.
+    pub deletes_claims: bool,
+    /// It does not exist: this is the record of one that is being replaced.
+    pub recorded: bool,
+}
+
+impl SetFact {
+    /// The pod template.
+    pub fn template(&self) -> Value {
+        serde_json::from_str(&self.template).unwrap_or_default()
+    }
+
+    /// Its volume claim templates.
+    pub fn claim_templates(&self) -> Vec<Value> {
+        serde_json::from_str(&self.claims).unwrap_or_default()
+    }
+
+    /// Image of the first container.
+    pub fn image(&self) -> Option<String> {
+        // Each reconcile asks several times, so the rest of the template is skipped.
+        #[derive(Deserialize)]
+        struct Template {
+            spec: Pod,
+        }
+        #[derive(Deserialize)]
+        struct Pod {
+            containers: Vec<Container>,
+        }
+        #[derive(Deserialize)]
+        struct Container {
+            image: Option<String>,
+        }
+        serde_json::from_str::<Template>(&self.template).ok()?.spec.containers.into_iter().next()?.image
+    }
+}
+
+/// Reads a StatefulSet.
+#[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
+pub fn set(object: DynamicObject) -> anyhow::Result<SetFact> {
+    let (spec, status) = (&object.data["spec"], &object.data["status"]);
+    let mut template = spec["template"].to_string();
+    // It is the largest thing that is kept of a cluster.
+    template.shrink_to_fit();
+    Ok(SetFact {
+        replicas: number(&spec["replicas"]),
+        template,
+        claims: spec["volumeClaimTemplates"].to_string(),
+        current: status["observedGeneration"].as_i64() == object.metadata.generation,
+        update_revision: text(&status["updateRevision"]),
+        deletes_claims: spec["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] == "Delete",
+        recorded: false,
+    })
+}
+
+/// A Service.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct ServiceFact {
+    /// Its addresses inside the cluster.
+    pub cluster_ips: Vec<String>,
+    /// Node ports by port name.
+    pub node_ports: BTreeMap<String, u16>,
+    /// The addresses of the load balancer, those in the Service's IP family first.
+    pub balancers: Vec<String>,
+}
+
+impl ServiceFact {
+    /// Whether its load balancer has addresses in both IP families; `None` if it has no address, or the Service has one
+    /// family.
+    pub fn has_both_families(&self) -> Option<bool> {
+        let addresses = || self.balancers.iter().filter_map(|address| address.parse::<IpAddr>().ok());
+        let first = addresses().next().filter(|_| self.cluster_ips.len() > 1)?;
+        Some(addresses().any(|other| other.is_ipv6() != first.is_ipv6()))
+    }
+}
+
+/// Reads a Service.
+#[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
+pub fn service(object: DynamicObject) -> anyhow::Result<ServiceFact> {
+    let (spec, status) = (&object.data["spec"], &object.data["status"]);
+    let ports = spec["ports"].as_array().into_iter().flatten();
+    let node_port = |port: &Value| {
+        let number = u16::try_from(port["nodePort"].as_u64()?).ok()?;
+        Some((port["name"].as_str()?.to_owned(), number))
+    };
+    let ips = spec["clusterIPs"].as_array().into_iter().flatten().filter_map(|ip| ip.as_str());
+    let cluster_ips: Vec<_> =
+        ips.filter(|ip| !ip.is_empty() && *ip != "None").map(ToOwned::to_owned).collect();
+    let ingress = status["loadBalancer"]["ingress"].as_array().map_or(&[][..], Vec::as_slice);
+    let mut balancers: Vec<_> = ingress
+        .iter()
+        .filter_map(|one| one["ip"].as_str().or_else(|| one["hostname"].as_str()))
+        .map(ToOwned::to_owned)
+        .collect();
+    // A dual-stack load balancer lists one address per family, in any order.
+    balancers.sort_by_key(|address| {
+        let is_address = address.parse::<IpAddr>().is_ok();
+        is_address && cluster_ips.first().is_some_and(|ip| is_ipv6(ip) != is_ipv6(address))
+    });
+    Ok(ServiceFact { balancers, cluster_ips, node_ports: ports.filter_map(node_port).collect() })
+}
+
+/// A ConfigMap of ours. Only the record of etcd's members is read.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct ConfigMapFact {
+    /// The text of key `members.json`.
+    pub members: Option<String>,
+    /// The other keys of that ConfigMap.
+    pub keys: Vec<String>,
+}
+
+/// Reads a ConfigMap.
+#[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
+pub fn config_map(object: DynamicObject) -> anyhow::Result<ConfigMapFact> {
+    let Some(data) = object.data["data"].as_object() else { return Ok(ConfigMapFact::default()) };
+    let members = data.get("members.json").map(text);
+    let keys = if members.is_some() {
+        data.keys().filter(|key| *key != "members.json").cloned().collect()
+    } else {
+        Vec::new()
+    };
+    Ok(ConfigMapFact { members, keys })
+}
+
+/// A PVC.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct ClaimFact {
+    /// `Pending`, `Bound` or `Lost`.
+    pub phase: String,
+    /// `spec.volumeName`: the volume that it is, or will be, bound to.
+    pub volume: String,
+    /// Its storage class.
+    pub class: String,
+    /// The size that it asks for.
+    pub requested: String,
+    /// The size of its volume.
+    pub capacity: String,
+    /// Since when its volume has been larger than the file system on it.
+    pub file_system_pending: Option<Timestamp>,
+    /// Why the storage provider or the kubelet cannot make it larger.
+    pub resize_error: Option<String>,
+}
+
+/// Reads a PVC.
+#[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
+pub fn claim(object: DynamicObject) -> anyhow::Result<ClaimFact> {
+    let (spec, status) = (&object.data["spec"], &object.data["status"]);
+    let condition = |type_: &str| {
+        status["conditions"].as_array()?.iter().find(|one| one["type"] == type_ && one["status"] == "True")
+    };
+    let error = condition("ControllerResizeError").or_else(|| condition("NodeResizeError"));
+    Ok(ClaimFact {
+        phase: text(&status["phase"]),
+        volume: text(&spec["volumeName"]),
+        class: text(&spec["storageClassName"]),
+        requested: text(&spec["resources"]["requests"]["storage"]),
+        capacity: text(&status["capacity"]["storage"]),
+        file_system_pending: condition("FileSystemResizePending")
+            .and_then(|pending| time(&pending["lastTransitionTime"])),
+        resize_error: error.map(|error| text(&error["message"])),
+    })
+}
+
+/// What the cache keeps of a PodDisruptionBudget.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct BudgetFact {
+    /// The pods that a budget of a user protects.
+    pub selector: Option<LabelSelector>,
+}
+
+/// Reads one.
+#[allow(clippy::unnecessary_wraps)] // the signature that a cache needs
+pub fn budget(mut object: DynamicObject) -> anyhow::Result<BudgetFact> {
+    let is_generated = object.labels().contains_key(CLUSTER_UID);
+    let selector = object.data.pointer_mut("/spec/selector").filter(|_| !is_generated).map(Value::take);
+    Ok(BudgetFact { selector: selector.and_then(|selector| serde_json::from_value(selector).ok()) })
+}
+
+/// A node of the management cluster.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct NodeFact {
+    /// It is not cordoned.
+    pub schedulable: bool,
+    /// It is Ready.
+    pub ready: bool,
+    /// When that changed last.
+    pub since: Option<Timestamp>,
+    /// Its IPv4 address: an external one if there is one, else an internal one. A DNS name counts for both families.
+    pub ipv4: Option<String>,
+    /// The same for IPv6.
+    pub ipv6: Option<String>,
+}
+
+impl NodeFact {
+    /// The address under which node ports of a Service answer. A Service listens only in the IP families of its
+    /// cluster IPs; the first is the preferred one.
+    pub fn address(&self, cluster_ips: &[String]) -> Option<&str> {
+        cluster_ips
+            .iter()
+            .find_map(|ip| if is_ipv6(ip) { self.ipv6.as_deref() } else { self.ipv4.as_deref() })
+    }
+}
+
+fn is_ipv6(address: &str) -> bool {
+    address.contains(':')
+}
+
+/// Reads a node.
+#[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
+pub fn node(object: DynamicObject) -> anyhow::Result<NodeFact> {
+    let status = &object.data["status"];
+    let ready = status["conditions"].as_array().into_iter().flatten().find(|one| one["type"] == "Ready");
+    let addresses = status["addresses"].as_array().map_or(&[][..], Vec::as_slice);
+    let of = |type_: &str, fits: fn(&str) -> bool| {
+        let all =
+            addresses.iter().filter(|one| one["type"] == type_).filter_map(|one| one["address"].as_str());
+        all.into_iter().find(|address| !address.is_empty() && fits(address)).map(ToOwned::to_owned)
+    };
+    let outside = |fits: fn(&str) -> bool| {
+        of("ExternalIP", fits).or_else(|| of("ExternalDNS", |_| true)).or_else(|| of("InternalIP", fits))
+    };
+    Ok(NodeFact {
+        schedulable: object.data["spec"]["unschedulable"] != true,
+        ready: ready.is_some_and(|ready| ready["status"] == "True"),
+        since: ready.and_then(|ready| time(&ready["lastTransitionTime"])),
+        ipv4: outside(|address| !is_ipv6(address)),
+        ipv6: outside(is_ipv6),
+    })
+}
+
+/// An object together with the metadata that decisions need.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Seen<F> {
+    /// Its name.
+    pub name: String,
+    /// Its uid.
+    pub uid: String,
+    /// Its `resourceVersion`.
+    pub version: String,
+    /// When it was created.
+    pub created: Option<Timestamp>,
+    /// It is being deleted.
+    pub deleting: bool,
+    /// Its labels.
+    pub labels: BTreeMap<String, String>,
+    /// Its annotations that begin with `k0smotron.io/`.
+    pub annotations: BTreeMap<String, String>,
+    /// Its owner references.
+    pub owners: Vec<OwnerReference>,
+    /// The uid of its controlling owner.
+    pub controller: Option<String>,
+    /// Kind and name of its controlling owner, for messages.
+    pub controller_name: Option<String>,
+    /// The name of its controlling owner, if that is a `k0smotron.io` Cluster.
+    pub cluster: Option<String>,
+    /// What was read of its body.
+    #[serde(flatten)]
+    pub fact: F,
+}
+
+impl<F: Clone> Seen<F> {
+    /// From an entry of a watch cache.
+    pub fn of(entry: &reconcile::Entry<F>) -> Self {
+        let controller = entry.owners().iter().find(|owner| owner.controller == Some(true));
+        let annotations = entry.annotations().iter().filter(|(key, _)| key.starts_with(OURS));
+        Self {
+            name: entry.name().to_owned(),
+            uid: entry.uid().to_owned(),
+            version: entry.version().to_owned(),
+            created: entry.created(),
+            deleting: entry.deleting(),
+            labels: entry.labels().to_map(),
+            annotations: annotations.map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
+            owners: entry.owners().to_vec(),
+            controller: controller.map(|owner| owner.uid.clone()),
+            controller_name: controller.map(|owner| format!("{} {}", owner.kind, owner.name)),
+            cluster: controller.and_then(hosted_cluster),
+            fact: entry.fact.clone(),
+        }
+    }
+}
+
+/// The name of the `k0smotron.io` Cluster that an owner is or stands for.
+pub fn hosted_cluster(owner: &OwnerReference) -> Option<String> {
+    if owner.kind == "ConfigMap" {
+        return of_root_owner(&owner.name);
+    }
+    let ours = owner.kind == "Cluster" && owner.api_version.starts_with(OURS);
+    ours.then(|| owner.name.clone())
+}
+
+impl<F> Seen<F> {
+    /// Its ordinal, if it is a pod or PVC of a StatefulSet.
+    pub fn ordinal(&self) -> Option<i32> {
+        ordinal(&self.name)
+    }
+
+    /// The value of one of our annotations.
+    pub fn annotation(&self, key: &str) -> Option<&str> {
+        self.annotations.get(key).map(String::as_str)
+    }
+}
+
+fn text(value: &Value) -> String {
+    value.as_str().unwrap_or_default().to_owned()
+}
+
+fn number(value: &Value) -> i32 {
+    value.as_i64().and_then(|number| i32::try_from(number).ok()).unwrap_or_default()
+}
+
+fn time(value: &Value) -> Option<Timestamp> {
+    value.as_str()?.parse().ok()
+}

@@ -1,0 +1,186 @@
+//! The JSON answers of etcd.
+
+use anyhow::Context as _;
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use super::record::MOST_RECORDED;
+
+/// A member of etcd.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Member {
+    /// The name of its pod. The peer URL tells it even before the member has started.
+    pub name: String,
+    /// Its id in hexadecimal digits.
+    pub id: String,
+    /// It receives the data and does not vote yet.
+    pub learner: bool,
+    /// It has started at least once.
+    pub started: bool,
+    /// It is the leader.
+    pub leader: bool,
+}
+
+/// The members of etcd, as etcd lists them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct MemberList {
+    /// The id of the etcd cluster in hexadecimal digits.
+    pub cluster: String,
+    /// Its members.
+    pub members: Vec<Member>,
+}
+
+impl MemberList {
+    /// From the answers about the members and about the status of one of them, which knows the leader.
+    pub(crate) fn read(members: Value, status: &Value) -> anyhow::Result<Self> {
+        let list: List = serde_json::from_value(members).context("etcd's list of members cannot be read")?;
+        anyhow::ensure!(list.members.len() <= MOST_RECORDED, "etcd lists more than {MOST_RECORDED} members");
+        let leader = status["leader"].as_str().unwrap_or_default();
+        Ok(Self {
+            cluster: hex_id(&list.header.cluster_id),
+            members: list.members.into_iter().map(|member| member.read(leader)).collect(),
+        })
+    }
+}
+
+/// The database of one member.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Database {
+    /// The name of its pod.
+    pub pod: String,
+    /// Its size. Versions before 3.6 do not tell their quota, which is 0 then.
+    pub size: api::DatabaseSize,
+    /// The member is the leader.
+    pub leader: bool,
+    /// etcd refuses writes, because a member has exceeded its quota.
+    pub full: bool,
+}
+
+impl Database {
+    pub(crate) fn read(pod: &str, status: &Value) -> anyhow::Result<Self> {
+        let number = |field: &str| status[field].as_str().and_then(|text| text.parse().ok());
+        let (total, in_use) =
+            number("dbSize").zip(number("dbSizeInUse")).context("etcd does not tell its size")?;
+        Ok(Self {
+            pod: pod.to_owned(),
+            size: api::DatabaseSize { total, in_use, quota: number("dbSizeQuota").unwrap_or_default() },
+            leader: status["leader"] == status["header"]["member_id"],
+            full: status["errors"].to_string().contains("NOSPACE"),
+        })
+    }
+}
+
+/// The error message of etcd in the body of an answer.
+pub(crate) fn error_message(body: &str) -> String {
+    let body_as_json = serde_json::from_str::<Value>(body).ok();
+    let message =
+        body_as_json.as_ref().and_then(|value| value["message"].as_str().or(value["error"].as_str()));
+    message.unwrap_or(body).to_owned()
+}
+
+#[derive(Deserialize)]
+struct List {
+    header: Header,
+    #[serde(default)]
+    members: Vec<Listed>,
+}
+
+#[derive(Deserialize)]
+struct Header {
+    #[serde(default)]
+    cluster_id: String,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Listed {
+    #[serde(rename = "ID", default)]
+    id: String,
+    #[serde(default)]
+    name: String,
+    #[serde(rename = "peerURLs", default)]
+    peer_urls: Vec<String>,
+    #[serde(rename = "clientURLs", default)]
+    client_urls: Vec<String>,
+    #[serde(default)]
+    is_learner: bool,
+}
+
+impl Listed {
+    fn read(self, leader: &str) -> Member {
+        let host = self.peer_urls.first().and_then(|url| url.split("://").nth(1)).unwrap_or_default();
+        let host = host.split([':', '.']).next().unwrap_or_default().to_owned();
+        Member {
+            leader: self.id == leader,
+            id: hex_id(&self.id),
+            learner: self.is_learner,
+            // Initial members have names before they start. Only a member that has started announces its client URLs.
+            started: !self.client_urls.is_empty(),
+            name: if self.name.is_empty() { host } else { self.name },
+        }
+    }
+}
+
+/// The JSON of etcd has ids as decimal text. Its logs and tools, and so our messages, write them in hexadecimal digits.
+fn hex_id(decimal: &str) -> String {
+    decimal.parse::<u64>().map_or_else(|_| decimal.to_owned(), |id| format!("{id:x}"))
+}
+
+/// The reverse of [`hex_id`].
+pub(crate) fn decimal_id(hex: &str) -> anyhow::Result<String> {
+    let id = u64::from_str_radix(hex, 16).with_context(|| format!("{hex:?} is not the id of a member"))?;
+    Ok(id.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_list_with_thousands_of_members_is_refused() {
+        let read =
+            |count| MemberList::read(json!({"header": {}, "members": vec![json!({}); count]}), &Value::Null);
+        assert!(read(8).is_ok() && read(2000).is_err());
+    }
+
+    #[test]
+    fn a_member_that_never_started_gets_its_name_from_its_peer_url() {
+        let list: List = serde_json::from_value(json!({
+            "header": {"cluster_id": "14841639068965178418"},
+            "members": [
+                {"ID": "10501334649042878790", "name": "kmc-a-etcd-0", "peerURLs": ["https://kmc-a-etcd-0.kmc-a-etcd:2380"],
+                    "clientURLs": ["https://kmc-a-etcd-0.kmc-a-etcd:2379"]},
+                {"ID": "255", "peerURLs": ["https://kmc-a-etcd-1.kmc-a-etcd:2380"], "isLearner": true},
+            ],
+        }))
+        .unwrap();
+        let members: Vec<_> =
+            list.members.into_iter().map(|member| member.read("10501334649042878790")).collect();
+        assert_eq!(
+            members[0],
+            Member {
+                name: "kmc-a-etcd-0".into(),
+                id: "91bc3c398fb3c146".into(),
+                learner: false,
+                started: true,
+                leader: true
+            }
+        );
+        assert_eq!(
+            members[1],
+            Member {
+                name: "kmc-a-etcd-1".into(),
+                id: "ff".into(),
+                learner: true,
+                started: false,
+                leader: false
+            }
+        );
+        assert_eq!(decimal_id("ff").unwrap(), "255");
+    }
+}

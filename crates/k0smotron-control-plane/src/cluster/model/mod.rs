@@ -1,0 +1,14 @@
+//! Layer 1: what is observed and what is wanted, as plain data.
+
+pub mod attempt;
+pub mod endpoint;
+pub mod facts;
+pub mod hosting;
+pub mod labels;
+pub mod members;
+pub mod names;
+pub mod observed;
+pub mod quantity;
+pub mod record;
+pub mod routes;
+pub mod wanted;

@@ -1,0 +1,215 @@
+//! What is known of a cluster in one reconcile.
+
+use api::HostedControlPlaneSpec;
+use api::hosted::{DynamicConfigStatus, HostedClusterStatus};
+use cluster_api::ValidationError;
+use jiff::Timestamp;
+use kube::api::DynamicObject;
+use serde::{Deserialize, Serialize};
+use workload::{PushFailure, Reach};
+
+use super::facts::{
+    BudgetFact, ClaimFact, ConfigMapFact, NodeFact, PodFact, SecretFact, Seen, ServiceFact, SetFact,
+};
+use super::hosting::Hosting;
+use super::labels::Origin;
+use super::members::{Database, MemberList};
+use super::routes::Routes;
+use super::wanted::Operator;
+
+/// Every fact of a reconcile.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Observed {
+    /// The time.
+    pub now: Timestamp,
+    /// Settings of the manager.
+    pub operator: Operator,
+    /// The metadata of the cluster.
+    pub origin: Origin,
+    /// Its generation.
+    pub generation: Option<i64>,
+    /// When it was created.
+    pub created: Option<Timestamp>,
+    /// It is being deleted.
+    pub deleting: bool,
+    /// Since when.
+    pub deleted: Option<Timestamp>,
+    /// The cluster in which its pods run.
+    pub hosting: Hosting,
+    /// It has our finalizer.
+    pub has_finalizer: bool,
+    /// Its other finalizers.
+    pub other_finalizers: Vec<String>,
+    /// The spec to follow: that of the user, or the last valid one.
+    pub spec: HostedControlPlaneSpec,
+    /// The errors of the user's spec by itself.
+    pub errors: Vec<ValidationError>,
+    /// All errors of the user's spec, if `spec` is the last valid one.
+    pub refused: Vec<ValidationError>,
+    /// The user's spec names another data source than the last valid one, which is followed.
+    pub refused_has_other_source: bool,
+    /// When to try the user's spec again, although it has not changed.
+    pub retry: Option<Timestamp>,
+    /// The status that was written last.
+    pub status: HostedClusterStatus,
+    /// Its Services, including those of a former type.
+    pub services: Vec<Seen<ServiceFact>>,
+    /// Its Ingress or TLSRoutes.
+    pub routes: Routes,
+    /// Its Secrets, and those that the spec refers to.
+    pub secrets: Vec<Seen<SecretFact>>,
+    /// Its ConfigMaps.
+    pub config_maps: Vec<Seen<ConfigMapFact>>,
+    /// The StatefulSet of the control plane.
+    pub control_plane: Option<Seen<SetFact>>,
+    /// The StatefulSet of etcd.
+    pub etcd: Option<Seen<SetFact>>,
+    /// Pods of the control plane.
+    pub pods: Vec<Seen<PodFact>>,
+    /// Pods of etcd.
+    pub etcd_pods: Vec<Seen<PodFact>>,
+    /// PVCs of both.
+    pub claims: Vec<Seen<ClaimFact>>,
+    /// Its PodDisruptionBudgets, and those of users in its namespace.
+    pub budgets: Vec<Seen<BudgetFact>>,
+    /// Its NetworkPolicies.
+    pub policies: Vec<Seen<()>>,
+    /// The nodes, if the endpoint is the address of one of them.
+    pub nodes: Vec<Seen<NodeFact>>,
+    /// Join token requests for this cluster, if it is being deleted.
+    pub requests: Vec<Request>,
+    /// The credentials for a database of the user.
+    pub source: Source,
+    /// Objects of a deleted cluster of this name that still exist.
+    pub former: Vec<String>,
+    /// Objects of others under names that this cluster needs (H-7).
+    pub foreign: Vec<ForeignObject>,
+    /// Kind and name of the objects that it needs and that were not found, without Secrets.
+    pub absent: Vec<(String, String)>,
+    /// Why PVCs may not grow.
+    pub refused_expansions: Vec<RefusedExpansion>,
+    /// The answer of etcd, if it was asked.
+    pub members: Option<Reach<MemberList>>,
+    /// The databases of all members, if a defragmentation is due.
+    pub databases: Option<Reach<Vec<Database>>>,
+    /// The pods whose turn has come in that defragmentation.
+    pub defragmented: Vec<String>,
+    /// How often etcd has been asked without an answer since the last one.
+    pub etcd_tries: u32,
+    /// The answer of the workload cluster, if it was asked.
+    pub workload: Option<Reach<WorkloadFacts>>,
+    /// How often the workload cluster has been asked without an answer since the number of Ready replicas changed.
+    pub workload_tries: u32,
+    /// Since when the nodes of the workload cluster have been unknown while an upgrade needs them.
+    pub nodes_unknown_since: Option<Timestamp>,
+    /// The dynamic configuration that this process applied last in the workload cluster.
+    pub pushed: Option<DynamicConfigStatus>,
+    /// The last attempt to apply it, if that failed.
+    pub push_failed: Option<PushFailure>,
+}
+
+/// The credentials for a database of the user, of which only a digest is kept.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub enum Source {
+    /// None is needed.
+    #[default]
+    None,
+    /// Their digest.
+    Known(String),
+    /// The same for a data source that names no server, so that the data is somewhere in the pod.
+    InPod(String),
+    /// Why it is not known.
+    Missing(String),
+}
+
+/// What the workload cluster answered.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct WorkloadFacts {
+    /// The uid of its namespace `kube-system`, which identifies it.
+    pub uid: String,
+    /// Name and kubelet version of its nodes, if they were asked for.
+    pub kubelets: Vec<(String, String)>,
+}
+
+/// An object of somebody else under a name that this cluster needs.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ForeignObject {
+    /// Its kind and name.
+    pub object: String,
+    /// Kind and name of its controlling owner.
+    pub owner: Option<String>,
+}
+
+/// Something keeps the volumes of a StatefulSet from growing.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RefusedExpansion {
+    /// The name of the StatefulSet.
+    pub set: String,
+    /// The field with the size of the volumes.
+    pub field: String,
+    /// Cause and remedy.
+    pub message: String,
+}
+
+/// A join token request for this cluster.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Request {
+    /// Its namespace.
+    pub namespace: String,
+    /// Its name.
+    pub name: String,
+    /// Its uid.
+    pub uid: String,
+}
+
+impl Observed {
+    /// The Secret of this name.
+    pub fn secret(&self, name: &str) -> Option<&Seen<SecretFact>> {
+        self.secrets.iter().find(|secret| secret.name == name)
+    }
+
+    /// The Service of this name.
+    pub fn service(&self, name: &str) -> Option<&Seen<ServiceFact>> {
+        self.services.iter().find(|service| service.name == name)
+    }
+
+    /// The ConfigMap of this name.
+    pub fn config_map(&self, name: &str) -> Option<&Seen<ConfigMapFact>> {
+        self.config_maps.iter().find(|map| map.name == name)
+    }
+
+    /// Whether this object is among those that were not found.
+    pub fn lacks(&self, object: &DynamicObject) -> bool {
+        let kind = object.types.as_ref().map_or("", |types| &types.kind);
+        self.absent.iter().any(|absent| absent.0 == kind && Some(&absent.1) == object.metadata.name.as_ref())
+    }
+
+    /// How many control plane pods are Ready.
+    pub fn ready(&self) -> i32 {
+        count(self.pods.iter().filter(|pod| pod.fact.ready_since.is_some() && !pod.deleting).count())
+    }
+
+    /// Why the configuration with this digest could not be applied. Failures of other configurations do not matter.
+    pub fn push_failure(&self, digest: &str) -> Option<&PushFailure> {
+        self.push_failed.as_ref().filter(|failure| failure.digest == digest)
+    }
+
+    /// Whether it has failed and the next attempt is not due yet.
+    pub fn push_waits(&self, digest: &str) -> bool {
+        self.push_failure(digest).is_some_and(|failure| failure.again > self.now)
+    }
+
+    /// What was applied last in the workload cluster, as far as this process or the status knows.
+    pub fn known_config(&self) -> Option<DynamicConfigStatus> {
+        self.pushed.clone().or_else(|| self.status.dynamic_config.clone())
+    }
+}
+
+/// A count in the type that the API uses.
+pub fn count(number: usize) -> i32 {
+    i32::try_from(number).unwrap_or(i32::MAX)
+}

@@ -1,0 +1,166 @@
+//! Changes of generated objects by `podTemplate` and `patches`, in this order (H-41).
+//!
+//! They are applied before any comparison, so a customised cluster is as quiet as any other. Afterwards the [`guard`]
+//! restores what the controller depends on.
+
+mod guard;
+mod json_patch;
+pub mod strategic;
+
+use api::hosted::{Patch, PatchType, PodTemplate};
+use cluster_api::ValidationError;
+use kube::ResourceExt as _;
+use kube::api::DynamicObject;
+use serde_json::{Value, json};
+
+use super::control_plane::FORMER_SERVICE_ACCOUNT;
+use super::sample;
+use crate::cluster::model::labels::{COMPONENT, Component};
+use crate::cluster::model::wanted::Wanted;
+
+/// Kind and component of an object.
+pub type Target<'a> = (&'a str, &'a str);
+
+/// The ConfigMap with the k0s configuration.
+pub const CONFIG: Target<'static> = ("ConfigMap", "cluster-config");
+/// The script with which k0s starts. It is patched as a ConfigMap, but is a part of the pod template.
+pub const ENTRYPOINT: Target<'static> = ("ConfigMap", "entrypoint");
+/// The ConfigMap of the sidecars for metrics.
+pub const MONITORING: Target<'static> = ("ConfigMap", "monitoring");
+/// The StatefulSet of the control plane.
+pub const CONTROL_PLANE: Target<'static> = ("StatefulSet", "control-plane");
+/// The StatefulSet of etcd.
+pub const ETCD: Target<'static> = ("StatefulSet", "etcd");
+
+/// An object after all changes.
+pub struct Customised {
+    /// The object.
+    pub object: DynamicObject,
+    /// The fields whose changes have no effect.
+    pub restored: Vec<String>,
+}
+
+/// Kind and component of a generated object, if users may change it. The record of etcd's members and Secrets are not.
+pub fn target(object: &DynamicObject) -> Option<Target<'_>> {
+    let target = (object.types.as_ref()?.kind.as_str(), object.labels().get(COMPONENT)?.as_str());
+    (target.0 != "Secret" && target != ("ConfigMap", Component::Etcd.as_str())).then_some(target)
+}
+
+/// The patches for a target, with their paths in the spec.
+pub fn patches<'a>(wanted: &Wanted<'a>, target: Target<'a>) -> impl Iterator<Item = (String, &'a Patch)> {
+    let all = wanted.spec.patches.iter().enumerate();
+    let matching = all.filter(move |(_, patch)| (&*patch.target.kind, &*patch.target.component) == target);
+    matching.map(|(index, patch)| (format!("spec.patches[{index}]"), patch))
+}
+
+/// The pod template for a target with its path in the spec, unless it has only pull secrets, which the generated one has.
+fn pod_template<'a>(wanted: &Wanted<'a>, target: Target<'_>) -> Option<(&'static str, &'a PodTemplate)> {
+    let (path, template) = match target {
+        CONTROL_PLANE => ("spec.podTemplate", wanted.spec.pod_template.as_ref()?),
+        ETCD => ("spec.storage.etcd.podTemplate", wanted.spec.etcd()?.pod_template.as_ref()?),
+        _ => return None,
+    };
+    let has_more = template.metadata.is_some()
+        || template.spec.iter().flat_map(|spec| spec.keys()).any(|key| key != "imagePullSecrets");
+    has_more.then_some((path, template))
+}
+
+/// The paths of all that changes an object, for messages; `None` if nothing does.
+pub fn sources(wanted: &Wanted<'_>, object: &DynamicObject) -> Option<String> {
+    let target = target(object)?;
+    let template = pod_template(wanted, target).map(|(path, _)| path.to_owned());
+    let all: Vec<_> = template.into_iter().chain(patches(wanted, target).map(|(path, _)| path)).collect();
+    (!all.is_empty()).then(|| all.join(", "))
+}
+
+/// A digest of the changes of these targets, for [`super::inputs`]; `None` if there are none.
+pub fn digest(wanted: &Wanted<'_>, targets: &[Target<'_>]) -> Option<String> {
+    let mut all = Vec::new();
+    for target in targets {
+        all.extend(pod_template(wanted, *target).map(|(_, template)| json!(template)));
+        all.extend(patches(wanted, *target).map(|(_, patch)| json!(patch)));
+    }
+    (!all.is_empty()).then(|| k0s::digest(&json!(all)))
+}
+
+/// Applies all changes to a generated object.
+pub fn apply(wanted: &Wanted<'_>, generated: DynamicObject) -> Result<Customised, ValidationError> {
+    let (Some(target), Some(sources)) = (target(&generated), sources(wanted, &generated)) else {
+        return Ok(Customised { object: generated, restored: Vec::new() });
+    };
+    let error = |path: &str, why: String| {
+        ValidationError::new(
+            path,
+            "",
+            format!("cannot be applied to {} {}: {why}", target.0, generated.name_any()),
+        )
+    };
+    // The spec may not have passed validation.
+    if let Some(error) = wanted.spec.too_customised() {
+        return Err(error);
+    }
+    let mut operations_left = json_patch::MOST_OPERATIONS;
+    let original = json!(generated);
+    let mut changed = original.clone();
+    if let Some((path, template)) = pod_template(wanted, target) {
+        strategic::merge(&mut changed, &json!({"spec": {"template": template}}))
+            .map_err(|why| error(path, why))?;
+        guard::main_container_first(&mut changed, &original).map_err(|why| error(path, why))?;
+    }
+    for (path, Patch { patch, .. }) in patches(wanted, target) {
+        let applied = patch.parsed().and_then(|content| match patch.type_ {
+            PatchType::Json => json_patch::apply(&mut changed, content, &mut operations_left),
+            PatchType::Strategic => strategic::merge(&mut changed, &content),
+            PatchType::Merge => {
+                ::json_patch::merge(&mut changed, &content);
+                Ok(())
+            }
+        });
+        applied
+            .and_then(|()| guard::main_container_first(&mut changed, &original))
+            .map_err(|why| error(&path, why))?;
+    }
+    let restored = guard::restore(&mut changed, &original).map_err(|why| error(&sources, why))?;
+    if let Some(pod) = changed.pointer_mut("/spec/template/spec").and_then(Value::as_object_mut)
+        && let Some(account) = pod.get("serviceAccountName").cloned()
+    {
+        pod.insert(FORMER_SERVICE_ACCOUNT.to_owned(), account);
+    }
+    // Caches could not read a much larger one, so it could be neither corrected nor deleted.
+    api::check_size(&changed.to_string()).map_err(|why| error(&sources, format!("the result {why}")))?;
+    let mut object = serde_json::from_value(changed).map_err(|why| error(&sources, why.to_string()))?;
+    reconcile::stored_differently(&mut object);
+    Ok(Customised { object, restored })
+}
+
+/// The pod template of a generated StatefulSet after all changes.
+pub fn template(wanted: &Wanted<'_>, target: Target<'_>, body: Value) -> Result<Value, ValidationError> {
+    if digest(wanted, &[target]).is_none() {
+        return Ok(body);
+    }
+    let mut set = apply(wanted, sample::stateful_set(wanted, target, body))?.object;
+    Ok(set.data["spec"]["template"].take())
+}
+
+/// Applies all changes to an object of a plan. A StatefulSet there has its final pod template already, which may be the
+/// one that runs.
+pub fn declared(wanted: &Wanted<'_>, object: &mut DynamicObject) -> Result<(), ValidationError> {
+    let Some(target) = target(object).filter(|_| sources(wanted, object).is_some()) else { return Ok(()) };
+    let mut generated = object.clone();
+    let chosen = (target.0 == "StatefulSet").then(|| {
+        std::mem::replace(&mut generated.data["spec"]["template"], sample::template(wanted, target))
+    });
+    *object = apply(wanted, generated)?.object;
+    if let Some(chosen) = chosen {
+        object.data["spec"]["template"] = chosen;
+    }
+    Ok(())
+}
+
+/// The text of this key of a generated ConfigMap after its patches.
+pub fn text(wanted: &Wanted<'_>, map: DynamicObject, key: &str) -> Result<String, ValidationError> {
+    let sources = sources(wanted, &map).unwrap_or_default();
+    let patched = apply(wanted, map)?.object;
+    let text = patched.data["data"][key].as_str().map(str::to_owned);
+    text.ok_or_else(|| ValidationError::new(sources, "", format!("must leave a text in the key {key}")))
+}

@@ -1,0 +1,97 @@
+//! The digest of everything that a user can change and that reaches the pods. Pods get a new template when it changes.
+//!
+//! It covers nothing that depends on the release of the manager, because an upgrade must not restart pods (H-28). What
+//! is absent, empty or equal to the default is left out, so that a field which a later release adds changes no digest.
+
+use api::hosted::{CertificateType, ServiceType, StorageType};
+use k0s::{sorted, without_empty};
+use serde_json::{Map, Value, json};
+use sha2::{Digest, Sha256};
+
+use super::customise::{self, CONFIG, CONTROL_PLANE, ENTRYPOINT, ETCD, MONITORING};
+use crate::cluster::model::wanted::{DataVolume, Wanted, canonical};
+
+/// The version of this list of inputs. Another one would restart the pods of all clusters.
+const VERSION: &str = "v1";
+
+/// Digest of the inputs for control plane pods. `source` is the digest of the credentials for a database of the user.
+pub fn control_plane(wanted: &Wanted<'_>, source: Option<&str>) -> String {
+    let spec = wanted.spec;
+    let user = wanted.config.cut(&k0s::STATIC).listed;
+    let etcd_endpoints = spec.etcd().and_then(|etcd| Some(&etcd.external.as_ref()?.endpoints));
+    digest(json!({
+        "image": spec.own_image(),
+        "version": spec.wanted_version().map(k0s::image_tag),
+        "serviceAccount": spec.wanted_service_account(),
+        "externalAddress": spec.pinned_address(),
+        "routing": spec.routing().map(|it| json!([it.api_host, it.konnectivity_host, it.port])),
+        "service": {
+            "type": unless_default(spec.service_type(), ServiceType::ClusterIp).map(|type_| json!(type_)),
+            "apiPort": unless_default(spec.api_port(), api::defaults::API_PORT),
+            "konnectivityPort": unless_default(spec.konnectivity_port(), api::defaults::KONNECTIVITY_PORT),
+            "portAllocation": wanted.node_ports_are_chosen().then_some("Auto"),
+        },
+        "persistence": match &wanted.data {
+            DataVolume::EmptyDir => Value::Null,
+            DataVolume::HostPath(path) => json!({"hostPath": path}),
+            // The spec of the PVC cannot change in a StatefulSet. Its name is that of the volume in the pod template.
+            DataVolume::Claim(_) => json!({"claim": wanted.data_name}),
+        },
+        "storage": {
+            "type": unless_default(spec.storage_type(), StorageType::Etcd).map(|type_| json!(type_)),
+            "source": source,
+            "endpoints": etcd_endpoints,
+        },
+        "k0sConfig": user,
+        "certificates": certificates(wanted, &[CertificateType::Ca, CertificateType::Sa, CertificateType::Proxy,
+            CertificateType::Etcd, CertificateType::ApiserverEtcdClient]),
+        "manifests": canonical(json!(spec.manifests)),
+        "mounts": canonical(json!(spec.mounts)),
+        "flags": spec.control_plane_flags,
+        "topologySpreadConstraints": canonical(json!(spec.topology_spread_constraints)),
+        "resources": spec.resources.as_ref().map(|resources| canonical(json!(resources))),
+        "podTemplate": {"spec": {"imagePullSecrets": spec.pull_secrets()}},
+        "customised": customise::digest(wanted, &[CONTROL_PLANE, CONFIG, ENTRYPOINT]),
+        "monitoring": spec.monitoring_images().map(|[prometheus, proxy]| {
+            json!({"enabled": true, "prometheus": prometheus, "proxy": proxy, "patches": customise::digest(wanted, &[MONITORING])})
+        }),
+        "restartAt": wanted.restart_at().0,
+    }))
+}
+
+/// Digest of the inputs for etcd pods.
+pub fn etcd(wanted: &Wanted<'_>) -> String {
+    let spec = wanted.spec;
+    let etcd = spec.etcd();
+    digest(json!({
+        "image": spec.own_etcd_image(),
+        "args": etcd.map(|etcd| &etcd.args),
+        "serviceAccount": spec.wanted_service_account(),
+        "certificates": certificates(wanted, &[CertificateType::Etcd, CertificateType::EtcdPeer, CertificateType::EtcdServer]),
+        "topologySpreadConstraints": canonical(json!(spec.topology_spread_constraints)),
+        "resources": etcd.and_then(|etcd| etcd.resources.as_ref()).map(|resources| canonical(json!(resources))),
+        "podTemplate": {"spec": {"imagePullSecrets": spec.etcd_pull_secrets()}},
+        "customised": customise::digest(wanted, &[ETCD]),
+        "restartAt": wanted.restart_at().1,
+    }))
+}
+
+fn certificates(wanted: &Wanted<'_>, purposes: &[CertificateType]) -> Value {
+    let named = |purpose: &CertificateType| {
+        let name = wanted.spec.own_certificate_secret(*purpose)?;
+        // Naming the Secret that is used by default changes nothing.
+        let default = wanted.names.secret(purpose.as_str());
+        (name != default).then(|| (purpose.as_str().to_owned(), json!(name)))
+    };
+    Value::Object(purposes.iter().filter_map(named).collect::<Map<_, _>>())
+}
+
+#[allow(clippy::needless_pass_by_value)] // small constants
+fn unless_default<T: PartialEq>(value: T, default: T) -> Option<T> {
+    (value != default).then_some(value)
+}
+
+fn digest(inputs: Value) -> String {
+    let text = sorted(&without_empty(inputs).unwrap_or_default()).to_string();
+    format!("{VERSION}:{}", hex::encode(Sha256::digest(text)))
+}

@@ -1,0 +1,53 @@
+//! Objects with a made-up address, because that of the API may not be known yet.
+
+use kube::api::DynamicObject;
+use serde_json::Value;
+
+use super::config::Discovered;
+use super::customise::{self, Target};
+use super::template::{INPUTS, Template};
+use super::{control_plane, etcd};
+use crate::cluster::model::endpoint::Endpoint;
+use crate::cluster::model::wanted::Wanted;
+
+/// Builds something for that address.
+pub fn with_address<T>(wanted: &Wanted<'_>, build: impl FnOnce(&Discovered<'_>) -> T) -> T {
+    let ports = (wanted.spec.api_port(), wanted.spec.konnectivity_port());
+    let endpoint = Endpoint { host: "192.0.2.1".to_owned(), port: ports.0, node: None };
+    build(&Discovered {
+        endpoint: &endpoint,
+        cluster_ips: &[],
+        ports,
+        former_addresses: &[],
+        other_addresses: Vec::new(),
+    })
+}
+
+/// The generated pod template of one of the two StatefulSets.
+pub fn template(wanted: &Wanted<'_>, target: Target<'_>) -> Value {
+    if target == customise::ETCD {
+        return etcd::template(wanted);
+    }
+    let config = wanted.names.config_revision("trial");
+    with_address(wanted, |discovered| control_plane::template(wanted, discovered, &config))
+}
+
+/// It has an annotation as every real one has, because a JSON patch can add only to a map that exists.
+pub fn as_new(body: Value) -> Template {
+    Template { body, annotations: [(INPUTS.to_owned(), String::new())].into(), is_new: true }
+}
+
+/// One of the two StatefulSets as a new cluster gets it, with this pod template.
+pub fn stateful_set(wanted: &Wanted<'_>, target: Target<'_>, body: Value) -> DynamicObject {
+    let template = as_new(body);
+    if target == customise::ETCD {
+        etcd::stateful_set(wanted, wanted.spec.etcd_replicas(), &etcd::claims(wanted), &template)
+    } else {
+        control_plane::stateful_set(
+            wanted,
+            wanted.spec.effective_replicas(),
+            &control_plane::claims(wanted),
+            &template,
+        )
+    }
+}

@@ -1,0 +1,156 @@
+//! A changed spec is tried before it is followed.
+//!
+//! The API server finds errors that the manager cannot: a taken node port, requests above limits, a quota, a policy. If
+//! the objects were applied one after the other until one is refused, only a part of the new spec would take effect,
+//! such as an address that leads to no pod.
+
+use std::collections::BTreeSet;
+
+use api::HostedCluster;
+use api::hosted::former_service_annotations;
+use cluster_api::ValidationError;
+use jiff::SignedDuration;
+use kube::core::{DynamicObject, Status};
+use reconcile::{Key, Reconcile};
+use serde_json::Value;
+
+use crate::cluster::clients::hosted::Hosted;
+use crate::cluster::clients::{Revision, Trial};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::objects::customise::{self, Customised};
+use crate::cluster::rules::spec::preview;
+use crate::cluster::rules::spec::validation::wanted;
+
+/// A refused spec is tried again after this time, because a quota or a policy may have changed, which is not watched.
+const RETRY: SignedDuration = SignedDuration::from_mins(5);
+/// The same if the cause often ends soon: a taken node port, a missing pull secret, or a webhook that does not answer.
+const RETRY_SOON: SignedDuration = SignedDuration::from_mins(1);
+
+fn revision(seen: &Observed) -> Revision {
+    let mut annotations = seen.origin.service_annotations();
+    annotations.extend(former_service_annotations(&seen.origin.annotations));
+    (seen.generation, annotations)
+}
+
+impl Hosted {
+    /// Tries a spec, unless the last answer still counts.
+    pub(super) async fn try_spec(
+        &self,
+        seen: &Observed,
+        reconcile: &Reconcile<HostedCluster>,
+    ) -> anyhow::Result<Option<Trial>> {
+        let known = self.remember(&reconcile.key, |memory| memory.trial.clone());
+        if let Some(known) = known.filter(|known| known.of == revision(seen) && known.until > seen.now) {
+            return Ok(Some(known));
+        }
+        let Ok(wanted) = wanted(seen) else { return Ok(None) };
+        for Customised { object, .. } in preview::objects(seen, &wanted).unwrap_or_default() {
+            let sources = customise::sources(&wanted, &object);
+            let mut refusal = reconcile.refusal(&object).await?;
+            if let Some(pod) = preview::pod_of(&object).filter(|_| sources.is_some() && refusal.is_none()) {
+                // A quota still counts the pod that this one would replace.
+                refusal = reconcile
+                    .refusal_of_creation(&pod)
+                    .await?
+                    .filter(|it| !it.message.contains("exceeded quota"));
+            }
+            if let Some(status) = refusal {
+                return Ok(Some(self.remember_refusal(seen, &status, sources).await));
+            }
+            if let Some(error) = self.missing_pull_secret(seen, &object, sources.as_deref()).await? {
+                return Ok(Some(self.remember_trial(seen, Some(error), RETRY_SOON)));
+            }
+        }
+        Ok(Some(self.remember_trial(seen, None, RETRY)))
+    }
+
+    /// The API server accepts pods whose pull secret is missing, but they may not start after the former ones have stopped.
+    async fn missing_pull_secret(
+        &self,
+        seen: &Observed,
+        object: &DynamicObject,
+        sources: Option<&str>,
+    ) -> anyhow::Result<Option<ValidationError>> {
+        let mut sets = seen.control_plane.iter().chain(&seen.etcd);
+        let Some(live) = sets.find(|set| Some(&set.name) == object.metadata.name.as_ref()) else {
+            return Ok(None);
+        };
+        let (namespace, live) = (&seen.origin.namespace, live.fact.template());
+        let [new, known] =
+            [&object.data["spec"]["template"], &live].map(|pod| names(&pod["spec"]["imagePullSecrets"]));
+        for name in new.difference(&known) {
+            if self.read_secret(namespace, name).await?.is_none() {
+                let place = if self.remote.is_some() { " of the hosting cluster" } else { "" };
+                let remedy = format!(
+                    "the pull secret {name} does not exist; create it in namespace {namespace}{place}"
+                );
+                return Ok(Some(ValidationError::new(
+                    field_with_pull_secret(seen, name).or(sources).unwrap_or("spec"),
+                    "",
+                    remedy,
+                )));
+            }
+        }
+        Ok(None)
+    }
+
+    /// Remembers that the API server has refused an object that follows from the spec. `sources` are the patches
+    /// that change it.
+    pub(in crate::cluster) async fn remember_refusal(
+        &self,
+        seen: &Observed,
+        status: &Status,
+        sources: Option<String>,
+    ) -> Trial {
+        let origin = &seen.origin;
+        let port = workload::taken_node_port(&status.message);
+        let delay = if port.is_none() && is_refusal(status) { RETRY } else { RETRY_SOON };
+        let error = match port {
+            Some(port) => {
+                let holder = workload::node_port_holder(self.context.client(), &origin.namespace, port).await;
+                let message =
+                    format!("{port} is held by {holder}; choose another port, or portAllocation: Auto");
+                ValidationError::new("spec.service", "", message)
+            }
+            None => ValidationError::new(
+                sources.as_deref().unwrap_or("spec"),
+                "",
+                format!("the API server refuses an object generated from it: {}", status.message),
+            ),
+        };
+        self.remember_trial(seen, Some(error), delay)
+    }
+
+    fn remember_trial(
+        &self,
+        seen: &Observed,
+        refusal: Option<ValidationError>,
+        delay: SignedDuration,
+    ) -> Trial {
+        let until = seen.now.checked_add(delay).unwrap_or(seen.now);
+        let trial = Trial { of: revision(seen), refusal, until };
+        let key = Key::new(&*seen.origin.namespace, &*seen.origin.name);
+        self.remember(&key, |memory| memory.trial = Some(trial.clone()));
+        trial
+    }
+}
+
+/// The field that names a pull secret, unless only a patch does.
+fn field_with_pull_secret(seen: &Observed, name: &str) -> Option<&'static str> {
+    let fields = [
+        ("spec.podTemplate.spec.imagePullSecrets", seen.spec.pull_secrets()),
+        ("spec.storage.etcd.podTemplate.spec.imagePullSecrets", seen.spec.etcd_pull_secrets()),
+    ];
+    fields.into_iter().find_map(|(field, secrets)| names(secrets?).contains(name).then_some(field))
+}
+
+fn names(pull_secrets: &Value) -> BTreeSet<&str> {
+    let all = pull_secrets.as_array().into_iter().flatten();
+    all.filter_map(|secret| secret["name"].as_str()).filter(|name| !name.is_empty()).collect()
+}
+
+/// Whether the API server, a quota or a policy refuses an object because of its content.
+pub fn is_refusal(status: &Status) -> bool {
+    // An apply with an unknown field is answered with an internal error.
+    [400, 403, 422].contains(&status.code) || status.message.contains("failed to create typed patch object")
+}

@@ -1,0 +1,43 @@
+//! What a plan asks for besides plain writes.
+
+use api::hosted::{CertificateType, DynamicConfigStatus};
+
+use crate::cluster::rules::certificates::EtcdCertificate;
+
+/// One such act.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Action {
+    /// Generate CAs and issue certificates of etcd, each into its Secret.
+    MakeKeys {
+        /// The CAs that are missing.
+        cas: Vec<CertificateType>,
+        /// The certificates that are missing or must be renewed.
+        certificates: Vec<EtcdCertificate>,
+    },
+    /// Write a revision of the k0s configuration into the Secret of this name.
+    WriteConfig(String),
+    /// Issue the certificate of the proxy on workers, and write it with the manifest that contains it.
+    WriteWorkerProxy,
+    /// Issue the client certificate of the sidecars for metrics.
+    WriteMetricsClient,
+    /// Generate the certificate of the replicas of NATS into the Secret of this name.
+    WriteNatsCertificate(String),
+    /// Record the spec as the last valid one.
+    RecordSpec,
+    /// Issue the kubeconfig.
+    WriteKubeconfig,
+    /// Apply the dynamic configuration in the workload cluster.
+    PushConfig(DynamicConfigStatus),
+    /// Add this pod to etcd as a learner.
+    AddLearner(String),
+    /// Make the learner with this id a voting member of etcd.
+    Promote(String),
+    /// Move the leadership of etcd away from this pod.
+    MoveLeader(String),
+    /// Remove the member with this id from etcd.
+    Remove(String),
+    /// Defragment the member in this pod.
+    Defragment(String),
+    /// End the alarm with which etcd refuses writes, through the member in this pod.
+    Disarm(String),
+}

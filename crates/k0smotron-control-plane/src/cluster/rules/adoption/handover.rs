@@ -1,0 +1,83 @@
+//! What a Cluster must know that takes over a control plane. It comes without the status of its predecessor, and admission
+//! has not compared the two specs.
+
+use api::defaults::Backend;
+use api::hosted::HostedEndpoint;
+use serde::{Deserialize, Serialize};
+
+use super::root_owner::root_owner;
+use crate::cluster::model::observed::Observed;
+
+/// The annotation of the root owner that records it.
+pub const ANNOTATION: &str = "k0smotron.io/handover";
+
+#[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+struct Handover {
+    endpoint: HostedEndpoint,
+    former_external_addresses: Vec<String>,
+    /// Without pods, as in a hibernation, only these two prevent a downgrade.
+    version: Option<String>,
+    highest_version: Option<String>,
+    storage: String,
+    /// Those of an external etcd, of which one must stay.
+    etcd_endpoints: Vec<String>,
+}
+
+/// The value of [`ANNOTATION`], once the address of the API is known.
+pub fn text(seen: &Observed) -> Option<String> {
+    let status = &seen.status;
+    let handover = Handover {
+        endpoint: status.endpoint.clone()?,
+        former_external_addresses: status.former_external_addresses.clone(),
+        version: status.version.clone(),
+        highest_version: status.highest_version.clone(),
+        storage: storage(seen),
+        etcd_endpoints: etcd_endpoints(seen).to_vec(),
+    };
+    serde_json::to_string(&handover).ok()
+}
+
+/// Fills the status from the record.
+pub fn inherit(seen: &mut Observed) {
+    let Some(handover) = recorded(seen) else { return };
+    let status = &mut seen.status;
+    status.external_address = Some(handover.endpoint.host.clone());
+    status.endpoint = Some(handover.endpoint);
+    status.former_external_addresses = handover.former_external_addresses;
+    (status.version, status.highest_version) = (handover.version, handover.highest_version);
+}
+
+/// The storage that the control plane has, if pods with this spec would not find the data.
+pub fn other_storage(seen: &Observed) -> Option<String> {
+    let Handover { storage: recorded, etcd_endpoints: urls, .. } = recorded(seen)?;
+    let is_elsewhere = !urls.is_empty() && urls.iter().all(|url| !etcd_endpoints(seen).contains(url));
+    if is_elsewhere {
+        return Some(format!("{recorded} at {}", urls.join(", ")));
+    }
+    (recorded != storage(seen)).then_some(recorded)
+}
+
+fn etcd_endpoints(seen: &Observed) -> &[String] {
+    seen.spec.etcd().and_then(|etcd| etcd.external.as_ref()).map_or(&[], |external| &external.endpoints)
+}
+
+fn recorded(seen: &Observed) -> Option<Handover> {
+    serde_json::from_str(root_owner(seen)?.annotation(ANNOTATION)?).ok()
+}
+
+/// The part of the storage that cannot change. Other releases compare these texts.
+fn storage(seen: &Observed) -> String {
+    match seen.spec.backend() {
+        Backend::Members => "etcd".to_owned(),
+        Backend::ExternalEtcd(external) => {
+            format!(
+                "an external etcd with prefix {}",
+                external.prefix_of(&seen.origin.namespace, &seen.origin.name)
+            )
+        }
+        Backend::DataSource => "kine with a data source".to_owned(),
+        Backend::Sqlite => "kine with sqlite".to_owned(),
+        Backend::Nats => format!("NATS with {} replicas", seen.spec.effective_replicas()),
+    }
+}

@@ -1,0 +1,36 @@
+//! Control planes whose pods run in another cluster (H-48 to H-50).
+//!
+//! An owner reference cannot point to another cluster, so a ConfigMap, the root owner, stands for the Cluster there. Its
+//! label has the uid of the Cluster. One with another uid takes over only after `clusterctl move`, or if a user says so:
+//! a copy from a backup must not take the control plane away from the original, and delete it with itself.
+
+use crate::cluster::model::facts::{ConfigMapFact, Seen};
+use crate::cluster::model::labels::CLUSTER_UID;
+use crate::cluster::model::names::Names;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::rules::spec::accepted;
+
+/// Annotation of a Cluster: the uid in the label of its root owner.
+pub const HOSTED_AS: &str = "k0smotron.io/hosted-as";
+
+/// Annotation by users: the uid of the Cluster whose control plane this one takes over, or that of a root owner
+/// without the label.
+pub const TAKE_OVER: &str = "k0smotron.io/take-over";
+
+/// The ConfigMap with the name of the root owner, whoever it belongs to.
+pub fn root_owner(seen: &Observed) -> Option<&Seen<ConfigMapFact>> {
+    seen.config_map(&Names::new(&seen.origin.name).root_owner())
+}
+
+/// Its uid, if it belongs to this Cluster or to its predecessor.
+pub fn own_root_owner(seen: &Observed) -> Option<String> {
+    let root = root_owner(seen)?;
+    let holder = root.labels.get(CLUSTER_UID)?;
+    let names_it = |annotation| seen.origin.annotations.get(annotation) == Some(holder);
+    // Unlike tools for backups, clusterctl gives the objects that it moves their new owner.
+    let was_moved = names_it(HOSTED_AS)
+        && accepted::record_of(seen)
+            .is_some_and(|record| record.controller.as_ref() == Some(&seen.origin.uid));
+    let succeeds = !seen.deleting && (was_moved || names_it(TAKE_OVER));
+    (*holder == seen.origin.uid || succeeds).then(|| root.uid.clone())
+}

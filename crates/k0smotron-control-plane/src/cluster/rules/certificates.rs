@@ -1,0 +1,364 @@
+//! CAs, certificates of etcd and the kubeconfig: which exist and are up to date, and which must be issued.
+
+use api::hosted::CertificateType;
+use api::reasons::cluster::certificates_available as reasons;
+use cluster_api::Reason;
+use jiff::Timestamp;
+use k0s::digest;
+use serde_json::json;
+use sha2::{Digest, Sha256};
+use workload::keys::{CaState, ISSUED_FOR, KubeconfigState, check_ca, check_expiry, issued};
+
+use crate::cluster::model::facts::{SecretFact, Seen};
+use crate::cluster::model::labels::{CLUSTER_UID, Component, Origin};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::wanted::Wanted;
+use crate::cluster::objects::{nats, worker_proxy};
+
+/// A certificate that the manager issues for etcd.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum EtcdCertificate {
+    /// The client certificate of API servers.
+    ApiserverEtcdClient,
+    /// The certificate that members show to clients.
+    EtcdServer,
+    /// The certificate that members show to each other.
+    EtcdPeer,
+    /// The client certificate of the manager.
+    Operator,
+}
+
+/// All certificates of a cluster with etcd.
+pub const ETCD_CERTIFICATES: [EtcdCertificate; 4] = [
+    EtcdCertificate::ApiserverEtcdClient,
+    EtcdCertificate::EtcdServer,
+    EtcdCertificate::EtcdPeer,
+    EtcdCertificate::Operator,
+];
+
+impl EtcdCertificate {
+    /// The type in `spec.certificateRefs` with which users can bring it. That of the manager is always generated.
+    fn purpose(self) -> Option<CertificateType> {
+        match self {
+            Self::ApiserverEtcdClient => Some(CertificateType::ApiserverEtcdClient),
+            Self::EtcdServer => Some(CertificateType::EtcdServer),
+            Self::EtcdPeer => Some(CertificateType::EtcdPeer),
+            Self::Operator => None,
+        }
+    }
+
+    /// Its Secret.
+    pub fn secret(self, wanted: &Wanted<'_>) -> String {
+        match self.purpose() {
+            Some(purpose) => wanted.certificate_secret(purpose),
+            None => wanted.names.secret("etcd-client"),
+        }
+    }
+
+    /// Its subject and names.
+    pub fn template(self, wanted: &Wanted<'_>) -> pki::CertificateTemplate {
+        let (headless, client) = (wanted.names.etcd_peers(), wanted.names.etcd_clients());
+        let names = pki::EtcdNames {
+            headless: &headless,
+            client: Some(&client),
+            namespace: &wanted.origin.namespace,
+            domain: &wanted.domain,
+        };
+        match self.purpose() {
+            Some(purpose) => pki::etcd_certificate(purpose.as_str(), &names),
+            None => pki::operator_etcd_client(),
+        }
+    }
+
+    /// A digest of what it is issued for: CA, subject and names. `ca` is the digest of the CA's certificate.
+    pub fn issued_for(self, wanted: &Wanted<'_>, ca: &str) -> String {
+        let template = self.template(wanted);
+        let names: Vec<_> = template.sans.iter().map(ToString::to_string).collect();
+        digest(&json!([ca, template.common_name, template.organizations, names]))
+    }
+}
+
+/// The CAs of a cluster, and the key pair for service accounts.
+pub fn cas(wanted: &Wanted<'_>) -> Vec<CertificateType> {
+    let mut all = vec![CertificateType::Ca, CertificateType::Proxy, CertificateType::Sa];
+    if wanted.runs_etcd() {
+        all.push(CertificateType::Etcd);
+    }
+    all
+}
+
+/// Reason and message of condition `CertificatesAvailable` if something is wrong.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Problem {
+    /// The reason.
+    pub reason: Reason,
+    /// The message.
+    pub message: String,
+}
+
+/// The state of keys and certificates.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Certificates {
+    /// CAs to generate.
+    pub missing: Vec<CertificateType>,
+    /// The running pods trust other CAs than those in the Secrets.
+    pub distrusted: bool,
+    /// Certificates to issue.
+    pub due: Vec<EtcdCertificate>,
+    /// The Secret for the proxy on workers must be written.
+    pub proxy_due: bool,
+    /// So must the one for the sidecars for metrics.
+    pub metrics_due: bool,
+    /// The Secret for the replicas of NATS, if it must be generated.
+    pub nats_due: Option<String>,
+    /// The first problem. Pods get no new template until it is solved.
+    pub problem: Option<Problem>,
+    /// A problem concerns something that pods mount, so a new pod would not work.
+    pub unusable: bool,
+    /// Digest of the certificates of all CAs, once they exist.
+    pub digest: Option<String>,
+    /// A message about CAs that expire within months. It changes once a week, and so is reported again (H-13).
+    pub expiring: Option<String>,
+    /// When the next certificate must be renewed, or the next message is due.
+    pub timer: Option<Timestamp>,
+}
+
+/// Checks the Secrets. `has_run`: pods have run with the CAs, so none may be generated any more (H-9). `trusted` is the
+/// digest of the CAs that the running pods were created with.
+pub fn check(
+    wanted: &Wanted<'_>,
+    secret: &dyn Fn(&str) -> Option<Seen<SecretFact>>,
+    has_run: bool,
+    trusted: Option<&str>,
+    now: Timestamp,
+) -> Certificates {
+    let mut all = Certificates::default();
+    let mut hash = Some(Sha256::new());
+    let (mut etcd, mut signer) = (None, None);
+    for purpose in cas(wanted) {
+        let name = wanted.certificate_secret(purpose);
+        let own = wanted
+            .spec
+            .own_certificate_secret(purpose)
+            .is_some_and(|_| name != wanted.names.secret(purpose.as_str()));
+        let found = secret(&name).map(|found| found.fact);
+        let state = check_ca(&name, found.as_ref(), has_run);
+        let has_key = state == CaState::Usable;
+        match state {
+            CaState::Usable => {}
+            CaState::Missing | CaState::Lost(_) if own => all.report(
+                reasons::INVALID_CERTIFICATE_REF,
+                format!(
+                    "Secret {name}, named in spec.certificateRefs for {}, does not exist; create it with the keys tls.crt and tls.key",
+                    purpose.as_str()
+                ),
+            ),
+            CaState::Missing => all.missing.push(purpose),
+            CaState::Lost(message) => all.report(reasons::CA_LOST, message),
+            CaState::NoCertificate(message) => all.report(reasons::INVALID_CERTIFICATE_REF, message),
+            CaState::NoKey(message) => {
+                all.problem.get_or_insert(Problem { reason: reasons::SIGNING_KEY_MISSING, message });
+                // No pod mounts the key of the etcd CA (H-10).
+                all.unusable |= purpose != CertificateType::Etcd;
+            }
+        }
+        let Some(found @ SecretFact { certificate: Some(certificate), .. }) = &found else {
+            hash = None;
+            continue;
+        };
+        if let Some(hash) = &mut hash {
+            hash.update(format!("{}={certificate}\n", purpose.as_str()));
+        }
+        let next = check_expiry(&name, found, now, &mut all.expiring);
+        all.sooner(next);
+        if purpose == CertificateType::Etcd {
+            etcd = Some((certificate.clone(), has_key));
+        } else if purpose == CertificateType::Ca && has_key {
+            signer = Some(certificate.clone());
+        }
+    }
+    all.digest = hash.map(|hash| hex::encode(hash.finalize()));
+    if let (Some(digest), Some(trusted)) = (&all.digest, trusted)
+        && digest != trusted
+    {
+        all.distrusted = true;
+        all.report(
+            reasons::INVALID_CERTIFICATE_REF,
+            "a CA is not the one that the running pods trust; restore the former one".to_owned(),
+        );
+    }
+    if wanted.runs_etcd() {
+        let ca = etcd.as_ref().map(|(certificate, has_key)| (certificate.as_str(), *has_key));
+        all.check_etcd_certificates(wanted, secret, ca, now);
+    }
+    if all.distrusted {
+        // Running pods read new certificates, but not the new CAs.
+        all.due.clear();
+    } else if let Some(ca) = signer {
+        if let Some(routing) = wanted.spec.routing() {
+            let (name, issued_for) =
+                (wanted.names.worker_proxy(), worker_proxy::issued_for(wanted, &routing, &ca));
+            all.proxy_due = all.is_due(wanted, secret(&name), &issued_for, now);
+        }
+        if wanted.spec.is_monitored() {
+            all.metrics_due = all.is_due(wanted, secret(&wanted.names.metrics_client()), &ca, now);
+        }
+    }
+    all
+}
+
+impl Certificates {
+    fn sooner(&mut self, at: Option<Timestamp>) {
+        self.timer = [self.timer, at].into_iter().flatten().min();
+    }
+
+    fn report(&mut self, reason: Reason, message: String) {
+        self.unusable = true;
+        self.problem.get_or_insert(Problem { reason, message });
+    }
+
+    /// Replicas of NATS that run would not trust a new certificate.
+    pub fn check_nats(&mut self, seen: &Observed) {
+        let Some(name) = nats::secret_name(&seen.spec, &seen.origin.name) else { return };
+        match seen.secret(&name) {
+            None if seen.pods.is_empty() => self.nats_due = Some(name),
+            None => self.report(
+                reasons::CA_LOST,
+                format!("Secret {name} is gone; restore it, or hibernate and wake the cluster for a new one"),
+            ),
+            Some(found) => _ = self.is_ours(&seen.origin, found),
+        }
+    }
+
+    fn is_ours(&mut self, origin: &Origin, found: &Seen<SecretFact>) -> bool {
+        let is_ours = origin.controls(found) || found.labels.contains_key(CLUSTER_UID);
+        if !is_ours {
+            self.report(
+                reasons::NOT_OURS,
+                format!("somebody else has created Secret {}; delete or rename it", found.name),
+            );
+        }
+        is_ours
+    }
+
+    /// Whether a certificate that users cannot bring themselves must be issued.
+    fn is_due(
+        &mut self,
+        wanted: &Wanted<'_>,
+        found: Option<Seen<SecretFact>>,
+        issued_for: &str,
+        now: Timestamp,
+    ) -> bool {
+        let Some(found) = found else { return true };
+        if !self.is_ours(&wanted.origin, &found) {
+            return false;
+        }
+        let later = renewal(&found, Some(issued_for)).filter(|at| *at > now);
+        self.sooner(later);
+        later.is_none()
+    }
+
+    fn check_etcd_certificates(
+        &mut self,
+        wanted: &Wanted<'_>,
+        secret: &dyn Fn(&str) -> Option<Seen<SecretFact>>,
+        ca: Option<(&str, bool)>,
+        now: Timestamp,
+    ) {
+        let (ca, has_key) = (ca.map(|(certificate, _)| certificate), ca.is_some_and(|(_, has_key)| has_key));
+        for certificate in ETCD_CERTIFICATES {
+            let name = certificate.secret(wanted);
+            let own = certificate.purpose().is_some_and(|purpose| {
+                wanted
+                    .spec
+                    .own_certificate_secret(purpose)
+                    .is_some_and(|_| name != wanted.names.secret(purpose.as_str()))
+            });
+            match secret(&name) {
+                None if own => self.report(
+                    reasons::INVALID_CERTIFICATE_REF,
+                    format!("Secret {name} does not exist; create it with the keys tls.crt and tls.key"),
+                ),
+                None => {
+                    // Pods mount it, and it cannot be issued without the key.
+                    self.unusable |= ca.is_some() && !has_key && certificate != EtcdCertificate::Operator;
+                    self.due.push(certificate);
+                }
+                // Names can collide: Secret `a-apiserver-etcd-client` is needed by the clusters `a` and `a-apiserver`.
+                // Those that a spec names may be shared.
+                // The controller of another kind, such as an ExternalSecret, brings the certificate of a user.
+                Some(found) if !own && found.cluster.is_some() && !wanted.origin.controls(&found) => {
+                    let whose = found.controller_name.unwrap_or_default();
+                    let message = format!("Secret {name} belongs to {whose}; rename this cluster");
+                    self.report(reasons::NOT_OURS, message);
+                }
+                // The Secret of a user is used as it is.
+                Some(found) if own || !found.labels.contains_key(CLUSTER_UID) => {}
+                Some(found) => {
+                    match renewal(&found, ca.map(|ca| certificate.issued_for(wanted, ca)).as_deref()) {
+                        Some(at) if at > now => self.sooner(Some(at)),
+                        _ if ca.is_some() => self.due.push(certificate),
+                        _ => {}
+                    }
+                }
+            }
+        }
+        // Without the key of the CA nothing can be issued, and the certificates that exist stay.
+        if (ca.is_some() && !has_key) || (ca.is_none() && self.missing.is_empty()) {
+            self.due.clear();
+        }
+    }
+}
+
+/// When a certificate must be renewed, which is when a third of its lifetime is left (H-11); `None` if at once.
+fn renewal(found: &Seen<SecretFact>, issued_for: Option<&str>) -> Option<Timestamp> {
+    let purpose = issued_for?;
+    if found.annotation(ISSUED_FOR) != Some(&issued(purpose, &found.fact.digest)) {
+        return None;
+    }
+    let (from, until) = found.fact.validity?;
+    let third = until.duration_since(from) / 3;
+    until.checked_sub(third).ok()
+}
+
+/// A digest of what a kubeconfig is issued for. `ca` is the digest of the CA's certificate.
+pub fn kubeconfig_issued_for(wanted: &Wanted<'_>, server: &str, ca: &str) -> String {
+    let spec = wanted.spec;
+    digest(&json!([
+        server,
+        ca,
+        spec.kubeconfig_user(),
+        spec.kubeconfig_groups(),
+        spec.kubeconfig_validity_days()
+    ]))
+}
+
+/// Checks the Secret with the kubeconfig.
+pub fn check_kubeconfig(
+    wanted: &Wanted<'_>,
+    found: Option<&Seen<SecretFact>>,
+    server: &str,
+    ca: &str,
+    now: Timestamp,
+) -> KubeconfigState {
+    let Some(found) = found else { return KubeconfigState::Due };
+    if found.labels.get(CLUSTER_UID) != Some(&wanted.origin.uid) && !wanted.origin.controls(found) {
+        return KubeconfigState::NotOurs;
+    }
+    let metadata = wanted.spec.kubeconfig_secret_metadata.clone().unwrap_or_default();
+    let ours = wanted.origin.labels(Component::Kubeconfig);
+    let labelled = metadata
+        .labels
+        .iter()
+        .filter(|(key, _)| !ours.contains_key(*key))
+        .all(|(key, value)| found.labels.get(key) == Some(value));
+    if !labelled {
+        return KubeconfigState::Due;
+    }
+    KubeconfigState::of(
+        &found.fact,
+        found.annotation(ISSUED_FOR),
+        &kubeconfig_issued_for(wanted, server, ca),
+        now,
+    )
+}

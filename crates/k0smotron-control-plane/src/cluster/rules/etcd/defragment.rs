@@ -1,0 +1,112 @@
+//! The defragmentation of etcd by `defragJob` (H-68).
+//!
+//! The manager does it instead of a CronJob, because only it knows whether members are changing or restarting. A manager
+//! that has restarted asks the members again, and those that are done no longer meet the rule or have nothing to gain.
+
+use api::defaults::Backend;
+use api::{DatabaseSize, Schedule};
+use jiff::{SignedDuration, Timestamp};
+use sha2::{Digest as _, Sha256};
+
+use super::membership::{MemberStep, Membership};
+use crate::cluster::model::members::Database;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::quantity;
+use crate::cluster::rules::pods::hibernation;
+
+/// Clusters with the same schedule begin at different times within this one.
+const SPREAD: SignedDuration = SignedDuration::from_hours(1);
+
+/// One that is not done by then waits for the next scheduled time, because a later hour may be a busy one.
+const LATEST: SignedDuration = SignedDuration::from_hours(1);
+
+/// With less free space than this in its database, a member is not worth the pause.
+const LEAST_GAIN: u64 = 1 << 20;
+
+/// Room for the write-ahead log beside both copies of the database. etcd keeps six files of 64 MB.
+const LOG: u64 = 448 << 20;
+
+/// The quota of etcd, unless its arguments have one.
+const DEFAULT_QUOTA: u64 = 2 << 30;
+
+/// The next step of a defragmentation.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Defragment {
+    /// Defragment this member.
+    Member(Database),
+    /// All members are below their quota again: end the alarm, through this pod.
+    Disarm(String),
+    /// Record the time. The volumes of these pods have no room for it.
+    Done(Vec<String>),
+}
+
+/// When the current or next defragmentation begins.
+pub fn start(seen: &Observed) -> Option<Timestamp> {
+    let runs = seen.spec.backend() == Backend::Members && !hibernation::applies(seen);
+    let schedule: Schedule = seen.spec.defragmentation().filter(|_| runs)?.0.parse().ok()?;
+    let last = seen.status.etcd.as_ref().and_then(|etcd| Some(etcd.last_defragmentation.as_ref()?.0));
+    let [first, second, ..] = <[u8; 32]>::from(Sha256::digest(&seen.origin.uid));
+    let share = f64::from(u16::from_be_bytes([first, second])) / 65536.0;
+    let mut after = last.or(seen.created).max(seen.now.checked_sub(SPREAD + LATEST).ok())?;
+    loop {
+        let scheduled = schedule.next_after(after)?;
+        let spread = schedule
+            .next_after(scheduled)
+            .map_or(SPREAD, |next| SPREAD.min(next.duration_since(scheduled) / 2));
+        let start = scheduled.checked_add(spread.mul_f64(share)).ok()?;
+        if seen.now.duration_since(start) < LATEST {
+            return Some(start);
+        }
+        after = scheduled;
+    }
+}
+
+/// The next step, if one is due, all members have answered, and none is changing (H-31).
+pub fn step(seen: &Observed, etcd: Option<&Membership>, members: &MemberStep) -> Option<Defragment> {
+    let answered = seen.databases.as_ref()?.yes()?;
+    let (membership, (_, rule)) = (etcd?, seen.spec.defragmentation()?);
+    let record = membership.record.as_ref()?;
+    let is_full = answered.iter().any(|member| member.full);
+    let healthy =
+        *members == MemberStep::Nothing && membership.pods.iter().all(|pod| pod.ready && !pod.deleting);
+    let pods = answered.iter().map(|member| &member.pod);
+    let complete = record.joining.is_none()
+        && pods.len() == record.members.len()
+        && record.members.iter().all(|member| pods.clone().any(|pod| *pod == member.name));
+    // No pod of a full etcd is Ready, although it has a quorum, as the answers show.
+    if !complete || !(healthy || is_full) {
+        return None;
+    }
+    let size = |member: &Database| match member.size.quota {
+        0 => DatabaseSize { quota: quota(seen), ..member.size },
+        _ => member.size,
+    };
+    let due = answered.iter().filter(|member| {
+        let gain = member.size.total.saturating_sub(member.size.in_use);
+        gain >= LEAST_GAIN && !seen.defragmented.contains(&member.pod) && size(member).meets(rule) == Ok(true)
+    });
+    let (fitting, skipped): (Vec<_>, Vec<_>) = due.partition(|member| has_room(seen, member));
+    if let Some(member) = fitting.into_iter().min_by_key(|member| (member.leader, &member.pod)) {
+        return Some(Defragment::Member(member.clone()));
+    }
+    // With nothing to spare, the next write would raise the alarm again.
+    if is_full && answered.iter().map(size).all(|size| size.total + LEAST_GAIN < size.quota) {
+        return Some(Defragment::Disarm(answered.first()?.pod.clone()));
+    }
+    Some(Defragment::Done(skipped.into_iter().map(|member| member.pod.clone()).collect()))
+}
+
+/// etcd writes a copy of its data before it deletes the former file, and may crash if the volume is full.
+fn has_room(seen: &Observed, member: &Database) -> bool {
+    let claim = seen.claims.iter().find(|claim| claim.name == format!("etcd-data-{}", member.pod));
+    let capacity = claim.and_then(|claim| quantity::bytes(&claim.fact.capacity));
+    capacity.is_none_or(|capacity| {
+        member.size.total.saturating_add(member.size.in_use).saturating_add(LOG) <= capacity
+    })
+}
+
+fn quota(seen: &Observed) -> u64 {
+    let args = seen.spec.etcd().map_or(&[][..], |etcd| &etcd.args);
+    let flag = k0s::flags(args).into_iter().rfind(|flag| flag.name == "--quota-backend-bytes");
+    flag.and_then(|flag| flag.value?.parse().ok()).filter(|quota| *quota > 0).unwrap_or(DEFAULT_QUOTA)
+}

@@ -1,0 +1,163 @@
+//! The members of etcd: what is known of them, and how their number changes or a lost one is replaced (H-31).
+//!
+//! There is one step at a time, and each is decided on a member list that etcd has just given. With V voting members
+//! the quorum is V/2 + 1, rounded down. No step leaves fewer healthy members than the quorum.
+
+mod new_record;
+mod observed;
+mod step;
+
+use jiff::{SignedDuration, Timestamp};
+use serde::{Deserialize, Serialize};
+
+use crate::cluster::model::members::MemberList;
+use crate::cluster::model::record::{Phase, Record, RecordedMember};
+
+pub use step::{DATA_LOST, MemberStep};
+
+/// A learner that has not caught up by then is removed, and another attempt begins.
+const CATCH_UP: SignedDuration = SignedDuration::from_mins(10);
+/// How long a new pod may be not Ready while its member works already: a member votes as soon as it has caught up, and
+/// its readiness probe finds out some seconds later.
+const PROBE_DELAY: SignedDuration = SignedDuration::from_mins(1);
+
+/// What matters of a pod of etcd.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Pod {
+    /// Its name.
+    pub name: String,
+    /// Its uid.
+    pub uid: String,
+    /// Its container runs.
+    pub running: bool,
+    /// It is Ready.
+    pub ready: bool,
+    /// It runs the current revision of the StatefulSet, or keeps another one until the rollout window opens.
+    pub current: bool,
+    /// When it was created.
+    pub created: Option<Timestamp>,
+    /// It is being deleted.
+    pub deleting: bool,
+}
+
+/// What matters of a PVC of etcd.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Claim {
+    /// The name of the pod that it belongs to.
+    pub pod: String,
+    /// Its uid.
+    pub uid: String,
+    /// Its phase is `Lost`: its volume does not exist any more.
+    pub lost: bool,
+    /// It is being deleted.
+    pub deleting: bool,
+}
+
+/// Everything that a step depends on.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Membership {
+    /// The name of the StatefulSet. The names of the members begin with it.
+    pub set: String,
+    /// The desired number of members.
+    pub wanted: i32,
+    /// Members may be removed: fewer have been desired for `scaleDownDelaySeconds`.
+    pub may_shrink: bool,
+    /// The record of the members, if there is one that can be read.
+    pub record: Option<Record>,
+    /// `spec.replicas` of the StatefulSet; `None` if it does not exist.
+    pub replicas: Option<i32>,
+    /// The member list; `None` if etcd was not asked or did not answer.
+    pub live: Option<MemberList>,
+    /// The pods.
+    pub pods: Vec<Pod>,
+    /// The PVCs.
+    pub claims: Vec<Claim>,
+    /// The member that a user wants to be replaced: the name of its pod, or its id.
+    pub replace: Option<String>,
+    /// The time.
+    pub now: Timestamp,
+}
+
+impl Membership {
+    /// Whether etcd must be asked for its members: only while something changes, or to find out who they are. A member
+    /// that is not Ready may have been removed, if the manager was killed before it could record that.
+    ///
+    /// While no pod is Ready etcd is not asked, because the readiness probe succeeds only with a quorum, so no member
+    /// could answer. While some of the initial members are Ready, the others get a minute, so that all are recorded at
+    /// once.
+    pub fn needs_member_list(&self) -> bool {
+        if self.pods.iter().all(|pod| !pod.ready) {
+            return false;
+        }
+        let Some(record) = &self.record else { return !self.claims.is_empty() };
+        let size = i32::try_from(record.members.len()).unwrap_or_default();
+        match record.phase {
+            Phase::Bootstrapping => {
+                let names = record.members.iter().map(|member| &*member.name);
+                let late: Vec<_> = names.filter(|name| !self.ready(name)).collect();
+                late.is_empty() || !self.is_about_to_be_ready(&late)
+            }
+            Phase::Running => {
+                record.joining.is_some()
+                    || size < self.wanted
+                    || (size > self.wanted && self.may_shrink)
+                    || self.replicas.is_some_and(|replicas| replicas != record.pods())
+                    // There is a pod without a member between those of members.
+                    || record.pods() != size
+                    || record.members.iter().any(|member| self.lost(record, &member.name))
+                    || record.members.iter().any(|member| member.claim.is_empty() || !self.ready(&member.name))
+                    || self.claims.iter().any(|claim| record.retired.contains(&claim.uid))
+                    || self.replace.is_none() && record.replaced.is_some()
+            }
+        }
+    }
+
+    /// Whether all of these pods are so new that their readiness probes may not have succeeded yet.
+    pub fn is_about_to_be_ready(&self, names: &[&str]) -> bool {
+        names.iter().all(|name| {
+            let until = self.pod(name).and_then(|pod| pod.created?.checked_add(PROBE_DELAY).ok());
+            until.is_some_and(|until| until > self.now)
+        })
+    }
+
+    /// When time alone changes the next step: a new pod should be Ready by then, or a learner should have caught up.
+    pub fn timer(&self) -> Option<Timestamp> {
+        let waiting = self.pods.iter().filter(|pod| !pod.ready);
+        let probed = waiting.filter_map(|pod| pod.created?.checked_add(PROBE_DELAY).ok());
+        let joining = self.record.as_ref().and_then(|record| record.joining.as_ref());
+        let caught_up = joining.and_then(|joining| joining.since.checked_add(CATCH_UP).ok());
+        probed.chain(caught_up).filter(|at| *at > self.now).min()
+    }
+
+    /// Whether a member must be replaced: its PVC is gone or is another one than before, or a user asked for it. A pod
+    /// that is merely not Ready is no reason, and a member that has never started has no data to lose.
+    fn lost(&self, record: &Record, name: &str) -> bool {
+        let Some(member) = record.members.iter().find(|member| member.name == name) else { return false };
+        if !member.starts_with.is_empty() {
+            return self.asked_for(record) == Some(name);
+        }
+        let claim = self.claims.iter().find(|claim| claim.pod == name);
+        claim.is_none_or(|claim| claim.lost || (!member.claim.is_empty() && claim.uid != member.claim))
+            || self.asked_for(record) == Some(name)
+    }
+
+    /// The member that a user wants to be replaced. The name of a pod is followed once, because the new member has the
+    /// same name. An id always means the same member.
+    fn asked_for<'a>(&self, record: &'a Record) -> Option<&'a str> {
+        let asked = self.replace.as_deref()?;
+        let done = record.replaced.as_deref() == Some(asked);
+        let named = |member: &&RecordedMember| member.id == asked || (member.name == asked && !done);
+        record.members.iter().find(named).map(|member| &*member.name)
+    }
+
+    fn pod(&self, name: &str) -> Option<&Pod> {
+        self.pods.iter().find(|pod| pod.name == name)
+    }
+
+    fn ready(&self, name: &str) -> bool {
+        self.pod(name).is_some_and(|pod| pod.ready && !pod.deleting)
+    }
+}

@@ -1,0 +1,77 @@
+//! What an observation says about the members.
+
+use jiff::{SignedDuration, Timestamp};
+
+use super::{Claim, Membership, Pod};
+use crate::cluster::model::observed::{Observed, count};
+use crate::cluster::model::record::Record;
+use crate::cluster::model::wanted::Wanted;
+use crate::cluster::rules::pods::window;
+use crate::cluster::rules::storage::claims::claims_of;
+
+impl Membership {
+    /// Derives it from an observation.
+    pub fn of(seen: &Observed, wanted: &Wanted<'_>) -> Self {
+        let set = wanted.names.etcd();
+        let revision = seen.etcd.as_ref().map(|etcd| etcd.fact.update_revision.as_str());
+        let window_is_closed = window::closed_until(wanted.spec, seen.now).is_some();
+        let pods = seen.etcd_pods.iter().map(|pod| Pod {
+            name: pod.name.clone(),
+            uid: pod.uid.clone(),
+            running: pod.fact.running_since.is_some(),
+            ready: pod.fact.ready_since.is_some(),
+            current: window_is_closed || revision == Some(&*pod.fact.revision),
+            created: pod.created,
+            deleting: pod.deleting,
+        });
+        let prefix = "etcd-data-";
+        let claims = claims_of(seen, "etcd-data", &set).map(|claim| Claim {
+            pod: claim.name.strip_prefix(prefix).unwrap_or(&claim.name).to_owned(),
+            uid: claim.uid.clone(),
+            lost: claim.fact.phase == "Lost",
+            deleting: claim.deleting,
+        });
+        let text = seen.config_map(&wanted.names.etcd_members()).and_then(|map| map.fact.members.as_deref());
+        let delay = scale_down_delay(wanted);
+        let since = shrinking_since(seen).and_then(|since| since.checked_add(delay).ok());
+        Self {
+            record: text.and_then(Record::parse),
+            replicas: seen.etcd.as_ref().map(|etcd| etcd.fact.replicas),
+            live: seen.members.as_ref().and_then(|members| members.yes().cloned()),
+            pods: pods.collect(),
+            claims: claims.collect(),
+            replace: seen
+                .origin
+                .annotations
+                .get("k0smotron.io/replace-etcd-member")
+                .filter(|name| !name.is_empty())
+                .cloned(),
+            wanted: wanted.spec.etcd_replicas(),
+            may_shrink: delay.is_zero() || since.is_some_and(|at| at <= seen.now),
+            now: seen.now,
+            set,
+        }
+    }
+
+    /// Since when fewer members have been desired than there are, including a learner; `None` if that is not so.
+    pub fn shrinking_since(&self, seen: &Observed) -> Option<Timestamp> {
+        let size =
+            self.record.as_ref().map(|record| count(record.members.len() + record.joining.iter().count()))?;
+        (size > self.wanted).then(|| shrinking_since(seen).unwrap_or(seen.now))
+    }
+
+    /// When members may be removed because fewer are desired, if that is later.
+    pub fn shrinks_at(&self, seen: &Observed, wanted: &Wanted<'_>) -> Option<Timestamp> {
+        let at = self.shrinking_since(seen)?.checked_add(scale_down_delay(wanted)).ok()?;
+        (at > seen.now).then_some(at)
+    }
+}
+
+/// The same as the status knows it.
+fn shrinking_since(seen: &Observed) -> Option<Timestamp> {
+    Some(seen.status.etcd.as_ref()?.shrinking_since.as_ref()?.0)
+}
+
+fn scale_down_delay(wanted: &Wanted<'_>) -> SignedDuration {
+    SignedDuration::from_secs(i64::from(wanted.spec.etcd_scale_down_delay_seconds()))
+}

@@ -1,0 +1,51 @@
+//! Layer 3: the answer to each question about a cluster.
+
+pub mod certificates;
+
+/// Where the API is reached.
+pub mod address {
+    pub mod exposure;
+    pub mod routing;
+}
+
+/// Which objects belong to this cluster.
+pub mod adoption {
+    pub mod former;
+    pub mod handover;
+    pub mod root_owner;
+    pub mod traces;
+}
+
+/// The members of etcd.
+pub mod etcd {
+    pub mod defragment;
+    pub mod membership;
+}
+
+/// When pods start, stop and restart.
+pub mod pods {
+    pub mod budgets;
+    pub mod hibernation;
+    pub mod rollout;
+    pub mod surge;
+    pub mod upgrade;
+    pub mod window;
+}
+
+/// Whether a spec is valid, and which one is followed.
+pub mod spec {
+    pub mod accepted;
+    pub mod preview;
+    pub mod validation;
+}
+
+/// Volumes and the data on them.
+pub mod storage {
+    pub mod claims;
+    pub mod database_in_pod;
+    pub mod growth;
+    pub mod prefixes;
+    pub mod replacement;
+    pub mod retention;
+    pub mod volumes;
+}

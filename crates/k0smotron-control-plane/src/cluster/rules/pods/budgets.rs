@@ -1,0 +1,55 @@
+//! PodDisruptionBudgets, so that draining nodes takes neither the API nor the quorum of etcd away (H-29).
+
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
+use kube::ResourceExt as _;
+use kube::core::{Selector, SelectorExt as _};
+use reconcile::{Effect, ObjectId};
+
+use super::hibernation;
+use crate::cluster::model::facts::{BudgetFact, Seen};
+use crate::cluster::model::labels::CLUSTER_UID;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::record::Record;
+use crate::cluster::model::wanted::Wanted;
+use crate::cluster::objects::policies;
+use crate::cluster::objects::template::Template;
+
+/// Applies the budgets that help, and deletes the others.
+pub fn effects<Action>(
+    seen: &Observed,
+    wanted: &Wanted<'_>,
+    record: Option<&Record>,
+    [template, etcd_template]: [Option<&Template>; 2],
+) -> Vec<Effect<Action>> {
+    let of_etcd = record.and_then(|record| policies::budget_of_etcd(wanted, record.members.len()));
+    let candidates = [(policies::budget_of_control_plane(wanted), template), (of_etcd, etcd_template)];
+    let is_ours = |budget: &&Seen<BudgetFact>| {
+        let was_generated = budget.labels.contains_key(CLUSTER_UID)
+            && budget.labels.get("cluster") == Some(&seen.origin.name);
+        seen.origin.controls(budget) || (budget.controller.is_none() && was_generated)
+    };
+    let needed = candidates.into_iter().filter_map(|(object, template)| {
+        let (object, template) = (object?, template?);
+        let mut others = seen.budgets.iter().filter(|budget| !is_ours(budget));
+        // The API server refuses to evict a pod that has two budgets.
+        let is_taken = others.any(|other| other.name == object.name_any() || selects(&other.fact, template));
+        (!is_taken && !hibernation::applies(seen)).then_some(object)
+    });
+    let needed: Vec<_> = needed.collect();
+    let unneeded =
+        seen.budgets.iter().filter(is_ours).filter(|budget| {
+            !budget.deleting && needed.iter().all(|object| object.name_any() != budget.name)
+        });
+    let delete = |budget: &Seen<BudgetFact>| Effect::Delete {
+        what: ObjectId::of::<PodDisruptionBudget>(&seen.origin.namespace, &budget.name),
+        uid: budget.uid.clone(),
+    };
+    let deletions: Vec<_> = unneeded.map(delete).collect();
+    needed.into_iter().map(Effect::apply).chain(deletions).collect()
+}
+
+fn selects(budget: &BudgetFact, template: &Template) -> bool {
+    let labels = serde_json::from_value(template.body["metadata"]["labels"].clone()).unwrap_or_default();
+    let selector = budget.selector.clone().and_then(|selector| Selector::try_from(selector).ok());
+    selector.is_some_and(|selector| selector.matches(&labels))
+}

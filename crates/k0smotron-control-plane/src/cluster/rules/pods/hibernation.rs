@@ -1,0 +1,72 @@
+//! Hibernation (H-69): the control plane goes to zero pods and then etcd, and they come back in the reverse order.
+//!
+//! The record of etcd's members stays as it is, and etcd is not asked. Both directions follow from the sizes of the
+//! StatefulSets, so a manager that has restarted goes on where it was.
+
+use api::defaults::Backend;
+use k0s::{digest, quorum};
+use serde_json::json;
+
+use crate::cluster::model::facts::{PodFact, Seen};
+use crate::cluster::model::observed::{Observed, Source};
+use crate::cluster::objects::template::{DATA_SOURCE, Template};
+use crate::cluster::rules::etcd::membership::Membership;
+
+/// Why the cluster stays awake although its spec asks for hibernation.
+pub fn obstacle(seen: &Observed) -> Option<&'static str> {
+    match seen.source {
+        _ if !seen.spec.hibernates() => None,
+        Source::InPod(_) => {
+            Some("would delete the data, because the data source is sqlite, or NATS without noEmbed")
+        }
+        Source::Missing(_) if !is_stopped(seen) => Some("waits until it is known where the data is"),
+        _ => seen.spec.loss_by_hibernation(),
+    }
+}
+
+/// Whether the cluster should have no pods.
+pub fn applies(seen: &Observed) -> bool {
+    seen.spec.hibernates() && obstacle(seen).is_none()
+}
+
+/// Whether the StatefulSet of the control plane has been scaled to zero.
+pub fn is_stopped(seen: &Observed) -> bool {
+    seen.control_plane.as_ref().is_some_and(|set| set.fact.replicas == 0)
+}
+
+/// Pods that must be deleted, because a StatefulSet does not shrink while two of its pods are not Ready.
+pub fn stuck_pods(seen: &Observed) -> impl Iterator<Item = &Seen<PodFact>> {
+    let stops = applies(seen) && is_stopped(seen);
+    seen.pods.iter().filter(move |pod| stops && !pod.deleting && pod.fact.ready_since.is_none())
+}
+
+/// Whether etcd should have no pods. API servers need it until they have ended.
+pub fn stops_etcd(seen: &Observed) -> bool {
+    applies(seen) && seen.pods.is_empty() && (is_stopped(seen) || seen.control_plane.is_none())
+}
+
+/// Whether a control plane that wakes up still waits for etcd. A member that does not come back must not keep it asleep.
+pub fn waits_for_etcd(seen: &Observed, membership: &Membership) -> bool {
+    let members = membership.record.as_ref().map_or(1, |record| record.members.len());
+    let ready = membership.pods.iter().filter(|pod| pod.ready && !pod.deleting).count();
+    is_stopped(seen) && ready < quorum(members)
+}
+
+/// Whether a control plane stays asleep, because this template may have a former data source. Users hibernate a cluster to
+/// move its database, and what it wrote to the former one afterwards would be lost.
+pub fn waits_for_data_source(seen: &Observed, template: Option<&Template>) -> bool {
+    if !is_stopped(seen) || applies(seen) || seen.spec.backend() != Backend::DataSource {
+        return false;
+    }
+    let built_for = template.and_then(|template| template.annotations.get(DATA_SOURCE));
+    seen.refused_has_other_source
+        || built_for.is_some_and(|former| data_source(seen).as_ref() != Some(former))
+}
+
+/// The value of the annotation [`DATA_SOURCE`]. It does not show which clusters have the same one.
+pub fn data_source(seen: &Observed) -> Option<String> {
+    let Source::Known(source) = &seen.source else { return None };
+    let origin = &seen.origin;
+    (seen.spec.backend() == Backend::DataSource)
+        .then(|| digest(&json!([origin.namespace, origin.name, source])))
+}

@@ -1,0 +1,181 @@
+//! Whether a change of the k0s version or of the etcd image may be followed (H-27).
+
+use api::Image;
+use api::reasons::cluster::control_plane_up_to_date as up_to_date;
+use api::reasons::cluster::control_plane_up_to_date::UPGRADE_BLOCKED;
+use cluster_api::conditions;
+use jiff::SignedDuration;
+use k0s::{UpgradeBlocked, UpgradeFacts, Version};
+
+use super::hibernation;
+use crate::cluster::model::observed::{Observed, count};
+use crate::cluster::model::wanted::Wanted;
+use crate::cluster::objects::etcd::minor;
+
+/// How long an upgrade waits for the versions of the nodes if the workload cluster does not answer. Then it begins
+/// without them, because it may be what repairs the workload cluster.
+const NODES_TIMEOUT: SignedDuration = SignedDuration::from_mins(2);
+
+const WAKING: &str = "the cluster wakes up with its former version first, so that the versions of its nodes are known; \
+    if it needs another change to start, set spec.version back until it runs";
+
+/// Why the version or the etcd image of the spec is not followed. `image` and `etcd_image` are those of the
+/// StatefulSets.
+pub fn blocked(
+    seen: &Observed,
+    wanted: &Wanted<'_>,
+    image: Option<&str>,
+    etcd_image: Option<&str>,
+) -> Option<String> {
+    let version = |image: &str| Image::of(image).k0s_version();
+    let images = seen.pods.iter().map(|pod| &*pod.fact.image);
+    let mut running: Vec<Version> = images.chain(image).filter_map(version).collect();
+    if seen.pods.is_empty() {
+        running.extend(seen.status.version.as_ref().and_then(|text| text.parse().ok()));
+    } else {
+        // The pod template may be one of a rollout that has not begun, so it does not count.
+        running.truncate(seen.pods.len());
+    }
+    let ready = seen
+        .pods
+        .iter()
+        .filter(|pod| pod.fact.ready_since.is_some())
+        .filter_map(|pod| version(&pod.fact.image));
+    let served: Vec<Version> = ready
+        .chain(
+            seen.status
+                .version
+                .iter()
+                .chain(&seen.status.highest_version)
+                .filter_map(|text| text.parse().ok()),
+        )
+        .collect();
+    let allowed =
+        seen.origin.annotations.get(api::records::ALLOW_DOWNGRADE).and_then(|text| text.parse().ok());
+    let kubelets = seen
+        .workload
+        .as_ref()
+        .and_then(|workload| workload.yes())
+        .map(|workload| &*workload.kubelets)
+        .unwrap_or_default();
+    let kubelet = |(node, text): &(String, String)| {
+        Some(k0s::Kubelet { node: node.clone(), version: Version::parse_lenient(text).ok()? })
+    };
+    let kubelets: Vec<_> = kubelets.iter().filter_map(kubelet).collect();
+    let facts = UpgradeFacts {
+        running: &running,
+        served: &served,
+        target: &wanted.version,
+        allow_downgrade: allowed.as_ref(),
+        kubelets: &kubelets,
+    };
+    if let Err(blocked) = k0s::judge_upgrade(&facts) {
+        return Some(blocked.to_string());
+    }
+    let blocked = blocked_by_digest(seen, wanted, image, &served).or_else(|| blocked_by_nodes(seen, wanted));
+    if let Some(message) = blocked {
+        return Some(message);
+    }
+    blocked_etcd(seen, wanted, etcd_image)
+}
+
+/// The template may wait for the window, so it counts only for members that have no pod.
+fn blocked_etcd(seen: &Observed, wanted: &Wanted<'_>, template: Option<&str>) -> Option<String> {
+    let lacks_pods = count(seen.etcd_pods.len()) < seen.etcd.as_ref()?.fact.replicas.max(1);
+    let images = seen.etcd_pods.iter().map(|pod| &*pod.fact.image).chain(template.filter(|_| lacks_pods));
+    let to = minor(&wanted.etcd_image)?;
+    if let Some(former) = images.clone().find_map(|image| other_etcd_version(image, &wanted.etcd_image)) {
+        return Some(format!(
+            "the digest in spec.storage.etcd.image is that of version {former}; set the digest of the new version, or \
+             remove the digest until the members have restarted"
+        ));
+    }
+    let message = |from: (u32, u32), why| format!("etcd {}.{} to {}.{}: {why}", from.0, from.1, to.0, to.1);
+    if let Some(from) = images.filter_map(minor).find(|from| *from != to && (from.0, from.1 + 1) != to) {
+        return Some(message(from, "only the next minor version is supported"));
+    }
+    // If a hibernation has come before the window, the version in the template has never run with the data.
+    let all_ready = !lacks_pods && seen.etcd_pods.iter().all(|pod| pod.fact.ready_since.is_some());
+    let from = template.and_then(minor).filter(|from| *from < to && seen.has_served() && !all_ready)?;
+    Some(message(
+        from,
+        "all members must be Ready first; if they need another change for that, set the image back",
+    ))
+}
+
+/// The version of a running image of etcd, if the wanted one has the same digest and claims another version.
+fn other_etcd_version<'a>(running: &'a str, wanted: &'a str) -> Option<&'a str> {
+    let [running, wanted] = [running, wanted].map(Image::of);
+    let version = |image: &Image<'a>| image.tag?.trim_start_matches('v').split('-').next();
+    let same_digest = running.digest? == wanted.digest?;
+    version(&running).filter(|former| same_digest && version(&wanted) != Some(former))
+}
+
+/// The digest decides what runs. With that of the former version, the pods would only claim to run the new one.
+fn blocked_by_digest(
+    seen: &Observed,
+    wanted: &Wanted<'_>,
+    image: Option<&str>,
+    served: &[Version],
+) -> Option<String> {
+    let digest = Image::of(&wanted.image).digest?;
+    let running = seen.pods.iter().map(|pod| &*pod.fact.image).chain(image).map(Image::of);
+    let mut versions =
+        running.filter(|image| image.digest == Some(digest)).filter_map(|image| image.k0s_version());
+    let target = Image::of(&wanted.image).k0s_version()?;
+    let former = versions.find(|version| *version != target && served.contains(version))?;
+    Some(format!(
+        "the digest in spec.image is that of version {former}; set the digest of version {target}, or remove the digest"
+    ))
+}
+
+/// Whether an upgrade to another minor version is about to begin, for which the versions of the kubelets must be known.
+pub fn needs_kubelets(seen: &Observed, wanted: &Wanted<'_>) -> bool {
+    let runs = seen.status.version.as_ref().and_then(|text| text.parse::<Version>().ok());
+    let live = seen.control_plane.as_ref().and_then(|set| set.fact.image());
+    let template = live.as_deref().and_then(|image| Image::of(image).k0s_version());
+    let minor = |version: &Version| (version.major(), version.minor());
+    match (runs, template) {
+        (Some(runs), Some(template)) => {
+            minor(&wanted.version) > minor(&runs) && minor(&template) != minor(&wanted.version)
+        }
+        _ => false,
+    }
+}
+
+/// An upgrade to another minor version cannot be undone. So it does not begin just because the nodes are not known for
+/// a moment.
+fn blocked_by_nodes(seen: &Observed, wanted: &Wanted<'_>) -> Option<String> {
+    let why = seen.workload.as_ref().map(|workload| workload.why_not());
+    if why == Some(None) || !needs_kubelets(seen, wanted) {
+        return None;
+    }
+    // Old nodes that blocked it before still do, until they are known to be updated. The second text is that of the former
+    // release.
+    let old_nodes = UpgradeBlocked::OldKubelets { to: wanted.version.clone(), nodes: Vec::new() }.to_string();
+    let texts = [old_nodes.split_once(": ")?.0, "kubelets more than "];
+    let mut blocked = seen.status.conditions.iter().filter(|condition| condition.reason == UPGRADE_BLOCKED);
+    let by_old_nodes = blocked.find(|condition| texts.iter().any(|text| condition.message.contains(text)));
+    if let Some(condition) = by_old_nodes {
+        return Some(condition.message.clone());
+    }
+    if why.is_none() && wakes_up(seen, wanted) {
+        return Some(WAKING.to_owned());
+    }
+    let until = seen.nodes_unknown_since.and_then(|since| since.checked_add(NODES_TIMEOUT).ok());
+    let (why, until) = (why??, until.filter(|until| *until > seen.now)?);
+    Some(format!(
+        "waiting until {} for the versions of the nodes, which the workload cluster does not report: {why}",
+        until.strftime("%T")
+    ))
+}
+
+/// Whether no pod has been Ready since a hibernation, and it is too early to doubt that one will be.
+fn wakes_up(seen: &Observed, wanted: &Wanted<'_>) -> bool {
+    let deadline = SignedDuration::from_secs(i64::from(wanted.spec.progress_deadline_seconds()));
+    let mut ages = seen.pods.iter().filter_map(|pod| Some(seen.now.duration_since(pod.created?)));
+    let last = conditions::find(&seen.status.conditions, up_to_date::TYPE);
+    hibernation::is_stopped(seen)
+        || (last.is_some_and(|last| last.reason == up_to_date::HIBERNATED || last.message.contains(WAKING))
+            && ages.all(|age| age < deadline))
+}

@@ -1,0 +1,69 @@
+//! Whether a spec can be followed: the errors of the spec by itself, which the driver hands over, those of texts that
+//! k0s cannot read, and changes that are impossible in a cluster that exists.
+
+use api::HostedControlPlaneSpec;
+use cluster_api::ValidationError;
+use serde_json::{Value, json};
+
+use super::preview;
+use crate::cluster::model::labels::Origin;
+use crate::cluster::model::observed::{Observed, Source};
+use crate::cluster::model::wanted::{Operator, Running, Wanted, config_error};
+use crate::cluster::objects::script;
+use crate::cluster::objects::template::NETWORK;
+use crate::cluster::rules::storage::{database_in_pod, volumes};
+
+/// All errors of the spec.
+pub fn errors(seen: &Observed) -> Vec<ValidationError> {
+    let own = match wanted(seen) {
+        Ok(wanted) if seen.spec.is_customised() && seen.errors.is_empty() => {
+            preview::objects(seen, &wanted).err().into_iter().collect()
+        }
+        wanted => wanted.err().unwrap_or_default(),
+    };
+    let mut errors = ValidationError::merge(seen.errors.clone(), own);
+    errors.extend(seen.routes.obstacle.as_ref().map(|obstacle| obstacle.explained().1.clone()));
+    errors
+}
+
+/// The desired state, or the errors that only this controller can find.
+pub fn wanted(seen: &Observed) -> Result<Wanted<'_>, Vec<ValidationError>> {
+    let image = seen.control_plane.as_ref().and_then(|set| set.fact.image());
+    let etcd_image = seen.etcd.as_ref().and_then(|set| set.fact.image());
+    let running = Running {
+        image: image.as_deref(),
+        etcd_image: etcd_image.as_deref(),
+        version: seen.status.version.as_deref(),
+        source_in_pod: matches!(seen.source, Source::InPod(_)),
+    };
+    let wanted = Wanted::of(seen.origin.clone(), &seen.spec, &running, &seen.operator)?;
+    let mut errors = changed_network(seen, &wanted);
+    errors.extend(volumes::replaced(seen, &wanted));
+    errors.extend(database_in_pod::changed_mount(seen, &wanted));
+    if errors.is_empty() { Ok(wanted) } else { Err(errors) }
+}
+
+/// Errors for changes of the network that k0s cannot make in a cluster that exists. They cannot be found if the control
+/// plane was created by an older release, which did not record the network.
+fn changed_network(seen: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
+    let made_with = seen.control_plane.as_ref().and_then(|set| set.annotation(NETWORK));
+    let made_with = made_with.and_then(|text| serde_json::from_str::<Value>(text).ok());
+    let Some(made_with) = made_with.map(|network| json!({"spec": {"network": network}})) else {
+        return Vec::new();
+    };
+    let Ok(made_with) = k0s::ClusterConfig::from_user(Some(&made_with)) else { return Vec::new() };
+    k0s::changes_refused(&made_with, &wanted.config).into_iter().map(config_error).collect()
+}
+
+impl<'a> Wanted<'a> {
+    /// Reads a valid spec, and applies its patches to the script that starts k0s.
+    pub fn of(
+        origin: Origin,
+        spec: &'a HostedControlPlaneSpec,
+        running: &Running<'_>,
+        operator: &Operator,
+    ) -> Result<Self, Vec<ValidationError>> {
+        let wanted = Self::unpatched(origin, spec, running, operator)?;
+        Ok(Self { script: script::patched(&wanted).map_err(|error| vec![error])?, ..wanted })
+    }
+}

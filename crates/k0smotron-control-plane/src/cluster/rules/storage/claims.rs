@@ -1,0 +1,99 @@
+//! Which PVCs belong to this cluster, and which to a deleted cluster of the same name.
+
+use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::model::labels::CLUSTER_UID;
+use crate::cluster::model::observed::{Observed, count};
+use crate::cluster::model::wanted::Wanted;
+use crate::cluster::objects::nats;
+
+/// The PVCs of one StatefulSet that come from the claim template of this name.
+pub fn claims_of<'a>(
+    seen: &'a Observed,
+    template: &str,
+    set: &str,
+) -> impl Iterator<Item = &'a Seen<ClaimFact>> + use<'a> {
+    let prefix = format!("{template}-{set}-");
+    seen.claims.iter().filter(move |claim| {
+        claim
+            .name
+            .strip_prefix(&prefix)
+            .is_some_and(|rest| !rest.is_empty() && rest.bytes().all(|b| b.is_ascii_digit()))
+    })
+}
+
+fn of_control_plane<'a>(
+    seen: &'a Observed,
+    wanted: &Wanted<'_>,
+) -> impl Iterator<Item = &'a Seen<ClaimFact>> + use<'a> {
+    let set = wanted.names.control_plane();
+    let of_nats = wanted.runs_nats().then(|| claims_of(seen, nats::CLAIM, &set));
+    claims_of(seen, &wanted.data_name, &set).chain(of_nats.into_iter().flatten())
+}
+
+/// Whether pods of this cluster have used any PVC, so that it must have had its CAs. PVCs of a former cluster that the
+/// user wants to use again come without those. A PVC without the label was created a moment ago.
+pub fn any_used(seen: &Observed) -> bool {
+    let used = |claim: &Seen<ClaimFact>| {
+        claim.labels.get(CLUSTER_UID).map_or(seen.control_plane.is_some(), |uid| *uid == seen.origin.uid)
+    };
+    seen.claims.iter().any(used)
+}
+
+/// PVCs that a deleted cluster of this name left behind (H-36). One that never had a volume has no data. It may belong
+/// to this cluster, if its StatefulSet was deleted before the PVC got its label.
+pub fn former_claims<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a str> {
+    let reuse =
+        seen.origin.annotations.get("k0smotron.io/reuse-volumes").is_some_and(|value| value == "true");
+    if reuse {
+        return Vec::new();
+    }
+    let former = |claim: &&Seen<ClaimFact>| {
+        let empty = claim.fact.phase == "Pending" && claim.fact.volume.is_empty();
+        claim.labels.get(CLUSTER_UID) != Some(&seen.origin.uid) && !empty
+    };
+    let mut names = Vec::new();
+    if seen.control_plane.is_none() {
+        names.extend(of_control_plane(seen, wanted).filter(former).map(|claim| claim.name.as_str()));
+    }
+    if seen.etcd.is_none() {
+        names.extend(
+            claims_of(seen, "etcd-data", &wanted.names.etcd())
+                .filter(former)
+                .map(|claim| claim.name.as_str()),
+        );
+    }
+    names
+}
+
+/// The number of PVCs that NATS has left, if a new cluster would use them with another number of replicas. NATS deletes
+/// streams that its cluster does not know.
+pub fn other_size_of_nats(seen: &Observed, wanted: &Wanted<'_>) -> Option<i32> {
+    let claims = claims_of(seen, nats::CLAIM, &wanted.names.control_plane());
+    let former =
+        count(claims.filter(|claim| claim.labels.get(CLUSTER_UID) != Some(&seen.origin.uid)).count());
+    (wanted.runs_nats() && !seen.has_run() && ![0, wanted.spec.effective_replicas()].contains(&former))
+        .then_some(former)
+}
+
+/// PVCs that must get the label by which a later cluster of this name knows that they are not its own. They get it when
+/// they have a volume: until then the scheduler writes to them, and another write in between would delay their pod by
+/// seconds.
+pub fn unlabelled<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a Seen<ClaimFact>> {
+    let mut claims: Vec<&Seen<ClaimFact>> = Vec::new();
+    if seen.control_plane.is_some() {
+        claims.extend(of_control_plane(seen, wanted));
+    }
+    if seen.etcd.is_some() {
+        claims.extend(claims_of(seen, "etcd-data", &wanted.names.etcd()));
+    }
+    let has_volume = |claim: &Seen<ClaimFact>| {
+        let mut pods = seen.pods.iter().chain(&seen.etcd_pods);
+        claim.fact.phase != "Pending"
+            || pods
+                .any(|pod| pod.fact.ready_since.is_some() && claim.name.ends_with(&format!("-{}", pod.name)))
+    };
+    claims.retain(|claim| {
+        !claim.deleting && claim.labels.get(CLUSTER_UID) != Some(&seen.origin.uid) && has_volume(claim)
+    });
+    claims
+}

@@ -1,0 +1,72 @@
+//! Changes after which a pod that contains its database would serve an empty one.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use api::defaults::Backend;
+use cluster_api::ValidationError;
+use serde_json::Value;
+
+use crate::cluster::model::names::SQLITE_DATA;
+use crate::cluster::model::observed::{Observed, Source};
+use crate::cluster::model::wanted::Wanted;
+use crate::cluster::objects::nats;
+
+/// Whether the only replica must stay alone, because its data source is not known to name a server. The schema cannot
+/// refuse more replicas, because the data source may be in a Secret.
+pub fn forbids_second_pod(seen: &Observed) -> bool {
+    seen.spec.backend() == Backend::DataSource
+        && matches!(seen.source, Source::InPod(_) | Source::Missing(_))
+        && seen.control_plane.as_ref().is_some_and(|set| set.fact.replicas == 1)
+}
+
+/// An error if a new mount would cover the database, or if the one in which it was created would change.
+pub fn changed_mount(seen: &Observed, wanted: &Wanted<'_>) -> Option<ValidationError> {
+    let database =
+        if wanted.runs_nats() { nats::DATA } else { wanted.database_in_pod.then_some(SQLITE_DATA)? };
+    // The last valid spec must stay valid, even if somebody has edited the StatefulSet.
+    if !seen.refused.is_empty() || !seen.has_served() {
+        return None;
+    }
+    // Few clusters have such a mount, so the others are spared decoding their template in each reconcile.
+    let set = &seen.control_plane.as_ref()?.fact;
+    let last_part = &database[database.rfind('/')?..];
+    let template = if set.template.contains(last_part) { set.template() } else { Value::Null };
+    let live = below(database, mounts(&template["spec"]));
+    let new = below(database, wanted.volumes.iter().map(|it| (&*it.path, &it.volume)));
+    let remedy =
+        if let Some((path, volume)) = live.iter().find(|(path, volume)| new.get(*path) != Some(volume)) {
+            format!("the database would stay behind; restore the mount of {volume} at {}", path.display())
+        } else {
+            let path = new.keys().find(|path| !live.contains_key(*path))?;
+            format!("a mount at {} would hide the database; choose a path outside {database}", path.display())
+        };
+    Some(ValidationError::new("spec.mounts", "", remedy))
+}
+
+/// Paths and volumes of the main container, without those from claim templates.
+fn mounts(pod: &Value) -> impl Iterator<Item = (&str, &Value)> {
+    pod["containers"][0]["volumeMounts"].as_array().into_iter().flatten().filter_map(|mount| {
+        let volume = pod["volumes"].as_array()?.iter().find(|volume| volume["name"] == mount["name"])?;
+        Some((mount["mountPath"].as_str()?, volume))
+    })
+}
+
+/// The mounts at or below a directory.
+fn below<'a>(
+    directory: &str,
+    mounts: impl Iterator<Item = (&'a str, &'a Value)>,
+) -> BTreeMap<&'a Path, String> {
+    let inside = mounts.filter(|(path, _)| Path::new(path).starts_with(directory));
+    inside.map(|(path, volume)| (Path::new(path), describe(volume))).collect()
+}
+
+/// The kind of a volume and the place of its data. To the other fields the API server adds defaults.
+fn describe(volume: &Value) -> String {
+    let mut words = Vec::new();
+    for (kind, source) in volume.as_object().into_iter().flatten().filter(|(_, value)| value.is_object()) {
+        words.push(kind.as_str());
+        words.extend(["claimName", "server", "path"].iter().filter_map(|field| source[field].as_str()));
+    }
+    words.join(" ")
+}

@@ -1,0 +1,111 @@
+//! Which PVCs stay when their cluster is deleted.
+//!
+//! Kubernetes deletes the PVCs that a deleted StatefulSet owns. Whether it owns them depends on its retention policy,
+//! which the StatefulSet controller follows. That policy may be older than the spec: an invalid spec is not applied,
+//! and a spec may change just before the cluster is deleted. So the policy is corrected first.
+
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use reconcile::{Effect, Guard, ObjectId};
+use serde_json::json;
+
+use crate::cluster::model::facts::{ClaimFact, Seen, SetFact};
+use crate::cluster::model::labels::CLUSTER_UID;
+use crate::cluster::model::names::Names;
+use crate::cluster::model::observed::Observed;
+
+/// Annotation of a StatefulSet that is about to be deleted: when its policy was corrected so that its PVCs stay.
+pub const KEPT_SINCE: &str = "k0smotron.io/volumes-kept-since";
+/// How long the StatefulSet controller may take to observe the corrected policy. If it does not run, the deletion
+/// goes on without it, and it reads the new policy when it starts.
+const CONTROLLER_TIMEOUT: SignedDuration = SignedDuration::from_secs(30);
+
+/// What must happen before a StatefulSet is deleted whose PVCs stay.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Keep {
+    /// Correct the policy of this StatefulSet: its name and uid.
+    Retain(String, String),
+    /// Wait, at most until then, because the StatefulSet controller may still follow the former policy.
+    Wait(Timestamp),
+    /// Remove the StatefulSet with this uid from the owners of its PVCs. The StatefulSet controller does not do that
+    /// for PVCs without a pod, or whose pod is not Ready.
+    Disown(String),
+}
+
+/// What must happen before this StatefulSet is deleted; `None` if its PVCs are to be deleted with it, or are safe.
+pub fn keep(seen: &Observed, set: &Seen<SetFact>, delete_claims: bool) -> Option<Keep> {
+    if delete_claims {
+        return None;
+    }
+    let owns = owned(seen, &set.uid).next().is_some();
+    let since = set.annotation(KEPT_SINCE).and_then(|text| text.parse::<Timestamp>().ok());
+    let Some(since) = since.filter(|_| !set.fact.deletes_claims) else {
+        let wrong = set.fact.deletes_claims || owns;
+        return wrong.then(|| Keep::Retain(set.name.clone(), set.uid.clone()));
+    };
+    let until =
+        since.checked_add(CONTROLLER_TIMEOUT).ok().filter(|until| *until > seen.now && !set.fact.current);
+    until.map(Keep::Wait).or_else(|| owns.then(|| Keep::Disown(set.uid.clone())))
+}
+
+/// The writes for such a step.
+pub fn effects<Action>(seen: &Observed, keep: &Keep) -> Vec<Effect<Action>> {
+    let namespace = &seen.origin.namespace;
+    match keep {
+        Keep::Retain(name, uid) => vec![Effect::Patch {
+            what: ObjectId::of::<StatefulSet>(namespace, name),
+            guard: Guard::Uid(uid.clone()),
+            patch: json!({
+                "metadata": {"annotations": {KEPT_SINCE: seen.now.to_string()}},
+                "spec": {"persistentVolumeClaimRetentionPolicy": {"whenDeleted": "Retain"}},
+            }),
+        }],
+        Keep::Wait(_) => Vec::new(),
+        Keep::Disown(set) => {
+            let disown = |claim: &Seen<ClaimFact>| {
+                let others: Vec<_> = claim.owners.iter().filter(|owner| owner.uid != *set).collect();
+                Effect::Patch {
+                    what: ObjectId::of::<PersistentVolumeClaim>(namespace, &claim.name),
+                    // The patch replaces the whole list, which somebody else may have changed.
+                    guard: Guard::Version(claim.version.clone()),
+                    patch: json!({"metadata": {"ownerReferences": others}}),
+                }
+            };
+            owned(seen, set).map(disown).collect()
+        }
+    }
+}
+
+fn owned<'a>(seen: &'a Observed, set: &'a str) -> impl Iterator<Item = &'a Seen<ClaimFact>> {
+    seen.claims
+        .iter()
+        .filter(move |claim| !claim.deleting && claim.owners.iter().any(|owner| owner.uid == set))
+}
+
+/// PVCs that stay when the cluster is gone.
+pub fn kept(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
+    ours(seen).filter(|claim| !is_deleted(seen, claim))
+}
+
+/// PVCs that must be deleted one by one. They have no owner, because the policy was another one when their pods ran.
+pub fn without_owner(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
+    ours(seen).filter(|claim| is_deleted(seen, claim) && claim.owners.is_empty())
+}
+
+fn ours(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
+    let ours =
+        |claim: &&Seen<ClaimFact>| claim.labels.get(CLUSTER_UID) == Some(&seen.origin.uid) && !claim.deleting;
+    seen.claims.iter().filter(ours)
+}
+
+/// Whether the spec wants a PVC to be deleted with the cluster.
+fn is_deleted(seen: &Observed, claim: &Seen<ClaimFact>) -> bool {
+    // The whole name is compared, because users may call the PVC of the control plane `etcd-data`, too.
+    let etcd = format!("etcd-data-{}-", Names::new(&seen.origin.name).etcd());
+    if claim.name.starts_with(&etcd) {
+        seen.spec.auto_delete_etcd_claims()
+    } else {
+        seen.spec.auto_delete_claims()
+    }
+}

@@ -1,0 +1,260 @@
+//! Claim templates of the StatefulSets.
+//!
+//! Kubernetes does not let them change, and refuses an apply with other ones as a whole. So an apply contains the live
+//! ones, and a condition reports what a spec asks for in vain. Only their size can change, see [`super::growth`].
+
+use api::defaults::VOLUME_SIZE;
+use cluster_api::ValidationError;
+use serde_json::{Map, Value};
+
+use super::claims::claims_of;
+use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::quantity::{canonical, differ, is_less};
+use crate::cluster::model::wanted::{DataVolume, Wanted};
+use crate::cluster::objects::{control_plane, etcd, nats};
+
+/// Where a claim template has its size.
+const SIZE: &str = "/spec/resources/requests/storage";
+const ETCD_SIZE_FIELD: &str = "spec.storage.etcd.persistence.size";
+const NATS_SIZE_FIELD: &str = "spec.storage.nats.persistence.size";
+
+/// The size that the spec sets for the volumes of a StatefulSet that exists.
+pub struct Size<'a> {
+    /// The StatefulSet.
+    pub set: &'a Seen<SetFact>,
+    /// The name of its claim template.
+    pub template: String,
+    /// The size in that template.
+    live: String,
+    /// The size in the spec.
+    pub wanted: String,
+    /// Its path in the spec.
+    pub field: &'static str,
+}
+
+impl Size<'_> {
+    /// Whether the claim template has another size.
+    pub fn differs(&self) -> bool {
+        differ(&self.live, &self.wanted)
+    }
+
+    /// Whether the spec asks for less than volumes have got.
+    pub fn shrinks(&self, seen: &Observed) -> bool {
+        let mut bound =
+            claims_of(seen, &self.template, &self.set.name).filter(|claim| claim.fact.phase == "Bound");
+        is_less(&self.wanted, &self.live) && bound.any(|claim| is_less(&self.wanted, &claim.fact.requested))
+    }
+
+    /// The claim templates of the StatefulSet with this size.
+    pub fn claim_templates(&self) -> Vec<Value> {
+        let mut templates = self.set.fact.claim_templates();
+        self.set_in(&mut templates);
+        templates
+    }
+
+    fn set_in(&self, templates: &mut [Value]) {
+        let template = templates.iter_mut().find(|template| template["metadata"]["name"] == *self.template);
+        if let Some(size) = template.and_then(|template| template.pointer_mut(SIZE)) {
+            *size = self.wanted.clone().into();
+        }
+    }
+
+    /// Tells that volumes are, or are about to be, larger than this.
+    fn note(&self, seen: &Observed) -> Option<String> {
+        let (field, wanted) = (self.field, &self.wanted);
+        if self.shrinks(seen) {
+            return Some(format!(
+                "{field} is {wanted}, but volumes cannot shrink, so they keep {}",
+                self.live
+            ));
+        }
+        let claim = claims_of(seen, &self.template, &self.set.name).find(|claim| {
+            is_less(&claim.fact.capacity, &claim.fact.requested) && !is_less(&claim.fact.capacity, wanted)
+        })?;
+        Some(format!(
+            "{field} is {wanted}, but PVC {} still asks for {}; Kubernetes can lower that only to a size above {}",
+            claim.name, claim.fact.requested, claim.fact.capacity
+        ))
+    }
+
+    /// Whether the user may have removed the field, in place of which the API server writes the default.
+    fn may_be_absent(&self) -> bool {
+        [ETCD_SIZE_FIELD, NATS_SIZE_FIELD].contains(&self.field) && self.wanted == VOLUME_SIZE
+    }
+}
+
+/// The sizes that the spec sets, that of etcd first. Without one, volumes stay as they are.
+pub fn sizes<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<Size<'a>> {
+    let size = |set: &'a Option<Seen<SetFact>>, field, size: Option<&str>| {
+        let (set, size) = (set.as_ref()?, size?);
+        let mut templates = set.fact.claim_templates().into_iter();
+        let live = templates.find(|template| is_of_nats(wanted, template) == (field == NATS_SIZE_FIELD))?;
+        let text = |path| Some(live.pointer(path)?.as_str()?.to_owned());
+        Some(Size {
+            set,
+            template: text("/metadata/name")?,
+            live: text(SIZE)?,
+            wanted: canonical(size),
+            field,
+        })
+    };
+    let data = match &wanted.data {
+        DataVolume::Claim(spec) => spec["resources"]["requests"]["storage"].as_str(),
+        DataVolume::EmptyDir | DataVolume::HostPath(_) => None,
+    };
+    let of_data = "spec.persistence.persistentVolumeClaim.spec.resources.requests.storage";
+    let of_etcd = size(&seen.etcd, ETCD_SIZE_FIELD, wanted.spec.own_etcd_volume_size());
+    let of_nats = size(&seen.control_plane, NATS_SIZE_FIELD, wanted.spec.own_nats_volume_size());
+    [of_etcd, of_nats, size(&seen.control_plane, of_data, data)].into_iter().flatten().collect()
+}
+
+fn is_of_nats(wanted: &Wanted<'_>, template: &Value) -> bool {
+    wanted.runs_nats() && template["metadata"]["name"] == nats::CLAIM
+}
+
+/// The claim templates for an apply: those of the live StatefulSet, else new ones. The successor of one that was replaced
+/// differs from it only in their size.
+pub fn live_or_new(
+    seen: &Observed,
+    wanted: &Wanted<'_>,
+    live: Option<&Seen<SetFact>>,
+    new: Vec<Value>,
+) -> Vec<Value> {
+    let Some(live) = live else { return new };
+    let of_successor =
+        |size: &Size<'_>| size.set.fact.recorded && size.set.name == live.name && !size.shrinks(seen);
+    let mut templates = live.fact.claim_templates();
+    for size in sizes(seen, wanted).into_iter().filter(of_successor) {
+        size.set_in(&mut templates);
+    }
+    templates
+}
+
+/// Tells that volumes are larger than the spec says, where that is no error.
+pub fn larger(seen: &Observed, wanted: &Wanted<'_>) -> Option<String> {
+    sizes(seen, wanted).iter().find_map(|size| size.note(seen))
+}
+
+/// Errors for fields that would change volumes which exist. They hold up nothing else.
+pub fn changed(seen: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
+    let mut errors = Vec::new();
+    let mut compare =
+        |live: &Option<Seen<SetFact>>, new: Vec<Value>, field: &dyn Fn(&Value, &str) -> Option<String>| {
+            let live = live.as_ref().map(|set| set.fact.claim_templates()).unwrap_or_default();
+            for (live, template) in live.iter().zip(&new) {
+                let mut found = Vec::new();
+                differences(&live["spec"], &template["spec"], "", &mut found);
+                errors.extend(
+                    found.into_iter().filter_map(|(path, live, new)| {
+                        Some(cannot_change(field(template, &path)?, live, new))
+                    }),
+                );
+            }
+        };
+    // Besides size and class, users set nothing of these volumes, and another release may have chosen differently.
+    let class = |storage: &str, path: &str| {
+        (path == "storageClassName").then(|| format!("spec.storage.{storage}.persistence.storageClass"))
+    };
+    compare(&seen.control_plane, control_plane::claims(wanted), &|template, path| {
+        if is_of_nats(wanted, template) {
+            return class("nats", path);
+        }
+        (path != "resources.requests.storage")
+            .then(|| format!("spec.persistence.persistentVolumeClaim.spec.{path}"))
+    });
+    if wanted.runs_etcd() {
+        compare(&seen.etcd, etcd::claims(wanted), &|_, path| class("etcd", path));
+    }
+    let smaller = sizes(seen, wanted).into_iter().filter(|size| size.shrinks(seen) && !size.may_be_absent());
+    errors.extend(smaller.map(|size| {
+        let remedy = format!("volumes cannot shrink; set it back to {:?}", size.live);
+        ValidationError::new(size.field, &size.wanted, remedy)
+    }));
+    errors
+}
+
+/// An error if the spec asks for another data volume. The pods could not be created, because the StatefulSet keeps its
+/// claim templates, or they would start without their data.
+pub fn replaced(seen: &Observed, wanted: &Wanted<'_>) -> Option<ValidationError> {
+    let set = &seen.control_plane.as_ref()?.fact;
+    let live = set.claim_templates();
+    let name = live
+        .iter()
+        .find(|claim| !is_of_nats(wanted, claim))
+        .and_then(|claim| claim["metadata"]["name"].as_str());
+    let type_ = "spec.persistence.type";
+    match (name, &wanted.data) {
+        (None, DataVolume::Claim(_)) => Some(ValidationError::new(
+            type_,
+            "pvc",
+            "a control plane that exists cannot get PVCs; set it back, or create a new cluster",
+        )),
+        (Some(_), DataVolume::EmptyDir | DataVolume::HostPath(_)) => Some(ValidationError::new(
+            type_,
+            "",
+            "cannot change from \"pvc\" while the control plane exists; set it back, or create a new cluster",
+        )),
+        (Some(name), DataVolume::Claim(_)) if name != wanted.data_name => Some(ValidationError::new(
+            "spec.persistence.persistentVolumeClaim.metadata.name",
+            &wanted.data_name,
+            format!("cannot change while the volumes exist; set it back to {name:?}"),
+        )),
+        (None, DataVolume::EmptyDir | DataVolume::HostPath(_)) if wanted.database_in_pod => {
+            let volume = data_volume(&set.template())?;
+            let live = volume["hostPath"]["path"].as_str();
+            let new = match &wanted.data {
+                DataVolume::HostPath(path) => Some(path.as_str()),
+                _ => None,
+            };
+            let place =
+                |path: Option<&str>| path.map_or("emptyDir".to_owned(), |path| format!("hostPath {path}"));
+            (live != new).then(|| {
+                let remedy = format!(
+                    "the database would stay behind; set it back to {}, or create a new cluster",
+                    place(live)
+                );
+                ValidationError::new("spec.persistence", "", format!("{}: {remedy}", place(new)))
+            })
+        }
+        _ => None,
+    }
+}
+
+/// The volume with the data of k0s.
+fn data_volume(template: &Value) -> Option<Value> {
+    let spec = &template["spec"];
+    let mounts = spec["containers"][0]["volumeMounts"].as_array()?;
+    let name = &mounts.iter().find(|mount| mount["mountPath"] == "/var/lib/k0s")?["name"];
+    spec["volumes"].as_array()?.iter().find(|volume| volume["name"] == *name).cloned()
+}
+
+fn cannot_change(path: String, live: &Value, new: &Value) -> ValidationError {
+    let asked = if new.is_null() { String::new() } else { format!("{new}: ") };
+    let remedy = if live.is_null() { "remove it".to_owned() } else { format!("set it back to {live}") };
+    ValidationError::new(path, "", format!("{asked}cannot change while the volumes exist; {remedy}"))
+}
+
+/// The paths at which two values differ, with both values there.
+fn differences<'a>(
+    live: &'a Value,
+    new: &'a Value,
+    path: &str,
+    found: &mut Vec<(String, &'a Value, &'a Value)>,
+) {
+    let (Value::Object(old), Value::Object(wanted)) = (live, new) else {
+        if live != new {
+            found.push((path.to_owned(), live, new));
+        }
+        return;
+    };
+    let added = wanted.keys().filter(|key| !old.contains_key(*key));
+    for key in old.keys().chain(added) {
+        let path = if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
+        differences(member(old, key), member(wanted, key), &path, found);
+    }
+}
+
+fn member<'a>(object: &'a Map<String, Value>, key: &str) -> &'a Value {
+    object.get(key).unwrap_or(&Value::Null)
+}

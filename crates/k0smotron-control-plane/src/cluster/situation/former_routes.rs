@@ -1,0 +1,40 @@
+//! Routes and host names that the spec no longer has. Like the Service of a former type they stay for ten minutes after
+//! the pods have moved, because workers and DNS need time to follow (H-38).
+
+use jiff::Timestamp;
+
+use super::Situation;
+use crate::cluster::objects::routes::{Route, wanted_routes};
+use crate::cluster::rules::address::exposure::FORMER_SERVICE;
+use crate::cluster::rules::address::routing;
+
+/// Whether there are any.
+pub fn exist(situation: &Situation<'_>) -> bool {
+    let seen = &situation.seen.routes;
+    if seen.objects.is_empty() {
+        return false;
+    }
+    let wanted = wanted_routes(&situation.wanted, seen, false);
+    seen.objects.iter().any(|live| {
+        let covers = |route: &Route<'_>| live.fact.hosts.iter().all(|host| route.hosts.contains(host));
+        !wanted.iter().any(|route| route.name == live.name && covers(route))
+    })
+}
+
+/// Since when they have not been needed. The time starts again if the new address stops working.
+pub fn unused_since(situation: &Situation<'_>) -> Option<Timestamp> {
+    let seen = situation.seen;
+    let unused = exist(situation) && situation.is_rolled_out() && routing::problem(seen).is_none();
+    let since = seen.status.routing.as_ref().and_then(|status| status.former_unused_since.as_ref());
+    unused.then(|| since.map_or(seen.now, |since| since.0))
+}
+
+/// When they are removed.
+pub fn until(situation: &Situation<'_>) -> Option<Timestamp> {
+    unused_since(situation)?.checked_add(FORMER_SERVICE).ok()
+}
+
+/// Whether that time has come.
+pub fn are_due(situation: &Situation<'_>) -> bool {
+    until(situation).is_some_and(|until| until <= situation.seen.now)
+}
