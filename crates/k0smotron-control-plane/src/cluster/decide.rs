@@ -42,7 +42,7 @@ use k0s::quorum;
 use workload::keys::KubeconfigState;
 
 use super::model::facts::{Seen, SetFact, pod_problem};
-use super::model::observed::{Observed, Source, count};
+use super::model::observed::{Observed, count};
 use super::objects::config::dynamic_part;
 use super::rules::address::exposure::Exposure;
 use super::rules::address::routing;
@@ -348,7 +348,7 @@ fn wait(situation: &Situation<'_>, members: &MemberStep, restarts: &[Restart]) -
         let again = seen.now.checked_add(SignedDuration::from_mins(1)).ok();
         return Step::Wait(problem.reason.name, problem.message.clone(), again);
     }
-    if let Source::Missing(message) = &seen.source {
+    if let Some(message) = seen.source.missing() {
         return wait(reconciled::DATA_SOURCE_MISSING.name, message);
     }
     match members {

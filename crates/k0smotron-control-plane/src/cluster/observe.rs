@@ -34,9 +34,8 @@ use super::rules::adoption::former;
 use super::rules::adoption::traces::is_orphaned;
 use super::rules::spec::validation;
 
-pub use super::model::observed::{
-    ForeignObject, Observed, RefusedExpansion, Request, Source, WorkloadFacts, count,
-};
+pub use super::model::observed::{ForeignObject, Observed, RefusedExpansion, Request, WorkloadFacts, count};
+pub use super::model::storage::Source;
 pub(super) use members::targets;
 
 /// How long a reconcile waits for the nodes of a hosting cluster when they are first needed.
@@ -67,7 +66,7 @@ pub(super) async fn observe(
     if !seen.former.is_empty() || (hosted.remote.is_some() && seen.origin.root_owner.is_none()) {
         return Ok(seen);
     }
-    let names = Names::new(&seen.origin.name);
+    let names = seen.names();
     hosted.read_replaced_sets(&mut seen, &names).await?;
     hosted.read_routes(reconcile, &mut seen).await?;
     hosted.check_prefix(&reconcile.object, &mut seen);
@@ -204,7 +203,7 @@ fn all<F: Clone>(entries: Vec<Arc<Entry<F>>>) -> Vec<Seen<F>> {
 
 /// The budgets that matter to a cluster.
 fn read_budgets(cache: &Cache<BudgetFact>, seen: &Observed) -> Vec<Seen<BudgetFact>> {
-    let (namespace, names) = (&seen.origin.namespace, Names::new(&seen.origin.name));
+    let (namespace, names) = (&seen.origin.namespace, seen.names());
     let own = [names.control_plane(), names.etcd()];
     let mut all: Vec<_> = own.iter().filter_map(|name| cache.get(&Key::new(&**namespace, &**name))).collect();
     if seen.spec.effective_replicas() > 1 || seen.etcd_pods.len() > 1 {

@@ -10,7 +10,6 @@ mod prune_routes;
 use std::time::Duration;
 
 use api::JoinTokenRequest;
-use api::defaults::Backend;
 use api::hosted::HostedClusterStatus;
 use api::reasons::cluster::events as event;
 use cluster_api::ValidationError;
@@ -184,7 +183,7 @@ fn restart(plan: &mut ClusterPlan, seen: &Observed, pod: &PodRestart) {
 /// Everything else is still declared, because a policy may refuse these steps for a long time.
 fn replace(plan: &mut ClusterPlan, situation: &Situation<'_>, name: &str, step: &Replace) {
     let seen = situation.seen;
-    let Some(set) = seen.etcd.iter().chain(&seen.control_plane).find(|set| set.name == name) else { return };
+    let Some(set) = seen.sets().find(|set| set.name == name) else { return };
     declare(plan, situation, &Step::Settled);
     objects::leave_out(plan, name);
     plan.effects.extend(replacement::effects(seen, &situation.wanted, set, step));
@@ -352,7 +351,7 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
             let message = format!("these PVCs stay: {}", kept.join(", "));
             plan.events.push(Event::normal(event::VOLUMES_KEPT, message));
         }
-        if let Backend::ExternalEtcd(external) = seen.spec.backend() {
+        if let Some(external) = seen.storage().external_etcd() {
             let prefix = external.prefix_of(&seen.origin.namespace, &seen.origin.name);
             let message = format!("the keys below /{}/ stay in the external etcd", prefix.trim_matches('/'));
             plan.events.push(Event::normal(event::DATA_KEPT, message));

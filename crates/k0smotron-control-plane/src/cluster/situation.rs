@@ -12,7 +12,7 @@ use workload::keys::KubeconfigState;
 
 use super::model::endpoint::Endpoint;
 use super::model::facts::{PodFact, Seen, ServiceFact, config_secret};
-use super::model::observed::{Observed, Source, count};
+use super::model::observed::{Observed, count};
 use super::model::record::Record;
 use super::model::wanted::Wanted;
 use super::objects::config::Discovered;
@@ -151,10 +151,7 @@ impl<'a> Situation<'a> {
 
     /// Digest of the credentials for a database of the user.
     pub fn source(&self) -> Option<&str> {
-        match &self.seen.source {
-            Source::Known(digest) | Source::InPod(digest) => Some(digest),
-            Source::None | Source::Missing(_) => None,
-        }
+        self.seen.source.digest()
     }
 
     /// The record of etcd's members.
@@ -170,10 +167,9 @@ impl<'a> Situation<'a> {
     }
 
     fn choose_templates(&mut self) -> Result<(), ValidationError> {
-        let source_missing = matches!(self.seen.source, Source::Missing(_));
         let held_back = self.blocked.is_some()
             || self.certificates.problem.is_some()
-            || source_missing
+            || self.seen.source.missing().is_some()
             // Otherwise one version could follow another that has never run.
             || hibernation::applies(self.seen)
             // The pods mount the Secrets of all CAs, so none can start before those exist.

@@ -11,4 +11,5 @@ pub mod observed;
 pub mod quantity;
 pub mod record;
 pub mod routes;
+pub mod storage;
 pub mod wanted;

@@ -14,7 +14,9 @@ use super::facts::{
 use super::hosting::Hosting;
 use super::labels::Origin;
 use super::members::{Database, MemberList};
+use super::names::Names;
 use super::routes::Routes;
+use super::storage::{Source, Storage};
 use super::wanted::Operator;
 
 /// Every fact of a reconcile.
@@ -109,21 +111,6 @@ pub struct Observed {
     pub push_failed: Option<PushFailure>,
 }
 
-/// The credentials for a database of the user, of which only a digest is kept.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "camelCase")]
-pub enum Source {
-    /// None is needed.
-    #[default]
-    None,
-    /// Their digest.
-    Known(String),
-    /// The same for a data source that names no server, so that the data is somewhere in the pod.
-    InPod(String),
-    /// Why it is not known.
-    Missing(String),
-}
-
 /// What the workload cluster answered.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
@@ -167,6 +154,21 @@ pub struct Request {
 }
 
 impl Observed {
+    /// Where the data is.
+    pub fn storage(&self) -> Storage<'_> {
+        Storage::of(&self.spec, &self.source)
+    }
+
+    /// The names of the generated objects.
+    pub fn names(&self) -> Names {
+        Names::new(&self.origin.name)
+    }
+
+    /// The StatefulSets, that of etcd first.
+    pub fn sets(&self) -> impl Iterator<Item = &Seen<SetFact>> {
+        self.etcd.iter().chain(&self.control_plane)
+    }
+
     /// The Secret of this name.
     pub fn secret(&self, name: &str) -> Option<&Seen<SecretFact>> {
         self.secrets.iter().find(|secret| secret.name == name)

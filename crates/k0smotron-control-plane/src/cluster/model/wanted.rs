@@ -1,7 +1,7 @@
 //! The desired state: the spec with all defaults, in a form from which objects can be built without errors.
 
 use api::defaults::{
-    Backend, ETCD_IMAGE, K0S_IMAGE, METRICS_PROXY_IMAGE, PROMETHEUS_IMAGE, PROXY_IMAGE, PersistenceType,
+    ETCD_IMAGE, K0S_IMAGE, METRICS_PROXY_IMAGE, PROMETHEUS_IMAGE, PROXY_IMAGE, PersistenceType,
 };
 use api::hosted::{CertificateType, PortAllocation, ServiceType};
 use api::{HostedControlPlaneSpec, Image};
@@ -12,6 +12,7 @@ use serde_json::{Map, Value, json};
 use super::labels::{Origin, clean};
 use super::names::{Names, mount_volume};
 use super::quantity;
+use super::storage::{Location, Source, Storage};
 
 /// Settings of the manager that matter for each cluster.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
@@ -110,8 +111,8 @@ pub struct Wanted<'a> {
     pub data_name: String,
     /// The data volume.
     pub data: DataVolume,
-    /// The database is on that volume.
-    pub database_in_pod: bool,
+    /// Where the database is.
+    pub storage: Storage<'a>,
     /// The volumes of `spec.manifests` and `spec.mounts`.
     pub volumes: Vec<UserVolume>,
     /// The DNS domain of the management cluster.
@@ -161,6 +162,7 @@ impl<'a> Wanted<'a> {
             .unwrap_or_default();
         let config = config(spec, &version, &mut errors);
         let data = data(spec);
+        let source = if running.source_in_pod { Source::InPod(String::new()) } else { Source::None };
         let data_name = claim_name(spec).unwrap_or_else(|| names.data_volume());
         let volumes = volumes(spec);
         let Some(config) = config.filter(|_| errors.is_empty()) else { return Err(errors) };
@@ -193,7 +195,7 @@ impl<'a> Wanted<'a> {
             script: None,
             config,
             data_name,
-            database_in_pod: spec.backend() == Backend::Sqlite || running.source_in_pod,
+            storage: Storage::of(spec, &source),
             data,
             volumes,
             domain,
@@ -204,17 +206,17 @@ impl<'a> Wanted<'a> {
 
     /// Whether etcd runs in pods of its own.
     pub fn runs_etcd(&self) -> bool {
-        self.spec.backend() == Backend::Members
+        self.storage.runs_etcd()
     }
 
     /// Whether NATS runs in the control plane pods.
     pub fn runs_nats(&self) -> bool {
-        self.spec.backend() == Backend::Nats
+        self.storage.runs_nats()
     }
 
     /// Whether deleting a pod deletes the data of the cluster.
     pub fn loses_data_with_its_pod(&self) -> bool {
-        self.database_in_pod && self.data == DataVolume::EmptyDir
+        self.storage.location() == Location::Pod
     }
 
     /// Name of the Service of the control plane.

@@ -2,11 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use api::defaults::{Backend, KINE_PLACEHOLDER};
+use api::defaults::KINE_PLACEHOLDER;
 use api::hosted::ServiceType;
 use cluster_api::ValidationError;
 use k0s::{Feature, digest, sorted};
-use k8s_openapi::ByteString;
 use kube::api::DynamicObject;
 use serde_json::{Map, Value, json};
 use sha2::{Digest, Sha256};
@@ -15,6 +14,8 @@ use super::{customise, nats};
 use crate::cluster::model::endpoint::Endpoint;
 use crate::cluster::model::labels::Component;
 use crate::cluster::model::wanted::{Wanted, is_authentication_flag};
+
+pub use crate::cluster::model::storage::{Credentials, ETCD_FILES};
 
 /// What the configuration needs to know of the Service and the address of the API.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -38,17 +39,6 @@ impl Discovered<'_> {
         // The name of the node is left out, because workers know its address only.
         digest(&json!([endpoint.host, endpoint.port, cluster_ips, ports.0, ports.1, former_addresses]))
     }
-}
-
-/// The files with which an API server connects to etcd, as keys of a Secret.
-pub const ETCD_FILES: [&str; 3] = ["ca.crt", "tls.crt", "tls.key"];
-
-/// What pods need to connect to a database of the user.
-pub enum Credentials {
-    /// The data source of kine.
-    DataSource(String),
-    /// The content of [`ETCD_FILES`].
-    Etcd(Vec<ByteString>),
 }
 
 /// The key of the configuration in the ConfigMap.
@@ -145,7 +135,7 @@ fn generated(
     let mut whole = config.to_value();
     if let Some(spec) = whole.get_mut("spec").and_then(Value::as_object_mut) {
         // Replaced and not merged, because k0s would start an empty cluster with any other storage (H-15).
-        spec.insert("storage".to_owned(), storage(wanted, source));
+        spec.insert("storage".to_owned(), super::storage::config(wanted, source));
         if balanced && let Some(Value::Object(api)) = spec.get_mut("api") {
             api.shift_remove("externalAddress");
         }
@@ -180,31 +170,6 @@ fn sans(wanted: &Wanted<'_>, discovered: &Discovered<'_>, external: &str) -> Vec
     sans.extend(discovered.other_addresses.iter().cloned());
     sans.extend(discovered.cluster_ips.iter().cloned());
     sans
-}
-
-fn storage(wanted: &Wanted<'_>, source: Option<&str>) -> Value {
-    let etcd = |endpoints: Value, prefix: &str, tls: bool| {
-        let mut cluster = json!({"endpoints": endpoints, "etcdPrefix": prefix});
-        for (field, file) in
-            ["caFile", "clientCertFile", "clientKeyFile"].iter().zip(ETCD_FILES).filter(|_| tls)
-        {
-            cluster[field] = format!("/run/k0smotron/etcd/{file}").into();
-        }
-        json!({"type": "etcd", "etcd": {"externalCluster": cluster}})
-    };
-    let kine = |source: &str| json!({"type": "kine", "kine": {"dataSource": source}});
-    let (namespace, name) = (&wanted.origin.namespace, &wanted.origin.name);
-    match (wanted.spec.backend(), source) {
-        (Backend::Members, _) => {
-            etcd(json!([format!("https://{}.{namespace}.svc:2379", wanted.names.etcd_clients())]), name, true)
-        }
-        (Backend::ExternalEtcd(external), _) => {
-            etcd(json!(external.endpoints), &external.prefix_of(namespace, name), external.secret().is_some())
-        }
-        (Backend::Nats, _) => kine(&nats::data_source(wanted)),
-        (Backend::DataSource, Some(source)) => kine(source),
-        (Backend::DataSource | Backend::Sqlite, _) => json!({"type": "kine"}),
-    }
 }
 
 /// The part that k0s reads from its file at each start (H-16).
@@ -247,7 +212,7 @@ pub fn revision(
 
 /// What replaces the data source where its password must not appear (H-34).
 pub fn placeholder(wanted: &Wanted<'_>) -> Option<&'static str> {
-    (wanted.spec.backend() == Backend::DataSource).then_some(KINE_PLACEHOLDER)
+    wanted.storage.has_data_source().then_some(KINE_PLACEHOLDER)
 }
 
 /// The ConfigMap in which users can read the configuration.

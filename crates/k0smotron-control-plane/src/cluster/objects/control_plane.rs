@@ -1,12 +1,12 @@
 //! The StatefulSet of the control plane.
 
-use api::defaults::{Backend, MOST_REPLICAS, NATS_PORT};
+use api::defaults::MOST_REPLICAS;
 use api::hosted::CertificateType;
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
-use super::config::{Discovered, ETCD_FILES};
+use super::config::Discovered;
 use super::template::Template;
 use super::{konnectivity, monitoring, nats, probes, script};
 use crate::cluster::model::labels::{Component, clean};
@@ -22,7 +22,7 @@ const CAPABILITIES: [&str; 6] = ["CHOWN", "DAC_OVERRIDE", "FOWNER", "KILL", "SET
 pub const FORMER_SERVICE_ACCOUNT: &str = "serviceAccount";
 
 /// Readable by the unprivileged components of k0s.
-const MODE_PUBLIC: u32 = 0o444;
+pub(super) const MODE_PUBLIC: u32 = 0o444;
 /// The mode that k0s itself gives to certificates.
 const MODE_CERTIFICATE: u32 = 0o644;
 /// The mode that k0s itself gives to keys.
@@ -113,20 +113,13 @@ pub fn template(wanted: &Wanted<'_>, discovered: &Discovered<'_>, config_secret:
     if wanted.probes_anonymously() {
         mounts.push(json!({"name": "k0s-config", "mountPath": "/etc/k0s/authentication.yaml", "subPath": "authentication.yaml", "readOnly": true}));
     }
-    if etcd_client(wanted, config_secret).is_some() {
-        mounts.push(json!({"name": "etcd-client", "mountPath": "/run/k0smotron/etcd", "readOnly": true}));
-    }
+    let storage = super::storage::attachment(wanted, config_secret);
+    mounts.extend(storage.mounts);
     let mut ports = vec![
         json!({"name": "api", "containerPort": api, "protocol": "TCP"}),
         json!({"name": "konnectivity", "containerPort": konnectivity, "protocol": "TCP"}),
     ];
-    if wanted.runs_nats() {
-        mounts.push(json!({"name": nats::CLAIM, "mountPath": nats::DATA}));
-        mounts.push(
-            json!({"name": wanted.names.own_volume("nats"), "mountPath": nats::FILES, "readOnly": true}),
-        );
-        ports.push(json!({"name": "nats-cluster", "containerPort": NATS_PORT, "protocol": "TCP"}));
-    }
+    ports.extend(storage.port);
     mounts.push(json!({"name": wanted.names.own_volume("telemetry"), "mountPath": "/var/lib/k0s/manifests/k0s-telemetry", "readOnly": true}));
     mounts.push(json!({"name": wanted.names.own_volume("endpoint"), "mountPath": "/var/lib/k0s/manifests/k0smotron-endpoint", "readOnly": true}));
     if konnectivity::is_needed(wanted) {
@@ -174,7 +167,7 @@ pub fn template(wanted: &Wanted<'_>, discovered: &Discovered<'_>, config_secret:
                 "livenessProbe": {"tcpSocket": {"port": api}, "periodSeconds": 20, "timeoutSeconds": 5, "failureThreshold": 6},
                 "volumeMounts": mounts,
             }],
-            "volumes": volumes(wanted, config_secret),
+            "volumes": volumes(wanted, config_secret, storage.volume),
         },
     }));
     monitoring::add_to(&mut template, wanted);
@@ -208,24 +201,7 @@ pub fn spread(wanted: &Wanted<'_>, selector: &Value) -> Option<Value> {
     (!constraints.is_empty()).then(|| with_selector.collect())
 }
 
-/// The sources of the files with which the API server connects to etcd, if it needs any.
-fn etcd_client(wanted: &Wanted<'_>, config_secret: &str) -> Option<Value> {
-    match wanted.spec.backend() {
-        Backend::Members => Some(json!([
-            {"secret": {"name": wanted.certificate_secret(CertificateType::Etcd), "items": [{"key": "tls.crt", "path": "ca.crt"}]}},
-            {"secret": {"name": wanted.certificate_secret(CertificateType::ApiserverEtcdClient), "items": [
-                {"key": "tls.crt", "path": "tls.crt"}, {"key": "tls.key", "path": "tls.key"},
-            ]}},
-        ])),
-        Backend::ExternalEtcd(external) if external.secret().is_some() => {
-            let items = ETCD_FILES.map(|file| json!({"key": format!("etcd-{file}"), "path": file}));
-            Some(json!([{"secret": {"name": config_secret, "items": items}}]))
-        }
-        _ => None,
-    }
-}
-
-fn volumes(wanted: &Wanted<'_>, config_secret: &str) -> Vec<Value> {
+fn volumes(wanted: &Wanted<'_>, config_secret: &str, of_storage: Option<Value>) -> Vec<Value> {
     let mut volumes = Vec::new();
     match &wanted.data {
         DataVolume::EmptyDir => volumes.push(json!({"name": wanted.data_name, "emptyDir": {}})),
@@ -249,19 +225,7 @@ fn volumes(wanted: &Wanted<'_>, config_secret: &str) -> Vec<Value> {
         files.push(json!({"key": "authentication.yaml", "path": "authentication.yaml", "mode": MODE_PUBLIC}));
     }
     volumes.push(json!({"name": "k0s-config", "secret": {"secretName": config_secret, "items": files}}));
-    if let Some(sources) = etcd_client(wanted, config_secret) {
-        volumes.push(
-            json!({"name": "etcd-client", "projected": {"defaultMode": MODE_PUBLIC, "sources": sources}}),
-        );
-    }
-    if wanted.runs_nats() {
-        let config = json!({"name": config_secret, "items": [{"key": "nats.conf", "path": "nats.conf"}]});
-        let certificate =
-            nats::secret_name(wanted.spec, &wanted.origin.name).map(|name| json!({"name": name}));
-        let sources: Value =
-            [config].into_iter().chain(certificate).map(|secret| json!({"secret": secret})).collect();
-        volumes.push(json!({"name": wanted.names.own_volume("nats"), "projected": {"defaultMode": MODE_PUBLIC, "sources": sources}}));
-    }
+    volumes.extend(of_storage);
     volumes.push(json!({"name": wanted.names.own_volume("telemetry"), "configMap": {"name": wanted.names.telemetry()}}));
     // The address may become known when the pod already runs. The kubelet then adds the file to the volume.
     let endpoint = json!({"name": wanted.names.endpoint(), "optional": true});

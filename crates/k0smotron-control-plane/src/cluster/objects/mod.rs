@@ -18,5 +18,6 @@ pub mod script;
 pub mod secrets;
 pub mod service;
 mod stacks;
+mod storage;
 pub mod template;
 pub mod worker_proxy;

@@ -1,6 +1,6 @@
 //! NATS in the control plane pods: kine runs it as an embedded server.
 
-use api::defaults::{Backend, MOST_MEMBERS, NATS_PORT};
+use api::defaults::{MOST_MEMBERS, NATS_PORT};
 use jiff::Timestamp;
 use kube::api::DynamicObject;
 use pki::{Ca, CaKind, KeyKind};
@@ -9,6 +9,7 @@ use serde_json::{Value, json};
 use super::control_plane::sized_claim;
 use super::secrets;
 use crate::cluster::model::labels::Component;
+use crate::cluster::model::storage::{Source, Storage};
 use crate::cluster::model::wanted::Wanted;
 
 /// The name of the claim template.
@@ -65,7 +66,8 @@ fn domain(wanted: &Wanted<'_>) -> String {
 
 /// The name of the Secret with the certificate of the replicas, if the spec has several.
 pub fn secret_name(spec: &api::HostedControlPlaneSpec, cluster: &str) -> Option<String> {
-    (spec.backend() == Backend::Nats && spec.effective_replicas() > 1).then(|| format!("{cluster}-nats"))
+    (Storage::of(spec, &Source::None).runs_nats() && spec.effective_replicas() > 1)
+        .then(|| format!("{cluster}-nats"))
 }
 
 /// A new such Secret. Its CA signs nothing else, so only the replicas can connect to each other.

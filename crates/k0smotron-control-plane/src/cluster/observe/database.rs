@@ -5,8 +5,7 @@ use api::{HostedCluster, HostedControlPlaneSpec};
 use jiff::SignedDuration;
 
 use crate::cluster::clients::hosted::Hosted;
-use crate::cluster::model::facts::data_digest;
-use crate::cluster::model::observed::{Observed, Source};
+use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::config::{Credentials, ETCD_FILES};
 use crate::cluster::rules::storage::prefixes;
 
@@ -25,7 +24,7 @@ pub(super) fn secret_of(spec: &HostedControlPlaneSpec) -> Option<(&str, &[&str])
 impl Hosted {
     /// Refuses a new cluster whose prefix in an external etcd is taken. The deletion of the other one does not trigger it.
     pub(super) fn check_prefix(&self, cluster: &HostedCluster, seen: &mut Observed) {
-        if !matches!(seen.spec.backend(), Backend::ExternalEtcd(_)) || seen.has_run() {
+        if seen.storage().external_etcd().is_none() || seen.has_run() {
             return;
         }
         if let Some(error) =
@@ -64,26 +63,4 @@ impl Hosted {
             .map_err(|_| format!("the address in Secret {name} is not valid UTF-8"));
         Ok(text.map(|text| Some(Credentials::DataSource(text))))
     }
-}
-
-impl Source {
-    /// What is kept of credentials.
-    pub(in crate::cluster) fn of(credentials: Option<&Credentials>) -> Self {
-        match credentials {
-            None => Self::None,
-            Some(Credentials::DataSource(text)) if is_in_the_pod(text) => {
-                Self::InPod(workload::digest(text.as_bytes()))
-            }
-            Some(Credentials::DataSource(text)) => Self::Known(workload::digest(text.as_bytes())),
-            Some(Credentials::Etcd(contents)) => Self::Known(data_digest(
-                ETCD_FILES.into_iter().zip(contents.iter().map(|content| &*content.0)),
-            )),
-        }
-    }
-}
-
-/// kine starts a server of its own for NATS, unless the first address says `noEmbed`.
-fn is_in_the_pod(source: &str) -> bool {
-    let first = source.split(',').next().unwrap_or_default();
-    first.starts_with("sqlite:") || (first.starts_with("nats:") && !first.contains("noEmbed"))
 }

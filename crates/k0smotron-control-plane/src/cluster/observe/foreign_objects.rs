@@ -1,7 +1,6 @@
 //! Objects of somebody else under names that this cluster needs (H-7).
 
 use api::HostedCluster;
-use api::defaults::Backend;
 use kube::api::DynamicObject;
 use kube::core::PartialObjectMeta;
 use kube::{Api, ResourceExt as _};
@@ -42,14 +41,14 @@ impl Hosted {
         }
         let ask = reconcile.found_name_taken() || !seen.is_new();
         let mut found = Vec::new();
-        let etcd = seen.spec.backend() == Backend::Members;
+        let etcd = seen.storage().runs_etcd();
         let mut services = vec![names.service(seen.spec.service_type())];
         let mut maps = vec![names.config(), names.telemetry(), names.endpoint()];
         if etcd {
             services.extend([names.etcd_peers(), names.etcd_clients()]);
             maps.push(names.etcd_members());
         }
-        services.extend((seen.spec.backend() == Backend::Nats).then(|| names.nats_peers()));
+        services.extend(seen.storage().runs_nats().then(|| names.nats_peers()));
         maps.extend(seen.spec.is_monitored().then(|| names.monitoring()));
         let wanted = seen.spec.routing().and_then(|_| validation::wanted(seen).ok());
         maps.extend(wanted.as_ref().filter(|it| konnectivity::is_needed(it)).map(|_| names.konnectivity()));

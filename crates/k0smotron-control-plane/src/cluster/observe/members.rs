@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use anyhow::Context as _;
-use api::defaults::Backend;
 use api::hosted::CertificateType;
 use futures::future::select_ok;
 use k8s_openapi::api::core::v1::Secret;
@@ -32,7 +31,7 @@ impl Hosted {
     /// probe succeeds only with a quorum, and without one no member answers.
     pub(super) async fn read_members(&self, seen: &mut Observed, key: &Key) -> anyhow::Result<()> {
         let ready: Vec<_> = targets(seen).into_iter().filter(|target| target.ready).collect();
-        if seen.spec.backend() != Backend::Members || hibernation::applies(seen) || ready.is_empty() {
+        if !seen.storage().runs_etcd() || hibernation::applies(seen) || ready.is_empty() {
             return Ok(());
         }
         let Ok(wanted) = Wanted::of(seen.origin.clone(), &seen.spec, &Running::default(), &seen.operator)

@@ -1,7 +1,6 @@
 //! Secrets that the cache lacks, because users or other tools have created them without our label.
 
 use api::HostedCluster;
-use api::defaults::Backend;
 use api::hosted::CertificateType;
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt as _;
@@ -11,7 +10,8 @@ use super::database;
 use crate::cluster::clients::hosted::Hosted;
 use crate::cluster::model::facts::{SecretFact, Seen, hosted_cluster};
 use crate::cluster::model::names::Names;
-use crate::cluster::model::observed::{Observed, Source};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::storage::Source;
 use crate::cluster::objects::nats;
 
 impl Hosted {
@@ -42,7 +42,7 @@ impl Hosted {
             CertificateType::EtcdServer,
             CertificateType::EtcdPeer,
         ];
-        let etcd = seen.spec.backend() == Backend::Members;
+        let etcd = seen.storage().runs_etcd();
         let purposes = &purposes[..if etcd { purposes.len() } else { 3 }];
         let secret = |purpose: &CertificateType| seen.spec.certificate_secret(&key.name, *purpose);
         let names_others = purposes.iter().any(|purpose| secret(purpose) != names.secret(purpose.as_str()));

@@ -26,7 +26,6 @@ use super::{ClusterPlan, delete, reject, remove, remove_request, until};
 use crate::cluster::decide::Deletion;
 use crate::cluster::model::hosting::{Hosting, Problem};
 use crate::cluster::model::labels::{CLUSTER_UID, Component};
-use crate::cluster::model::names::Names;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::rules::adoption::handover;
 use crate::cluster::rules::adoption::root_owner::{HOSTED_AS, TAKE_OVER, root_owner};
@@ -67,7 +66,7 @@ pub(super) fn remove_root_owner(seen: &Observed) -> Option<Effect<Action>> {
 }
 
 fn name(seen: &Observed) -> String {
-    Names::new(&seen.origin.name).root_owner()
+    seen.names().root_owner()
 }
 
 fn deletion(seen: &Observed) -> Option<ClusterPlan> {

@@ -67,7 +67,7 @@ pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &
         }));
     }
     // If such a one were gone by now, the apply would create it again as it was.
-    for set in seen.etcd.iter().chain(&seen.control_plane).filter(|set| set.deleting) {
+    for set in seen.sets().filter(|set| set.deleting) {
         leave_out(plan, &set.name);
     }
 }

@@ -42,7 +42,7 @@ pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
         let outdated = |growth: &Growth<'_>| growth.set().name == set.name && growth.size.differs();
         set.deleting || set.fact.recorded || situation.growths.iter().any(outdated)
     };
-    let sets = seen.etcd.iter().chain(&seen.control_plane).filter(|set| !is_replaced(set));
+    let sets = seen.sets().filter(|set| !is_replaced(set));
     let records = sets.filter_map(|set| replacement::record_of(seen, &set.name));
     effects.extend(records.map(|record| remove::<Secret>(seen, &record.name, &record.uid)));
     let serves = situation.endpoint().is_some() && rolled_out && seen.ready() > 0;

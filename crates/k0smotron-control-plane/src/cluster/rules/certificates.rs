@@ -80,11 +80,7 @@ impl EtcdCertificate {
 
 /// The CAs of a cluster, and the key pair for service accounts.
 pub fn cas(wanted: &Wanted<'_>) -> Vec<CertificateType> {
-    let mut all = vec![CertificateType::Ca, CertificateType::Proxy, CertificateType::Sa];
-    if wanted.runs_etcd() {
-        all.push(CertificateType::Etcd);
-    }
-    all
+    wanted.storage.cas()
 }
 
 /// Reason and message of condition `CertificatesAvailable` if something is wrong.

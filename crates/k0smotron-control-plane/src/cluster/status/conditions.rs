@@ -2,7 +2,6 @@
 
 use std::cmp::Ordering;
 
-use api::defaults::Backend;
 use api::reasons::cluster::{
     available, certificates_available as certificates, config_applied, control_plane_exposed as exposed,
     control_plane_functional as functional, control_plane_scaling as scaling,
@@ -17,7 +16,7 @@ use workload::keys::KubeconfigState;
 use crate::cluster::decide::Step;
 use crate::cluster::model::facts::pod_problem;
 use crate::cluster::model::hosting::Hosting;
-use crate::cluster::model::observed::{Observed, Source, count};
+use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::record::{Phase, Record};
 use crate::cluster::model::routes::Obstacle;
 use crate::cluster::objects::config::dynamic_part;
@@ -379,8 +378,8 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
     if !situation.seen.refused.is_empty() {
         return invalid_spec(situation.seen, &situation.seen.refused);
     }
-    if let Source::Missing(message) = &situation.seen.source {
-        return Condition::new(type_, false, reconciled::DATA_SOURCE_MISSING, message.clone());
+    if let Some(message) = situation.seen.source.missing() {
+        return Condition::new(type_, false, reconciled::DATA_SOURCE_MISSING, message);
     }
     if let Some(why) = hibernation::obstacle(situation.seen) {
         return Condition::new(
@@ -419,7 +418,7 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
 /// What is valid, but rarely what users want.
 fn cautions(situation: &Situation<'_>) -> impl Iterator<Item = &'static str> {
     let seen = situation.seen;
-    let (spec, in_pod) = (&seen.spec, matches!(seen.source, Source::InPod(_)));
+    let (spec, in_pod) = (&seen.spec, seen.storage().is_in_pod() && seen.storage().has_data_source());
     let all = [
         (
             in_pod,
@@ -436,7 +435,7 @@ fn cautions(situation: &Situation<'_>) -> impl Iterator<Item = &'static str> {
             "spec.rollout.surge has no effect, because a second pod would have another database",
         ),
         (
-            spec.backend() == Backend::Nats && spec.effective_replicas() == 2,
+            seen.storage().runs_nats() && spec.effective_replicas() == 2,
             "NATS needs both of two replicas, so each restart stops the API",
         ),
         (

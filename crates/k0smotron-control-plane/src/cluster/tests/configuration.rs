@@ -9,7 +9,8 @@ use workload::{PushFailure, Reach};
 
 use super::settled::{SQLITE, condition, settled};
 use super::world::{after, effects, exposed, with_keys, with_spec};
-use crate::cluster::model::observed::{Observed, Source, WorkloadFacts};
+use crate::cluster::model::observed::{Observed, WorkloadFacts};
+use crate::cluster::model::storage::Source;
 use crate::cluster::objects::template::NETWORK;
 use crate::cluster::plan::action::Action;
 use crate::cluster::plan::plan;

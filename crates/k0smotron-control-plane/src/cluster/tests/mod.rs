@@ -3,6 +3,7 @@
 mod accepted;
 mod addresses;
 mod availability;
+mod back_ends;
 mod certificates;
 mod claims;
 mod configuration;

@@ -1,7 +1,6 @@
 //! What a Cluster must know that takes over a control plane. It comes without the status of its predecessor, and admission
 //! has not compared the two specs.
 
-use api::defaults::Backend;
 use api::hosted::HostedEndpoint;
 use serde::{Deserialize, Serialize};
 
@@ -32,7 +31,7 @@ pub fn text(seen: &Observed) -> Option<String> {
         former_external_addresses: status.former_external_addresses.clone(),
         version: status.version.clone(),
         highest_version: status.highest_version.clone(),
-        storage: storage(seen),
+        storage: seen.storage().identity(&seen.origin, seen.spec.effective_replicas()),
         etcd_endpoints: etcd_endpoints(seen).to_vec(),
     };
     serde_json::to_string(&handover).ok()
@@ -55,7 +54,7 @@ pub fn other_storage(seen: &Observed) -> Option<String> {
     if is_elsewhere {
         return Some(format!("{recorded} at {}", urls.join(", ")));
     }
-    (recorded != storage(seen)).then_some(recorded)
+    (recorded != seen.storage().identity(&seen.origin, seen.spec.effective_replicas())).then_some(recorded)
 }
 
 fn etcd_endpoints(seen: &Observed) -> &[String] {
@@ -64,20 +63,4 @@ fn etcd_endpoints(seen: &Observed) -> &[String] {
 
 fn recorded(seen: &Observed) -> Option<Handover> {
     serde_json::from_str(root_owner(seen)?.annotation(ANNOTATION)?).ok()
-}
-
-/// The part of the storage that cannot change. Other releases compare these texts.
-fn storage(seen: &Observed) -> String {
-    match seen.spec.backend() {
-        Backend::Members => "etcd".to_owned(),
-        Backend::ExternalEtcd(external) => {
-            format!(
-                "an external etcd with prefix {}",
-                external.prefix_of(&seen.origin.namespace, &seen.origin.name)
-            )
-        }
-        Backend::DataSource => "kine with a data source".to_owned(),
-        Backend::Sqlite => "kine with sqlite".to_owned(),
-        Backend::Nats => format!("NATS with {} replicas", seen.spec.effective_replicas()),
-    }
 }

@@ -6,7 +6,6 @@
 
 use crate::cluster::model::facts::{ConfigMapFact, Seen};
 use crate::cluster::model::labels::CLUSTER_UID;
-use crate::cluster::model::names::Names;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::rules::spec::accepted;
 
@@ -19,7 +18,7 @@ pub const TAKE_OVER: &str = "k0smotron.io/take-over";
 
 /// The ConfigMap with the name of the root owner, whoever it belongs to.
 pub fn root_owner(seen: &Observed) -> Option<&Seen<ConfigMapFact>> {
-    seen.config_map(&Names::new(&seen.origin.name).root_owner())
+    seen.config_map(&seen.names().root_owner())
 }
 
 /// Its uid, if it belongs to this Cluster or to its predecessor.

@@ -5,7 +5,6 @@ use cluster_api::names::FINALIZER_ORPHAN;
 use crate::cluster::model::facts::Seen;
 use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::labels::CLUSTER_UID;
-use crate::cluster::model::names::Names;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::rules::spec::accepted;
 use crate::cluster::rules::storage::{claims, replacement};
@@ -27,7 +26,7 @@ impl Observed {
             && match accepted::record_of(self) {
                 Some(record) => record.controller.is_none(),
                 None => self
-                    .secret(&Names::new(&self.origin.name).secret("kubeconfig"))
+                    .secret(&self.names().secret("kubeconfig"))
                     .is_some_and(|it| is_orphaned(it, &self.origin.uid)),
             }
     }
@@ -42,7 +41,7 @@ impl Observed {
     pub fn has_served(&self) -> bool {
         self.ready() > 0
             || self.status.version.is_some()
-            || self.secret(&Names::new(&self.origin.name).secret("kubeconfig")).is_some()
+            || self.secret(&self.names().secret("kubeconfig")).is_some()
     }
 
     /// Whether nothing shows that a cluster of this name has run. Only then are objects created without looking for

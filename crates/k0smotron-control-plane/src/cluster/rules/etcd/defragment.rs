@@ -3,7 +3,6 @@
 //! The manager does it instead of a CronJob, because only it knows whether members are changing or restarting. A manager
 //! that has restarted asks the members again, and those that are done no longer meet the rule or have nothing to gain.
 
-use api::defaults::Backend;
 use api::{DatabaseSize, Schedule};
 use jiff::{SignedDuration, Timestamp};
 use sha2::{Digest as _, Sha256};
@@ -42,7 +41,7 @@ pub enum Defragment {
 
 /// When the current or next defragmentation begins.
 pub fn start(seen: &Observed) -> Option<Timestamp> {
-    let runs = seen.spec.backend() == Backend::Members && !hibernation::applies(seen);
+    let runs = seen.storage().runs_etcd() && !hibernation::applies(seen);
     let schedule: Schedule = seen.spec.defragmentation().filter(|_| runs)?.0.parse().ok()?;
     let last = seen.status.etcd.as_ref().and_then(|etcd| Some(etcd.last_defragmentation.as_ref()?.0));
     let [first, second, ..] = <[u8; 32]>::from(Sha256::digest(&seen.origin.uid));

@@ -3,23 +3,24 @@
 //! The record of etcd's members stays as it is, and etcd is not asked. Both directions follow from the sizes of the
 //! StatefulSets, so a manager that has restarted goes on where it was.
 
-use api::defaults::Backend;
 use k0s::{digest, quorum};
 use serde_json::json;
 
 use crate::cluster::model::facts::{PodFact, Seen};
-use crate::cluster::model::observed::{Observed, Source};
+use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::template::{DATA_SOURCE, Template};
 use crate::cluster::rules::etcd::membership::Membership;
 
 /// Why the cluster stays awake although its spec asks for hibernation.
 pub fn obstacle(seen: &Observed) -> Option<&'static str> {
-    match seen.source {
+    match seen.storage() {
         _ if !seen.spec.hibernates() => None,
-        Source::InPod(_) => {
+        storage if storage.is_in_pod() && storage.has_data_source() => {
             Some("would delete the data, because the data source is sqlite, or NATS without noEmbed")
         }
-        Source::Missing(_) if !is_stopped(seen) => Some("waits until it is known where the data is"),
+        _ if seen.source.missing().is_some() && !is_stopped(seen) => {
+            Some("waits until it is known where the data is")
+        }
         _ => seen.spec.loss_by_hibernation(),
     }
 }
@@ -55,7 +56,7 @@ pub fn waits_for_etcd(seen: &Observed, membership: &Membership) -> bool {
 /// Whether a control plane stays asleep, because this template may have a former data source. Users hibernate a cluster to
 /// move its database, and what it wrote to the former one afterwards would be lost.
 pub fn waits_for_data_source(seen: &Observed, template: Option<&Template>) -> bool {
-    if !is_stopped(seen) || applies(seen) || seen.spec.backend() != Backend::DataSource {
+    if !is_stopped(seen) || applies(seen) || !seen.storage().has_data_source() {
         return false;
     }
     let built_for = template.and_then(|template| template.annotations.get(DATA_SOURCE));
@@ -65,8 +66,7 @@ pub fn waits_for_data_source(seen: &Observed, template: Option<&Template>) -> bo
 
 /// The value of the annotation [`DATA_SOURCE`]. It does not show which clusters have the same one.
 pub fn data_source(seen: &Observed) -> Option<String> {
-    let Source::Known(source) = &seen.source else { return None };
-    let origin = &seen.origin;
-    (seen.spec.backend() == Backend::DataSource)
-        .then(|| digest(&json!([origin.namespace, origin.name, source])))
+    let source =
+        seen.source.digest().filter(|_| seen.storage().has_data_source() && !seen.storage().is_in_pod())?;
+    Some(digest(&json!([seen.origin.namespace, seen.origin.name, source])))
 }

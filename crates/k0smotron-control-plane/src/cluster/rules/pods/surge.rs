@@ -5,11 +5,11 @@
 
 use super::rollout::RESTART_AT_LATEST;
 use crate::cluster::model::facts::{Seen, SetFact};
-use crate::cluster::model::observed::{Observed, Source};
+use crate::cluster::model::observed::Observed;
 
 /// Whether the only replica waits for a second pod before it restarts.
 pub fn is_possible(seen: &Observed) -> bool {
-    seen.spec.surges() && !matches!(seen.source, Source::InPod(_)) && !is_overdue(seen)
+    seen.spec.surges() && !seen.storage().is_in_pod() && !is_overdue(seen)
 }
 
 /// Whether the certificates of the first pod expire within days, and no second one serves. There may be no room for it.

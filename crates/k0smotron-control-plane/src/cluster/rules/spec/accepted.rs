@@ -19,7 +19,6 @@ use serde_json::json;
 use super::validation;
 use crate::cluster::model::facts::{SecretFact, Seen, SetFact, data_digest};
 use crate::cluster::model::labels::Component;
-use crate::cluster::model::names::Names;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
 
@@ -70,7 +69,7 @@ pub fn keep_address(spec: &mut HostedControlPlaneSpec, recorded: HostedControlPl
 
 /// The Secret with the record.
 pub fn record_of(seen: &Observed) -> Option<&Seen<SecretFact>> {
-    seen.secret(&Names::new(&seen.origin.name).accepted_spec())
+    seen.secret(&seen.names().accepted_spec())
 }
 
 /// Whether the current spec is the recorded one.

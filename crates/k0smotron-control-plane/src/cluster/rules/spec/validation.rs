@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::preview;
 use crate::cluster::model::labels::Origin;
-use crate::cluster::model::observed::{Observed, Source};
+use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::{Operator, Running, Wanted, config_error};
 use crate::cluster::objects::script;
 use crate::cluster::objects::template::NETWORK;
@@ -34,7 +34,7 @@ pub fn wanted(seen: &Observed) -> Result<Wanted<'_>, Vec<ValidationError>> {
         image: image.as_deref(),
         etcd_image: etcd_image.as_deref(),
         version: seen.status.version.as_deref(),
-        source_in_pod: matches!(seen.source, Source::InPod(_)),
+        source_in_pod: seen.storage().is_in_pod(),
     };
     let wanted = Wanted::of(seen.origin.clone(), &seen.spec, &running, &seen.operator)?;
     let mut errors = changed_network(seen, &wanted);

@@ -3,27 +3,25 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use api::defaults::Backend;
 use cluster_api::ValidationError;
 use serde_json::Value;
 
 use crate::cluster::model::names::SQLITE_DATA;
-use crate::cluster::model::observed::{Observed, Source};
+use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::nats;
 
 /// Whether the only replica must stay alone, because its data source is not known to name a server. The schema cannot
 /// refuse more replicas, because the data source may be in a Secret.
 pub fn forbids_second_pod(seen: &Observed) -> bool {
-    seen.spec.backend() == Backend::DataSource
-        && matches!(seen.source, Source::InPod(_) | Source::Missing(_))
+    !seen.storage().allows_second_pod()
         && seen.control_plane.as_ref().is_some_and(|set| set.fact.replicas == 1)
 }
 
 /// An error if a new mount would cover the database, or if the one in which it was created would change.
 pub fn changed_mount(seen: &Observed, wanted: &Wanted<'_>) -> Option<ValidationError> {
     let database =
-        if wanted.runs_nats() { nats::DATA } else { wanted.database_in_pod.then_some(SQLITE_DATA)? };
+        if wanted.runs_nats() { nats::DATA } else { wanted.storage.is_in_pod().then_some(SQLITE_DATA)? };
     // The last valid spec must stay valid, even if somebody has edited the StatefulSet.
     if !seen.refused.is_empty() || !seen.has_served() {
         return None;

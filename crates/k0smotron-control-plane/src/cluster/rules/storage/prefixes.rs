@@ -1,10 +1,11 @@
 //! Two clusters with overlapping prefixes in one external etcd would read and delete each other's objects.
 
 use api::HostedCluster;
-use api::defaults::Backend;
 use cluster_api::ValidationError;
 use kube::ResourceExt as _;
 use reconcile::Key;
+
+use crate::cluster::model::storage::{Source, Storage};
 
 /// The error for a new cluster whose keys would be among those of one of these.
 pub fn taken<'a>(
@@ -38,7 +39,7 @@ pub fn taken<'a>(
 
 /// The endpoints, and the prefix with a slash at its end.
 fn keys(cluster: &HostedCluster) -> Option<(&[String], String)> {
-    let Backend::ExternalEtcd(external) = cluster.spec.backend() else { return None };
+    let external = Storage::of(&cluster.spec, &Source::None).external_etcd()?;
     let Key { namespace, name } = Key::of(cluster);
     Some((&external.endpoints, format!("{}/", external.prefix_of(&namespace, &name).trim_matches('/'))))
 }

@@ -17,7 +17,7 @@ use serde_json::json;
 use super::retention::{self, KEPT_SINCE, Keep};
 use crate::cluster::model::facts::{PodFact, SecretFact, Seen, SetFact, data_digest};
 use crate::cluster::model::labels::Component;
-use crate::cluster::model::names::{self, Names};
+use crate::cluster::model::names;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
 
@@ -63,7 +63,7 @@ fn confirmed(seen: &Observed) -> Option<&String> {
 
 /// The StatefulSet that is being deleted, or has been and is about to be created again.
 pub fn in_progress(seen: &Observed) -> Option<&Seen<SetFact>> {
-    seen.etcd.iter().chain(&seen.control_plane).find(|set| set.deleting || set.fact.recorded)
+    seen.sets().find(|set| set.deleting || set.fact.recorded)
 }
 
 /// The record whose digest is in the status.
@@ -73,7 +73,7 @@ pub fn confirmed_record(seen: &Observed) -> Option<&Seen<SecretFact>> {
 
 /// The records of a cluster, whoever owns them.
 pub fn records(seen: &Observed) -> impl Iterator<Item = &Seen<SecretFact>> {
-    let names = Names::new(&seen.origin.name);
+    let names = seen.names();
     [names.etcd(), names.control_plane()].into_iter().filter_map(|set| seen.secret(&names::replaced(&set)))
 }
 
@@ -104,7 +104,7 @@ pub fn record_of<'a>(seen: &'a Observed, set: &str) -> Option<&'a Seen<SecretFac
 
 /// Pods that no StatefulSet has adopted, so that garbage collection would leave them when the cluster is deleted.
 pub fn pods_without_set(seen: &Observed) -> impl Iterator<Item = &Seen<PodFact>> {
-    let names = Names::new(&seen.origin.name);
+    let names = seen.names();
     let left = move |pod: &&Seen<PodFact>| {
         let set = pod.name.rsplit_once('-').map_or("", |(set, _)| set);
         pod.controller.is_none() && !pod.deleting && (set == names.control_plane() || set == names.etcd())

@@ -12,7 +12,6 @@ use serde_json::json;
 
 use crate::cluster::model::facts::{ClaimFact, Seen, SetFact};
 use crate::cluster::model::labels::CLUSTER_UID;
-use crate::cluster::model::names::Names;
 use crate::cluster::model::observed::Observed;
 
 /// Annotation of a StatefulSet that is about to be deleted: when its policy was corrected so that its PVCs stay.
@@ -102,7 +101,7 @@ fn ours(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
 /// Whether the spec wants a PVC to be deleted with the cluster.
 fn is_deleted(seen: &Observed, claim: &Seen<ClaimFact>) -> bool {
     // The whole name is compared, because users may call the PVC of the control plane `etcd-data`, too.
-    let etcd = format!("etcd-data-{}-", Names::new(&seen.origin.name).etcd());
+    let etcd = format!("etcd-data-{}-", seen.names().etcd());
     if claim.name.starts_with(&etcd) {
         seen.spec.auto_delete_etcd_claims()
     } else {

@@ -200,7 +200,7 @@ pub fn replaced(seen: &Observed, wanted: &Wanted<'_>) -> Option<ValidationError>
             &wanted.data_name,
             format!("cannot change while the volumes exist; set it back to {name:?}"),
         )),
-        (None, DataVolume::EmptyDir | DataVolume::HostPath(_)) if wanted.database_in_pod => {
+        (None, DataVolume::EmptyDir | DataVolume::HostPath(_)) if wanted.storage.is_in_pod() => {
             let volume = data_volume(&set.template())?;
             let live = volume["hostPath"]["path"].as_str();
             let new = match &wanted.data {
