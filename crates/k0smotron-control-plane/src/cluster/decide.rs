@@ -309,7 +309,7 @@ fn changed_config(situation: &Situation<'_>) -> Option<DynamicConfigStatus> {
     let known = seen.known_config();
     // The last valid spec may be older than the configuration in the workload cluster. k0s would uninstall the Helm
     // charts that it does not contain.
-    if !seen.refused.is_empty()
+    if !seen.followed.is_current()
         && known.as_ref().is_some_and(|known| known.workload_uid == wanted.workload_uid)
     {
         return None;

@@ -32,9 +32,10 @@ use super::plan::not_taken_over;
 use super::rules::address::exposure;
 use super::rules::adoption::former;
 use super::rules::adoption::traces::is_orphaned;
-use super::rules::spec::validation;
 
-pub use super::model::observed::{ForeignObject, Observed, RefusedExpansion, Request, WorkloadFacts, count};
+pub use super::model::observed::{
+    FollowedSpec, ForeignObject, Observed, RefusedExpansion, Request, WorkloadFacts, count,
+};
 pub use super::model::storage::Source;
 pub(super) use members::targets;
 
@@ -70,20 +71,9 @@ pub(super) async fn observe(
     hosted.read_replaced_sets(&mut seen, &names).await?;
     hosted.read_routes(reconcile, &mut seen).await?;
     hosted.check_prefix(&reconcile.object, &mut seen);
-    hosted.replace_invalid_spec(&mut seen, reconcile).await?;
+    hosted.choose_spec(&mut seen, reconcile).await?;
     read_nodes(hosted, &mut seen).await;
-    let cached = seen.secrets.len();
     hosted.read_secrets(reconcile, &mut seen, &names).await?;
-    if seen.refused.is_empty()
-        && matches!(seen.source, Source::InPod(_))
-        && !validation::errors(&seen).is_empty()
-    {
-        // Only now is it known that another data volume would lose the database.
-        hosted.replace_invalid_spec(&mut seen, reconcile).await?;
-        // Only those that it reads itself are watched afterwards.
-        seen.secrets.truncate(cached);
-        hosted.read_secrets(reconcile, &mut seen, &names).await?;
-    }
     hosted.read_foreign_objects(reconcile, &mut seen, &names).await?;
     hosted.try_growths(&mut seen, reconcile).await?;
     hosted.read_members(&mut seen, &reconcile.key).await?;

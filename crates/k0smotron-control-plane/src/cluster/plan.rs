@@ -22,7 +22,7 @@ use super::decide::{self, Deletion, PodRestart, Step};
 use super::model::facts::{Seen, SetFact};
 use super::model::hosting::Hosting;
 use super::model::members::Database;
-use super::model::observed::{Observed, Request};
+use super::model::observed::{FollowedSpec, Observed, Request};
 use super::objects::customise;
 use super::rules::etcd::defragment::Defragment;
 use super::rules::etcd::membership::{DATA_LOST, MemberStep};
@@ -53,7 +53,7 @@ pub fn plan(seen: &Observed) -> ClusterPlan {
         return delete(seen, &decide::deletion(seen));
     }
     // The last valid spec is followed although this release may find an error in it.
-    let errors = if seen.refused.is_empty() { validation::errors(seen) } else { Vec::new() };
+    let errors = if seen.followed.is_current() { validation::errors(seen) } else { Vec::new() };
     match Situation::of(seen) {
         Ok(situation) if errors.is_empty() => maintain(&situation),
         Err(errors_of_situation) if errors.is_empty() => reject(seen, &errors_of_situation),
@@ -115,7 +115,7 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
         });
     }
     // Any other object that a patch of the last valid spec no longer fits stays as it is, and the rest is maintained.
-    if let Some(error) = unfit.filter(|_| seen.refused.is_empty()) {
+    if let Some(error) = unfit.filter(|_| seen.followed.is_current()) {
         return reject(seen, &[error]);
     }
     // A record is deleted only if live reads confirm that its StatefulSet exists.
@@ -138,7 +138,7 @@ fn next_timer(situation: &Situation<'_>) -> Next {
         .chain(situation.timer)
         .chain(prune::former_service_timer(situation))
         .chain(former_routes::until(situation).filter(|until| *until > seen.now))
-        .chain(seen.retry)
+        .chain(retry(seen))
         .chain(seen.routes.retry)
         .chain(seen.push_failed.as_ref().map(|failure| failure.again).filter(|again| *again > seen.now));
     let mut next = timers.fold(Next::OnChange, |next, at| next.or_sooner(until(seen, at)));
@@ -166,6 +166,10 @@ fn workload_retry(seen: &Observed) -> Next {
     const MAX: u64 = 60;
     let seconds = 1_u64.checked_shl(seen.workload_tries).unwrap_or(MAX).clamp(2, MAX);
     Next::In(Duration::from_secs(seconds))
+}
+
+fn retry(seen: &Observed) -> Option<Timestamp> {
+    if let FollowedSpec::LastValid { retry, .. } = seen.followed { retry } else { seen.retry }
 }
 
 fn until(seen: &Observed, at: Timestamp) -> Next {
@@ -292,7 +296,7 @@ fn reject(seen: &Observed, errors: &[ValidationError]) -> ClusterPlan {
     (plan.status, plan.conditions) = status::of_rejected(seen, errors);
     plan.events = events::of_conditions(&plan.conditions);
     plan.effects = prune_routes::give_way(seen);
-    plan.next = seen.routes.retry.or(seen.retry).map_or(Next::OnChange, |at| until(seen, at));
+    plan.next = seen.routes.retry.or(retry(seen)).map_or(Next::OnChange, |at| until(seen, at));
     plan
 }
 

@@ -113,7 +113,7 @@ impl<'a> Situation<'a> {
         let attempt = seen.routes.attempt.as_ref().filter(|_| seen.ready() > 0);
         situation.sooner(attempt.and_then(|attempt| attempt.again).filter(|again| *again > seen.now));
         if let Err(error) = situation.choose_templates() {
-            if seen.refused.is_empty() {
+            if seen.followed.is_current() {
                 return Err(vec![error]);
             }
             situation.keep_templates();

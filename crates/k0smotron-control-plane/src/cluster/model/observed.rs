@@ -47,11 +47,9 @@ pub struct Observed {
     pub spec: HostedControlPlaneSpec,
     /// The errors of the user's spec by itself.
     pub errors: Vec<ValidationError>,
-    /// All errors of the user's spec, if `spec` is the last valid one.
-    pub refused: Vec<ValidationError>,
-    /// The user's spec names another data source than the last valid one, which is followed.
-    pub refused_has_other_source: bool,
-    /// When to try the user's spec again, although it has not changed.
+    /// Which of the two `spec` is.
+    pub followed: FollowedSpec,
+    /// When to look whether one of `errors` is gone, if that is not watched.
     pub retry: Option<Timestamp>,
     /// The status that was written last.
     pub status: HostedClusterStatus,
@@ -109,6 +107,30 @@ pub struct Observed {
     pub pushed: Option<DynamicConfigStatus>,
     /// The last attempt to apply it, if that failed.
     pub push_failed: Option<PushFailure>,
+}
+
+/// The spec that a cluster follows (H-3).
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub enum FollowedSpec {
+    /// That of the user.
+    #[default]
+    Current,
+    /// The recorded one.
+    LastValid {
+        /// All errors of the user's spec.
+        errors: Vec<ValidationError>,
+        /// When to try that again, although it has not changed.
+        retry: Option<Timestamp>,
+        /// It names another data source.
+        has_other_source: bool,
+    },
+}
+
+impl FollowedSpec {
+    /// Whether it is that of the user.
+    pub fn is_current(&self) -> bool {
+        matches!(self, Self::Current)
+    }
 }
 
 /// What the workload cluster answered.

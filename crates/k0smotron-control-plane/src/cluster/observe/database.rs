@@ -6,6 +6,7 @@ use jiff::SignedDuration;
 
 use crate::cluster::clients::hosted::Hosted;
 use crate::cluster::model::observed::Observed;
+use crate::cluster::model::storage::Source;
 use crate::cluster::objects::config::{Credentials, ETCD_FILES};
 use crate::cluster::rules::storage::prefixes;
 
@@ -33,6 +34,11 @@ impl Hosted {
             seen.errors.push(error);
             seen.retry = seen.now.checked_add(SignedDuration::from_mins(1)).ok();
         }
+    }
+
+    pub(super) async fn read_source(&self, seen: &Observed) -> anyhow::Result<Source> {
+        let credentials = self.read_credentials(&seen.origin.namespace, &seen.spec).await?;
+        Ok(credentials.map_or_else(Source::Missing, |credentials| Source::of(credentials.as_ref())))
     }
 
     /// The credentials if the spec needs any, or what is missing.

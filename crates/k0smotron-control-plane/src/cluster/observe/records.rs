@@ -17,12 +17,17 @@ use crate::cluster::rules::storage::replacement;
 use crate::cluster::situation::Situation;
 
 impl Hosted {
-    /// Replaces the user's spec by the recorded one if it has errors.
-    pub(super) async fn replace_invalid_spec(
+    /// Reads what the choice of the spec depends on: its data source, a dry run, and the record.
+    pub(super) async fn choose_spec(
         &self,
         seen: &mut Observed,
         reconcile: &Reconcile<HostedCluster>,
     ) -> anyhow::Result<()> {
+        // The name of a Secret becomes a part of a URL.
+        let is_readable = seen.errors.is_empty();
+        if is_readable {
+            seen.source = self.read_source(seen).await?;
+        }
         if accepted::record_of(seen).is_none() {
             return Ok(());
         }
@@ -35,12 +40,14 @@ impl Hosted {
             retry = Some(trial.until);
             errors.extend(trial.refusal);
         }
-        if errors.is_empty() {
-            return Ok(());
-        }
-        if let Some(accepted) = self.recorded_spec(reconcile).await? {
-            accepted::follow(seen, accepted, errors);
-            seen.retry = retry;
+        if !errors.is_empty()
+            && let Some(accepted) = self.recorded_spec(reconcile).await?
+        {
+            let is_read = is_readable && accepted.storage == seen.spec.storage;
+            accepted::fall_back(seen, accepted, errors, retry);
+            if !is_read {
+                seen.source = self.read_source(seen).await?;
+            }
         }
         Ok(())
     }
@@ -52,10 +59,7 @@ impl Hosted {
         seen: &mut Observed,
         reconcile: &Reconcile<HostedCluster>,
     ) -> anyhow::Result<()> {
-        let held_back = seen.control_plane.is_some()
-            && accepted::record_of(seen).is_some()
-            && seen.refused.is_empty()
-            && !accepted::is_recorded(seen)
+        let held_back = accepted::is_changing(seen)
             && Situation::of(seen).is_ok_and(|situation| situation.templates_held_back);
         if held_back && let Some(accepted) = self.recorded_spec(reconcile).await? {
             accepted::keep_address(&mut seen.spec, accepted);

@@ -112,10 +112,7 @@ impl Hosted {
             self.remember(&reconcile.key, |memory| memory.attempt = None);
             return Ok(());
         }
-        let may_move = seen.control_plane.is_some()
-            && seen.refused.is_empty()
-            && accepted::record_of(seen).is_some()
-            && !accepted::is_recorded(seen);
+        let may_move = accepted::is_changing(seen);
         let recorded = if may_move { self.recorded_spec(reconcile).await? } else { None };
         let former = recorded.filter(|recorded| address(recorded) != address(&seen.spec));
         seen.routes.attempt = self.shake_hands(&reconcile.key, seen, former.is_some()).await?;

@@ -11,7 +11,6 @@ use crate::cluster::clients::hosted::Hosted;
 use crate::cluster::model::facts::{SecretFact, Seen, hosted_cluster};
 use crate::cluster::model::names::Names;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::storage::Source;
 use crate::cluster::objects::nats;
 
 impl Hosted {
@@ -87,9 +86,6 @@ impl Hosted {
             None => in_management.extend(followed),
         }
         self.management.references.follow(key, in_management);
-        let credentials = self.read_credentials(&key.namespace, &seen.spec).await?;
-        seen.source =
-            credentials.map_or_else(Source::Missing, |credentials| Source::of(credentials.as_ref()));
         Ok(())
     }
 }

@@ -89,7 +89,7 @@ fn for_pods(situation: &Situation<'_>, step: &Step) -> Vec<Effect<Action>> {
     let mut effects = open(situation);
     // The last valid spec may be older than a policy, and would widen it.
     let policy = |policy: Option<DynamicObject>| {
-        policy.filter(|it| seen.refused.is_empty() || seen.lacks(it)).map(Effect::apply)
+        policy.filter(|it| seen.followed.is_current() || seen.lacks(it)).map(Effect::apply)
     };
     effects.push(Effect::apply(manifests::telemetry(wanted)));
     if let Some(discovered) = situation.discovered() {
@@ -130,7 +130,7 @@ fn for_pods(situation: &Situation<'_>, step: &Step) -> Vec<Effect<Action>> {
     let applied = !situation.templates_held_back && situation.endpoint().is_some();
     let is_inherited = accepted::record_of(seen).is_some_and(|record| record.controller.is_none())
         && seen.origin.root_owner.is_some();
-    if served && applied && seen.refused.is_empty() && (is_inherited || !accepted::is_recorded(seen)) {
+    if served && applied && seen.followed.is_current() && (is_inherited || !accepted::is_recorded(seen)) {
         effects.push(Effect::Act(Action::RecordSpec));
     }
     // It may still name a Service that is about to be deleted.

@@ -63,7 +63,7 @@ pub(super) fn switched_off(situation: &Situation<'_>) -> Vec<Effect<Action>> {
     let (seen, wanted) = (situation.seen, &situation.wanted);
     let (names, spec) = (&wanted.names, wanted.spec);
     let policies =
-        seen.policies.iter().filter(|_| spec.network_policies().is_none() && seen.refused.is_empty());
+        seen.policies.iter().filter(|_| spec.network_policies().is_none() && seen.followed.is_current());
     let mut effects = remove_own::<NetworkPolicy, _>(seen, policies);
     effects.extend(hibernation::stuck_pods(seen).map(|pod| remove::<Pod>(seen, &pod.name, &pod.uid)));
     // Until then pods may mount them.

@@ -16,7 +16,7 @@ use workload::keys::KubeconfigState;
 use crate::cluster::decide::Step;
 use crate::cluster::model::facts::pod_problem;
 use crate::cluster::model::hosting::Hosting;
-use crate::cluster::model::observed::{Observed, count};
+use crate::cluster::model::observed::{FollowedSpec, Observed, count};
 use crate::cluster::model::record::{Phase, Record};
 use crate::cluster::model::routes::Obstacle;
 use crate::cluster::objects::config::dynamic_part;
@@ -375,8 +375,8 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
     if let Step::Refuse(reason, message) = step {
         return Condition::new(type_, false, *reason, message.clone());
     }
-    if !situation.seen.refused.is_empty() {
-        return invalid_spec(situation.seen, &situation.seen.refused);
+    if let FollowedSpec::LastValid { errors, .. } = &situation.seen.followed {
+        return invalid_spec(situation.seen, errors);
     }
     if let Some(message) = situation.seen.source.missing() {
         return Condition::new(type_, false, reconciled::DATA_SOURCE_MISSING, message);

@@ -209,7 +209,7 @@ fn h61_an_older_valid_spec_neither_deletes_nor_widens_a_policy() {
             controller: Some(seen.origin.uid.clone()),
             ..Seen::default()
         }];
-        seen.refused = with_spec("externalAddress: 'https://a'").errors;
+        seen.followed = super::settled::last_valid(with_spec("externalAddress: 'https://a'").errors);
         assert!(effects(&plan(&seen)).iter().all(|effect| !effect.contains("NetworkPolicy")));
     }
 }

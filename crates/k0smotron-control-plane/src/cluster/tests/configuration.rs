@@ -45,7 +45,10 @@ fn a_dynamic_change_is_applied_in_the_workload_cluster_and_restarts_nothing() {
     let next = plan(&seen);
     assert!(matches!(next.effects.last(), Some(Effect::Act(Action::PushConfig(_)))), "{:?}", effects(&next));
     // The last valid spec, which is followed instead, may be older than what the workload cluster has.
-    let refused = Observed { refused: vec![ValidationError::new("spec", "", "refused")], ..seen.clone() };
+    let refused = Observed {
+        followed: super::settled::last_valid(vec![ValidationError::new("spec", "", "refused")]),
+        ..seen.clone()
+    };
     assert!(!effects(&plan(&refused)).iter().any(|effect| effect.starts_with("PushConfig")));
     assert_eq!(after(seen, &next).control_plane.unwrap().fact.template, template);
 }

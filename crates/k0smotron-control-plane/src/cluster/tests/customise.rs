@@ -181,7 +181,7 @@ fn a_patch_may_neither_remove_a_port_nor_change_what_k0s_reads_from_the_workload
 fn a_cluster_is_maintained_although_a_patch_of_its_last_valid_spec_has_stopped_fitting() {
     let unfit = json!([{"op": "remove", "path": "/spec/template/spec/former"}]);
     let mut seen = patched(serving("version: v1.36.3"), ("StatefulSet", "control-plane"), "json", &unfit);
-    seen.refused = crate::cluster::validation::errors(&seen);
+    seen.followed = super::settled::last_valid(crate::cluster::validation::errors(&seen));
     seen.secrets.retain(|secret| secret.name != "one-kubeconfig");
     let effects = effects(&plan(&seen));
     let has = |effect: &str| effects.iter().any(|one| one == effect);

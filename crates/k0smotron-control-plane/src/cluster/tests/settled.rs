@@ -1,10 +1,11 @@
 //! Settled clusters, in which tests change one fact.
 
+use cluster_api::ValidationError;
 use workload::Reach;
 
 use super::world::{after, serving};
 use crate::cluster::model::members::{Member, MemberList};
-use crate::cluster::model::observed::Observed;
+use crate::cluster::model::observed::{FollowedSpec, Observed};
 use crate::cluster::model::wanted::{Running, Wanted};
 use crate::cluster::objects::config::dynamic_part;
 use crate::cluster::plan::{ClusterPlan, plan};
@@ -44,4 +45,9 @@ pub fn three_members() -> MemberList {
         learner: false,
     };
     MemberList { cluster: "c".into(), members: (0..3).map(member).collect() }
+}
+
+/// The user's spec has these errors.
+pub fn last_valid(errors: Vec<ValidationError>) -> FollowedSpec {
+    FollowedSpec::LastValid { errors, retry: None, has_other_source: false }
 }

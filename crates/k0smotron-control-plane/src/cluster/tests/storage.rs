@@ -187,8 +187,8 @@ fn huge_numbers_of_replicas_are_refused_and_cost_no_memory() {
 
     let mut seen = settled(EXTERNAL);
     seen.spec.replicas = Some(100_000);
-    seen.refused = seen.spec.errors();
-    assert!(seen.refused[0].to_string().contains("at most 100"));
+    seen.followed = super::settled::last_valid(seen.spec.errors());
+    assert!(seen.spec.errors()[0].to_string().contains("at most 100"));
     assert_eq!(applied(&seen, ("StatefulSet", "kmc-one"))["spec"]["replicas"], 100);
 }
 

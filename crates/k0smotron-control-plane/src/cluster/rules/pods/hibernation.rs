@@ -7,7 +7,7 @@ use k0s::{digest, quorum};
 use serde_json::json;
 
 use crate::cluster::model::facts::{PodFact, Seen};
-use crate::cluster::model::observed::Observed;
+use crate::cluster::model::observed::{FollowedSpec, Observed};
 use crate::cluster::objects::template::{DATA_SOURCE, Template};
 use crate::cluster::rules::etcd::membership::Membership;
 
@@ -60,7 +60,7 @@ pub fn waits_for_data_source(seen: &Observed, template: Option<&Template>) -> bo
         return false;
     }
     let built_for = template.and_then(|template| template.annotations.get(DATA_SOURCE));
-    seen.refused_has_other_source
+    matches!(seen.followed, FollowedSpec::LastValid { has_other_source: true, .. })
         || built_for.is_some_and(|former| data_source(seen).as_ref() != Some(former))
 }
 

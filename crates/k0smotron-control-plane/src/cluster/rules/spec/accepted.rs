@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use api::HostedControlPlaneSpec;
 use api::defaults::{Backend, MOST_MEMBERS};
 use cluster_api::{Validate as _, ValidationError};
+use jiff::Timestamp;
 use k0s::sorted;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
@@ -19,19 +20,29 @@ use serde_json::json;
 use super::validation;
 use crate::cluster::model::facts::{SecretFact, Seen, SetFact, data_digest};
 use crate::cluster::model::labels::Component;
-use crate::cluster::model::observed::Observed;
+use crate::cluster::model::observed::{FollowedSpec, Observed};
 use crate::cluster::model::wanted::Wanted;
 
 const KEY: &str = "spec.json";
 
 /// Follows the recorded spec instead of the one with these errors.
 pub fn follow(seen: &mut Observed, accepted: HostedControlPlaneSpec, errors: Vec<ValidationError>) {
+    fall_back(seen, accepted, errors, None);
+}
+
+/// The same, until the user's spec is tried again.
+pub fn fall_back(
+    seen: &mut Observed,
+    accepted: HostedControlPlaneSpec,
+    errors: Vec<ValidationError>,
+    retry: Option<Timestamp>,
+) {
     let live = |set: &Option<Seen<SetFact>>| set.as_ref().map_or(0, |set| set.fact.replicas);
     let (replicas, members) = (live(&seen.control_plane), live(&seen.etcd));
-    seen.refused_has_other_source = seen.spec.kine_source() != accepted.kine_source();
+    let has_other_source = seen.spec.kine_source() != accepted.kine_source();
     // An error in the spec by itself neither wakes a cluster nor keeps it asleep.
-    let accepted = HostedControlPlaneSpec { hibernate: seen.spec.hibernate, ..accepted };
-    (seen.spec, seen.refused) = (accepted, errors);
+    seen.spec = HostedControlPlaneSpec { hibernate: seen.spec.hibernate, ..accepted };
+    seen.followed = FollowedSpec::LastValid { errors, retry, has_other_source };
     // The record may be older than the last change of the size, and an error in the spec must not remove replicas.
     let recorded = seen.spec.clone();
     let wanted = recorded.etcd_replicas();
@@ -75,6 +86,14 @@ pub fn record_of(seen: &Observed) -> Option<&Seen<SecretFact>> {
 /// Whether the current spec is the recorded one.
 pub fn is_recorded(seen: &Observed) -> bool {
     record_of(seen).is_some_and(|record| record.fact.digest == digest(&seen.spec))
+}
+
+/// Whether pods exist for the recorded spec, and the user's has taken its place.
+pub fn is_changing(seen: &Observed) -> bool {
+    seen.control_plane.is_some()
+        && seen.followed.is_current()
+        && record_of(seen).is_some()
+        && !is_recorded(seen)
 }
 
 /// Digest of the data of a record of this spec.

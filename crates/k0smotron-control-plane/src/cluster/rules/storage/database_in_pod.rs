@@ -23,7 +23,7 @@ pub fn changed_mount(seen: &Observed, wanted: &Wanted<'_>) -> Option<ValidationE
     let database =
         if wanted.runs_nats() { nats::DATA } else { wanted.storage.is_in_pod().then_some(SQLITE_DATA)? };
     // The last valid spec must stay valid, even if somebody has edited the StatefulSet.
-    if !seen.refused.is_empty() || !seen.has_served() {
+    if !seen.followed.is_current() || !seen.has_served() {
         return None;
     }
     // Few clusters have such a mount, so the others are spared decoding their template in each reconcile.
