@@ -28,10 +28,8 @@ use super::model::facts::{BudgetFact, Seen};
 use super::model::hosting::{Hosting, Problem};
 use super::model::labels::{CLUSTER_UID, FINALIZER, Origin};
 use super::model::names::Names;
-use super::plan::not_taken_over;
 use super::rules::address::exposure;
-use super::rules::adoption::former;
-use super::rules::adoption::traces::is_orphaned;
+use super::rules::adoption::{former, traces};
 
 pub use super::model::observed::{
     FollowedSpec, ForeignObject, Observed, RefusedExpansion, Request, WorkloadFacts, count,
@@ -52,16 +50,14 @@ pub(super) async fn observe(
     if hosted.remote.is_some() {
         hosted.read_hosting(reconcile, &mut seen).await?;
     }
-    if not_taken_over::unknown_set(&seen).is_some() {
+    if traces::made_by_go(&seen).is_some() {
         return Ok(seen);
     }
     former::set_aside(&mut seen);
     if seen.deleting {
         // A StatefulSet of somebody else must not be deleted.
-        let uid = &seen.origin.uid;
-        let ours = |set: &Seen<_>| seen.origin.controls(set) || is_orphaned(set, uid);
-        seen.control_plane = seen.control_plane.take().filter(|set| ours(set));
-        seen.etcd = seen.etcd.take().filter(|set| ours(set));
+        seen.control_plane.take_if(|set| !seen.origin.ownership(set).is_own());
+        seen.etcd.take_if(|set| !seen.origin.ownership(set).is_own());
         return Ok(seen);
     }
     if !seen.former.is_empty() || (hosted.remote.is_some() && seen.origin.root_owner.is_none()) {

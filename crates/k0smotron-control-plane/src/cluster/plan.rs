@@ -2,7 +2,7 @@
 
 pub(super) mod action;
 mod hosting;
-pub(super) mod not_taken_over;
+mod not_taken_over;
 mod objects;
 mod prune;
 mod prune_routes;

@@ -269,7 +269,7 @@ pub fn node(object: DynamicObject) -> anyhow::Result<NodeFact> {
 /// An object together with the metadata that decisions need.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "camelCase", default)]
-pub struct Seen<F> {
+pub struct Seen<F: ?Sized> {
     /// Its name.
     pub name: String,
     /// Its uid.

@@ -7,7 +7,6 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference}
 use kube::api::DynamicObject;
 use serde_json::Value;
 
-use super::facts::Seen;
 use super::names::Names;
 
 pub use api::records::CLUSTER_UID;
@@ -146,11 +145,6 @@ impl Origin {
             .filter(|(key, _)| !NOT_COPIED.iter().any(|prefix| key.starts_with(prefix)))
             .map(|(key, value)| (key.clone(), value.clone()))
             .collect()
-    }
-
-    /// Whether the cluster is the controller of an object.
-    pub fn controls<F>(&self, object: &Seen<F>) -> bool {
-        object.controller.as_ref().is_some_and(|uid| self.is(uid))
     }
 
     /// Whether this is the uid of the cluster or of its root owner.

@@ -8,6 +8,7 @@ pub mod labels;
 pub mod members;
 pub mod names;
 pub mod observed;
+pub mod ownership;
 pub mod quantity;
 pub mod record;
 pub mod routes;

@@ -124,11 +124,7 @@ impl Hosted {
 
 /// The object, if it is somebody else's.
 fn foreign_object<F>(object: &Seen<F>, origin: &Origin, kind: &str) -> Option<ForeignObject> {
-    let foreign = match &object.controller {
-        Some(controller) => !origin.is(controller),
-        None => object.labels.get("cluster").is_none_or(|name| *name != origin.name),
-    };
-    foreign.then(|| ForeignObject {
+    (!origin.ownership(object).is_writable()).then(|| ForeignObject {
         object: format!("{kind} {}", object.name),
         owner: object.controller.as_ref().and(object.controller_name.clone()),
     })

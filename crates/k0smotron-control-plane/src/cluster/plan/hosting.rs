@@ -159,7 +159,7 @@ fn refusal(seen: &Observed) -> Option<ClusterPlan> {
 
 fn claim(seen: &Observed) -> Option<ClusterPlan> {
     let (origin, root) = (&seen.origin, root_owner(seen));
-    let is_claimed = root.is_some_and(|root| root.labels.get(CLUSTER_UID) == Some(&origin.uid));
+    let is_claimed = root.is_some_and(|root| origin.has_labelled(root));
     if is_claimed
         && origin.annotations.get(HOSTED_AS) == Some(&origin.uid)
         && !origin.annotations.contains_key(TAKE_OVER)

@@ -9,7 +9,7 @@ use reconcile::Effect;
 use super::action::Action;
 use super::remove;
 use crate::cluster::model::facts::{SecretFact, Seen, SetFact};
-use crate::cluster::model::labels::{CLUSTER_UID, COMPONENT};
+use crate::cluster::model::labels::COMPONENT;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::konnectivity;
 use crate::cluster::rules::address::exposure::FORMER_SERVICE;
@@ -31,7 +31,7 @@ pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
                 || seen.pods.iter().any(|pod| pod.fact.config.as_deref() == Some(name))
         };
         let ours = |secret: &&Seen<SecretFact>| {
-            (seen.origin.controls(secret) || secret.labels.get(CLUSTER_UID) == Some(&seen.origin.uid))
+            seen.origin.ownership(secret).is_own()
                 && secret.labels.get(COMPONENT).is_some_and(|component| component == "cluster-config")
         };
         let unused =
@@ -49,9 +49,7 @@ pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
     if serves && former_service_until(situation).is_some_and(|until| until <= seen.now) {
         let needed = services(situation);
         let former = seen.services.iter().filter(|service| {
-            !service.deleting
-                && !needed.contains(&service.name)
-                && service.labels.get(CLUSTER_UID) == Some(&seen.origin.uid)
+            !service.deleting && !needed.contains(&service.name) && seen.origin.has_labelled(service)
         });
         effects.extend(former.map(|service| remove::<Service>(seen, &service.name, &service.uid)));
     }

@@ -133,10 +133,7 @@ pub fn check(
     let (mut etcd, mut signer) = (None, None);
     for purpose in cas(wanted) {
         let name = wanted.certificate_secret(purpose);
-        let own = wanted
-            .spec
-            .own_certificate_secret(purpose)
-            .is_some_and(|_| name != wanted.names.secret(purpose.as_str()));
+        let own = is_named(wanted, purpose);
         let found = secret(&name).map(|found| found.fact);
         let state = check_ca(&name, found.as_ref(), has_run);
         let has_key = state == CaState::Usable;
@@ -227,7 +224,7 @@ impl Certificates {
     }
 
     fn is_ours(&mut self, origin: &Origin, found: &Seen<SecretFact>) -> bool {
-        let is_ours = origin.controls(found) || found.labels.contains_key(CLUSTER_UID);
+        let is_ours = origin.ownership(found).is_generated();
         if !is_ours {
             self.report(
                 reasons::NOT_OURS,
@@ -264,12 +261,7 @@ impl Certificates {
         let (ca, has_key) = (ca.map(|(certificate, _)| certificate), ca.is_some_and(|(_, has_key)| has_key));
         for certificate in ETCD_CERTIFICATES {
             let name = certificate.secret(wanted);
-            let own = certificate.purpose().is_some_and(|purpose| {
-                wanted
-                    .spec
-                    .own_certificate_secret(purpose)
-                    .is_some_and(|_| name != wanted.names.secret(purpose.as_str()))
-            });
+            let own = certificate.purpose().is_some_and(|purpose| is_named(wanted, purpose));
             match secret(&name) {
                 None if own => self.report(
                     reasons::INVALID_CERTIFICATE_REF,
@@ -338,7 +330,7 @@ pub fn check_kubeconfig(
     now: Timestamp,
 ) -> KubeconfigState {
     let Some(found) = found else { return KubeconfigState::Due };
-    if found.labels.get(CLUSTER_UID) != Some(&wanted.origin.uid) && !wanted.origin.controls(found) {
+    if !wanted.origin.ownership(found).is_own() {
         return KubeconfigState::NotOurs;
     }
     let metadata = wanted.spec.kubeconfig_secret_metadata.clone().unwrap_or_default();
@@ -357,4 +349,9 @@ pub fn check_kubeconfig(
         &kubeconfig_issued_for(wanted, server, ca),
         now,
     )
+}
+
+/// Whether the spec names another Secret than the generated one.
+fn is_named(wanted: &Wanted<'_>, purpose: CertificateType) -> bool {
+    wanted.certificate_secret(purpose) != wanted.names.secret(purpose.as_str())
 }

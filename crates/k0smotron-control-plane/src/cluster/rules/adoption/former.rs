@@ -6,6 +6,7 @@
 use crate::cluster::model::facts::Seen;
 use crate::cluster::model::labels::{CLUSTER_UID, Origin};
 use crate::cluster::model::observed::Observed;
+use crate::cluster::model::ownership::Ownership;
 
 /// Removes these objects from the observation, so that no decision uses them, and lists them in [`Observed::former`].
 pub fn set_aside(seen: &mut Observed) {
@@ -36,7 +37,7 @@ pub fn set_aside(seen: &mut Observed) {
 }
 
 fn controlled_by_former<F>(object: &Seen<F>, origin: &Origin) -> bool {
-    object.cluster.as_ref() == Some(&origin.name) && !origin.controls(object)
+    origin.ownership(object) == Ownership::FormerCluster
 }
 
 fn drop_former<F>(

@@ -2,10 +2,13 @@
 
 use cluster_api::names::FINALIZER_ORPHAN;
 
-use crate::cluster::model::facts::Seen;
+use super::root_owner::root_owner;
+use crate::cluster::model::facts::{Seen, SetFact};
 use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
+use crate::cluster::model::ownership::Ownership;
+use crate::cluster::objects::template::LAYOUT;
 use crate::cluster::rules::spec::accepted;
 use crate::cluster::rules::storage::{claims, replacement};
 
@@ -13,22 +16,17 @@ impl Observed {
     /// Whether the objects of the cluster stay when it is deleted (`--cascade=orphan`). Garbage collection does not
     /// wait for the manager, so it may have removed the owner references and then its finalizer.
     pub fn orphans(&self) -> bool {
+        let is_orphaned = |secret| self.origin.ownership(secret) == Ownership::Orphaned;
+        // Garbage collection does not reach into a hosting cluster, so only the Secrets in the management cluster show it.
+        // After a move their label has the former uid.
+        let elsewhere = match accepted::record_of(self) {
+            Some(record) => record.controller.is_none(),
+            None => self.secret(&self.names().secret("kubeconfig")).is_some_and(is_orphaned),
+        };
         self.other_finalizers.iter().any(|one| one == FINALIZER_ORPHAN)
-            || self.control_plane.iter().chain(&self.etcd).any(|set| is_orphaned(set, &self.origin.uid))
-            || replacement::confirmed_record(self).is_some_and(|record| is_orphaned(record, &self.origin.uid))
-            || self.orphans_elsewhere()
-    }
-
-    /// Garbage collection does not reach into a hosting cluster, so only the Secrets in the management cluster show it.
-    /// After a move their label has the former uid.
-    fn orphans_elsewhere(&self) -> bool {
-        self.hosting != Hosting::Here
-            && match accepted::record_of(self) {
-                Some(record) => record.controller.is_none(),
-                None => self
-                    .secret(&self.names().secret("kubeconfig"))
-                    .is_some_and(|it| is_orphaned(it, &self.origin.uid)),
-            }
+            || self.sets().any(|set| self.origin.ownership(set) == Ownership::Orphaned)
+            || replacement::confirmed_record(self).is_some_and(is_orphaned)
+            || (self.hosting != Hosting::Here && elsewhere)
     }
 
     /// Whether pods may have run. None can have before there was a StatefulSet. That may be missing too, for example
@@ -51,7 +49,14 @@ impl Observed {
     }
 }
 
-/// Whether an object was created for the cluster with this uid and has no owner any more.
-pub fn is_orphaned<F>(object: &Seen<F>, uid: &str) -> bool {
-    object.controller.is_none() && object.labels.get(CLUSTER_UID).is_some_and(|label| label == uid)
+/// A StatefulSet of this cluster that we have not written, unless the cluster is being deleted.
+pub fn made_by_go(seen: &Observed) -> Option<&Seen<SetFact>> {
+    let belongs = |set: &Seen<SetFact>| {
+        seen.origin.ownership(set).is_writable()
+            || root_owner(seen).is_some_and(|root| set.controller.as_ref() == Some(&root.uid))
+    };
+    // Either mark is enough, so that one of ours is still repaired after somebody has removed the other.
+    let is_marked =
+        |set: &Seen<SetFact>| set.annotation(LAYOUT).is_some() || set.labels.contains_key(CLUSTER_UID);
+    seen.control_plane.iter().chain(&seen.etcd).find(|set| !seen.deleting && belongs(set) && !is_marked(set))
 }

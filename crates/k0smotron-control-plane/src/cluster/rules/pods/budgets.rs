@@ -7,7 +7,6 @@ use reconcile::{Effect, ObjectId};
 
 use super::hibernation;
 use crate::cluster::model::facts::{BudgetFact, Seen};
-use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::record::Record;
 use crate::cluster::model::wanted::Wanted;
@@ -23,11 +22,7 @@ pub fn effects<Action>(
 ) -> Vec<Effect<Action>> {
     let of_etcd = record.and_then(|record| policies::budget_of_etcd(wanted, record.members.len()));
     let candidates = [(policies::budget_of_control_plane(wanted), template), (of_etcd, etcd_template)];
-    let is_ours = |budget: &&Seen<BudgetFact>| {
-        let was_generated = budget.labels.contains_key(CLUSTER_UID)
-            && budget.labels.get("cluster") == Some(&seen.origin.name);
-        seen.origin.controls(budget) || (budget.controller.is_none() && was_generated)
-    };
+    let is_ours = |budget: &&Seen<BudgetFact>| seen.origin.ownership(budget).is_generated();
     let needed = candidates.into_iter().filter_map(|(object, template)| {
         let (object, template) = (object?, template?);
         let mut others = seen.budgets.iter().filter(|budget| !is_ours(budget));

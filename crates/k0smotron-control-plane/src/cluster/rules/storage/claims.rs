@@ -49,7 +49,7 @@ pub fn former_claims<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a str
     }
     let former = |claim: &&Seen<ClaimFact>| {
         let empty = claim.fact.phase == "Pending" && claim.fact.volume.is_empty();
-        claim.labels.get(CLUSTER_UID) != Some(&seen.origin.uid) && !empty
+        !seen.origin.has_labelled(claim) && !empty
     };
     let mut names = Vec::new();
     if seen.control_plane.is_none() {
@@ -69,8 +69,7 @@ pub fn former_claims<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a str
 /// streams that its cluster does not know.
 pub fn other_size_of_nats(seen: &Observed, wanted: &Wanted<'_>) -> Option<i32> {
     let claims = claims_of(seen, nats::CLAIM, &wanted.names.control_plane());
-    let former =
-        count(claims.filter(|claim| claim.labels.get(CLUSTER_UID) != Some(&seen.origin.uid)).count());
+    let former = count(claims.filter(|claim| !seen.origin.has_labelled(claim)).count());
     (wanted.runs_nats() && !seen.has_run() && ![0, wanted.spec.effective_replicas()].contains(&former))
         .then_some(former)
 }
@@ -92,8 +91,6 @@ pub fn unlabelled<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a Seen<C
             || pods
                 .any(|pod| pod.fact.ready_since.is_some() && claim.name.ends_with(&format!("-{}", pod.name)))
     };
-    claims.retain(|claim| {
-        !claim.deleting && claim.labels.get(CLUSTER_UID) != Some(&seen.origin.uid) && has_volume(claim)
-    });
+    claims.retain(|claim| !claim.deleting && !seen.origin.has_labelled(claim) && has_volume(claim));
     claims
 }

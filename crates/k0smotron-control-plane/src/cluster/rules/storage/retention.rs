@@ -11,7 +11,6 @@ use reconcile::{Effect, Guard, ObjectId};
 use serde_json::json;
 
 use crate::cluster::model::facts::{ClaimFact, Seen, SetFact};
-use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 
 /// Annotation of a StatefulSet that is about to be deleted: when its policy was corrected so that its PVCs stay.
@@ -93,8 +92,7 @@ pub fn without_owner(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> 
 }
 
 fn ours(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
-    let ours =
-        |claim: &&Seen<ClaimFact>| claim.labels.get(CLUSTER_UID) == Some(&seen.origin.uid) && !claim.deleting;
+    let ours = |claim: &&Seen<ClaimFact>| seen.origin.has_labelled(claim) && !claim.deleting;
     seen.claims.iter().filter(ours)
 }
 
