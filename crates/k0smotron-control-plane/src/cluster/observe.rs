@@ -28,8 +28,10 @@ use super::model::facts::{BudgetFact, Seen};
 use super::model::hosting::{Hosting, Problem};
 use super::model::labels::{CLUSTER_UID, FINALIZER, Origin};
 use super::model::names::Names;
+use super::objects::inventory;
 use super::rules::address::exposure;
 use super::rules::adoption::{former, traces};
+use super::rules::spec::validation;
 
 pub use super::model::observed::{
     FollowedSpec, ForeignObject, Observed, RefusedExpansion, Request, WorkloadFacts, count,
@@ -69,8 +71,10 @@ pub(super) async fn observe(
     hosted.check_prefix(&reconcile.object, &mut seen);
     hosted.choose_spec(&mut seen, reconcile).await?;
     read_nodes(hosted, &mut seen).await;
-    hosted.read_secrets(reconcile, &mut seen, &names).await?;
-    hosted.read_foreign_objects(reconcile, &mut seen, &names).await?;
+    foreign_objects::set_aside(&mut seen);
+    let parts: Vec<_> = validation::wanted(&seen).iter().flat_map(inventory::needed).collect();
+    hosted.read_secrets(reconcile, &mut seen, &parts).await?;
+    hosted.read_foreign_objects(reconcile, &mut seen, &parts).await?;
     hosted.try_growths(&mut seen, reconcile).await?;
     hosted.read_members(&mut seen, &reconcile.key).await?;
     hosted.read_databases(&mut seen, &reconcile.key).await?;

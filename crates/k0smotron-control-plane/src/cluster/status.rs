@@ -15,10 +15,9 @@ use reconcile::{Condition, ConditionStatus};
 
 use super::decide::Step;
 use super::model::observed::{Observed, count};
-use super::objects::nats;
+use super::objects::inventory::{self, Kind, Part};
 use super::objects::template::{INPUTS, LAYOUT};
 use super::rules::address::routing;
-use super::rules::certificates::{ETCD_CERTIFICATES, cas};
 use super::rules::etcd::defragment::Defragment;
 use super::rules::storage::growth::Growth;
 use super::rules::storage::replacement::{self, Replace};
@@ -148,16 +147,9 @@ fn volume_resize(situation: &Situation<'_>, step: &Step) -> Option<VolumeResizeS
 }
 
 fn certificates(situation: &Situation<'_>) -> Vec<CertificateStatus> {
-    let (seen, wanted) = (situation.seen, &situation.wanted);
-    let mut names: Vec<(String, bool)> =
-        cas(wanted).into_iter().map(|purpose| (wanted.certificate_secret(purpose), true)).collect();
-    if wanted.runs_etcd() {
-        names.extend(ETCD_CERTIFICATES.iter().map(|certificate| (certificate.secret(wanted), false)));
-    }
-    names.extend(wanted.spec.routing().map(|_| (wanted.names.worker_proxy(), false)));
-    names.extend(wanted.spec.is_monitored().then(|| (wanted.names.metrics_client(), false)));
-    names.extend(nats::secret_name(wanted.spec, &seen.origin.name).map(|name| (name, false)));
-    names.push((wanted.names.secret("kubeconfig"), false));
+    let seen = situation.seen;
+    let secrets = inventory::needed(&situation.wanted).filter(|item| item.kind == Kind::Secret);
+    let mut names: Vec<_> = secrets.map(|item| (item.name, item.part == Part::Ca)).collect();
     names.sort();
     let status = |(secret, is_ca): (String, bool)| {
         let (_, not_after) = seen.secret(&secret)?.fact.validity?;

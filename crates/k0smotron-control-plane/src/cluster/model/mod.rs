@@ -2,6 +2,7 @@
 
 pub mod attempt;
 pub mod endpoint;
+pub mod etcd_certificates;
 pub mod facts;
 pub mod hosting;
 pub mod labels;

@@ -6,6 +6,7 @@ pub mod control_plane;
 pub mod customise;
 pub mod etcd;
 pub mod inputs;
+pub(super) mod inventory;
 pub mod konnectivity;
 pub mod manifests;
 pub mod monitoring;

@@ -9,10 +9,9 @@ use reconcile::{Cache, Reconcile, Served};
 use crate::cluster::clients::hosted::Hosted;
 use crate::cluster::model::facts::Seen;
 use crate::cluster::model::labels::Origin;
-use crate::cluster::model::names::Names;
 use crate::cluster::model::observed::{ForeignObject, Observed};
-use crate::cluster::objects::konnectivity;
-use crate::cluster::objects::routes::{Kind, wanted_routes};
+use crate::cluster::objects::inventory::{Item, Kind};
+use crate::cluster::objects::routes::{self, wanted_routes};
 use crate::cluster::rules::spec::validation;
 
 /// What has a name that the cluster needs.
@@ -29,61 +28,39 @@ impl Hosted {
         &self,
         reconcile: &Reconcile<HostedCluster>,
         seen: &mut Observed,
-        names: &Names,
+        parts: &[Item],
     ) -> anyhow::Result<()> {
-        let mut foreign = Vec::new();
         let origin = &seen.origin;
-        for set in [&mut seen.control_plane, &mut seen.etcd] {
-            if let Some(found) = set.as_ref().and_then(|set| foreign_object(set, origin, "StatefulSet")) {
-                foreign.push(found);
-                *set = None;
-            }
-        }
         let ask = reconcile.found_name_taken() || !seen.is_new();
         let mut found = Vec::new();
-        let etcd = seen.storage().runs_etcd();
-        let mut services = vec![names.service(seen.spec.service_type())];
-        let mut maps = vec![names.config(), names.telemetry(), names.endpoint()];
-        if etcd {
-            services.extend([names.etcd_peers(), names.etcd_clients()]);
-            maps.push(names.etcd_members());
-        }
-        services.extend(seen.storage().runs_nats().then(|| names.nats_peers()));
-        maps.extend(seen.spec.is_monitored().then(|| names.monitoring()));
         let wanted = seen.spec.routing().and_then(|_| validation::wanted(seen).ok());
-        maps.extend(wanted.as_ref().filter(|it| konnectivity::is_needed(it)).map(|_| names.konnectivity()));
         for route in
             wanted.iter().flat_map(|wanted| wanted_routes(wanted, &seen.routes, false)).collect::<Vec<_>>()
         {
             let cache = match (route.kind, self.known_tls_routes()) {
-                (Kind::Tls(..), Served::Yes(cache)) => cache,
-                (Kind::Tls(..), _) => continue,
-                (Kind::Ingress(_), _) => self.ingresses.clone(),
+                (routes::Kind::Tls(..), Served::Yes(cache)) => cache,
+                (routes::Kind::Tls(..), _) => continue,
+                (routes::Kind::Ingress(_), _) => self.ingresses.clone(),
             };
             found.push(self.find(reconcile, origin, ask, &cache, &route.name).await?);
         }
-        for name in services {
-            found.push(self.find(reconcile, origin, ask, &self.services, &name).await?);
-        }
-        for name in maps {
-            found.push(self.find(reconcile, origin, ask, &self.config_maps, &name).await?);
-        }
-        let sets = [Some(names.control_plane()), etcd.then(|| names.etcd())];
-        for name in sets.into_iter().flatten() {
-            found.push(self.find(reconcile, origin, ask, &self.sets, &name).await?);
-            if seen.spec.network_policies().is_some() {
-                found.push(self.find(reconcile, origin, ask, &self.policies, &name).await?);
-            }
+        for Item { kind, name, .. } in parts {
+            found.push(match kind {
+                Kind::Service => self.find(reconcile, origin, ask, &self.services, name).await?,
+                Kind::ConfigMap => self.find(reconcile, origin, ask, &self.config_maps, name).await?,
+                Kind::StatefulSet => self.find(reconcile, origin, ask, &self.sets, name).await?,
+                Kind::NetworkPolicy => self.find(reconcile, origin, ask, &self.policies, name).await?,
+                // Those of users are used, or given way to.
+                Kind::Secret | Kind::PodDisruptionBudget => continue,
+            });
         }
         for one in found {
             match one {
                 Found::Ours => {}
-                Found::Foreign(object) => foreign.push(object),
+                Found::Foreign(object) => seen.foreign.push(object),
                 Found::Nothing(kind, name) => seen.absent.push((kind, name)),
             }
         }
-        foreign.dedup();
-        seen.foreign = foreign;
         Ok(())
     }
 
@@ -128,4 +105,12 @@ fn foreign_object<F>(object: &Seen<F>, origin: &Origin, kind: &str) -> Option<Fo
         object: format!("{kind} {}", object.name),
         owner: object.controller.as_ref().and(object.controller_name.clone()),
     })
+}
+
+/// Takes StatefulSets of others out of the observation, so that nothing is derived from them.
+pub(super) fn set_aside(seen: &mut Observed) {
+    for set in [&mut seen.control_plane, &mut seen.etcd] {
+        let taken = set.take_if(|set| !seen.origin.ownership(set).is_writable());
+        seen.foreign.extend(taken.and_then(|set| foreign_object(&set, &seen.origin, "StatefulSet")));
+    }
 }

@@ -1,7 +1,6 @@
 //! Secrets that the cache lacks, because users or other tools have created them without our label.
 
 use api::HostedCluster;
-use api::hosted::CertificateType;
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt as _;
 use reconcile::Reconcile;
@@ -9,9 +8,9 @@ use reconcile::Reconcile;
 use super::database;
 use crate::cluster::clients::hosted::Hosted;
 use crate::cluster::model::facts::{SecretFact, Seen, hosted_cluster};
-use crate::cluster::model::names::Names;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::objects::nats;
+use crate::cluster::objects::inventory::{Item, Kind, Part};
+use crate::cluster::rules::certificates;
 
 impl Hosted {
     /// The Secret of this name, with its data.
@@ -29,40 +28,22 @@ impl Hosted {
         &self,
         reconcile: &Reconcile<HostedCluster>,
         seen: &mut Observed,
-        names: &Names,
+        parts: &[Item],
     ) -> anyhow::Result<()> {
-        let key = &reconcile.key;
-        let purposes = [
-            CertificateType::Ca,
-            CertificateType::Proxy,
-            CertificateType::Sa,
-            CertificateType::Etcd,
-            CertificateType::ApiserverEtcdClient,
-            CertificateType::EtcdServer,
-            CertificateType::EtcdPeer,
-        ];
-        let etcd = seen.storage().runs_etcd();
-        let purposes = &purposes[..if etcd { purposes.len() } else { 3 }];
-        let secret = |purpose: &CertificateType| seen.spec.certificate_secret(&key.name, *purpose);
-        let names_others = purposes.iter().any(|purpose| secret(purpose) != names.secret(purpose.as_str()));
-        let mut needed = Vec::new();
+        let (key, names, is_taken) = (&reconcile.key, seen.names(), reconcile.found_name_taken());
         // Otherwise this reconcile creates all of them, which shows whether one exists.
-        if reconcile.found_name_taken() || !seen.is_new() || !seen.secrets.is_empty() || names_others {
-            needed.extend(purposes.iter().map(secret));
-            needed.extend(etcd.then(|| names.secret("etcd-client")));
-            needed.extend(nats::secret_name(&seen.spec, &key.name));
-        }
-        if reconcile.found_name_taken() && seen.spec.routing().is_some() {
-            needed.push(names.worker_proxy());
-        }
-        if reconcile.found_name_taken() && seen.spec.is_monitored() {
-            needed.push(names.metrics_client());
-        }
-        // The kubeconfig does not matter before a replica is Ready, and the reconcile that sees the first one creates it.
+        let may_exist =
+            is_taken || !seen.is_new() || !seen.secrets.is_empty() || certificates::any_is_named(seen);
         let was_ready = seen.status.version.is_some() || seen.status.ready_replicas.unwrap_or_default() > 0;
-        if seen.ready() > 0 && (was_ready || reconcile.found_name_taken()) {
-            needed.push(names.secret("kubeconfig"));
-        }
+        let is_ready = seen.ready() > 0;
+        let needed = parts.iter().filter(|item| match item.part {
+            Part::Ca | Part::EtcdCertificate | Part::NatsCertificate => may_exist,
+            // It does not matter before a replica is Ready, and the reconcile that sees the first one creates it.
+            Part::Kubeconfig => is_ready && (was_ready || is_taken),
+            Part::ConfigRevision | Part::AcceptedSpec => false,
+            _ => item.kind == Kind::Secret && is_taken,
+        });
+        let needed: Vec<_> = needed.map(|item| item.name.clone()).collect();
         let (mut followed, mut in_management) = (Vec::new(), Vec::new());
         for name in needed {
             if seen.secret(&name).is_some() {

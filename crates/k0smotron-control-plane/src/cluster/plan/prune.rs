@@ -2,16 +2,14 @@
 //! replaced, the Service of a former type, and the objects of what has been switched off.
 
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::{ConfigMap, Pod, Secret, Service};
-use k8s_openapi::api::networking::v1::NetworkPolicy;
+use k8s_openapi::api::core::v1::{Pod, Secret, Service};
 use reconcile::Effect;
 
 use super::action::Action;
 use super::remove;
-use crate::cluster::model::facts::{SecretFact, Seen, SetFact};
+use crate::cluster::model::facts::{SecretFact, Seen, ServiceFact, SetFact};
 use crate::cluster::model::labels::COMPONENT;
-use crate::cluster::model::observed::Observed;
-use crate::cluster::objects::konnectivity;
+use crate::cluster::objects::inventory::{self, AnyObject, Item, Kind, Part};
 use crate::cluster::rules::address::exposure::FORMER_SERVICE;
 use crate::cluster::rules::pods::hibernation;
 use crate::cluster::rules::storage::growth::Growth;
@@ -47,10 +45,7 @@ pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
     effects.extend(records.map(|record| remove::<Secret>(seen, &record.name, &record.uid)));
     let serves = situation.endpoint().is_some() && rolled_out && seen.ready() > 0;
     if serves && former_service_until(situation).is_some_and(|until| until <= seen.now) {
-        let needed = services(situation);
-        let former = seen.services.iter().filter(|service| {
-            !service.deleting && !needed.contains(&service.name) && seen.origin.has_labelled(service)
-        });
+        let former = former_services(situation).filter(|service| seen.origin.has_labelled(service));
         effects.extend(former.map(|service| remove::<Service>(seen, &service.name, &service.uid)));
     }
     effects
@@ -59,44 +54,35 @@ pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
 /// The objects of features that the spec no longer has.
 pub(super) fn switched_off(situation: &Situation<'_>) -> Vec<Effect<Action>> {
     let (seen, wanted) = (situation.seen, &situation.wanted);
-    let (names, spec) = (&wanted.names, wanted.spec);
-    let policies =
-        seen.policies.iter().filter(|_| spec.network_policies().is_none() && seen.followed.is_current());
-    let mut effects = remove_own::<NetworkPolicy, _>(seen, policies);
-    effects.extend(hibernation::stuck_pods(seen).map(|pod| remove::<Pod>(seen, &pod.name, &pod.uid)));
-    // Until then pods may mount them.
-    if situation.is_rolled_out() {
-        let unneeded =
-            |all: [(String, bool); 2]| all.into_iter().filter(|(_, needed)| !needed).map(|(name, _)| name);
-        let secrets =
-            [(names.worker_proxy(), spec.routing().is_some()), (names.metrics_client(), spec.is_monitored())];
-        effects
-            .extend(remove_own::<Secret, _>(seen, unneeded(secrets).filter_map(|name| seen.secret(&name))));
-        let maps = [
-            (names.konnectivity(), konnectivity::is_needed(wanted)),
-            (names.monitoring(), spec.is_monitored()),
-        ];
-        effects.extend(remove_own::<ConfigMap, _>(
-            seen,
-            unneeded(maps).filter_map(|name| seen.config_map(&name)),
-        ));
+    let mut effects: Vec<_> =
+        hibernation::stuck_pods(seen).map(|pod| remove::<Pod>(seen, &pod.name, &pod.uid)).collect();
+    for Item { part, kind, name, is_needed } in inventory::all(wanted) {
+        let is_due = match part {
+            Part::Policy | Part::EtcdPolicy => seen.followed.is_current(),
+            // Until then pods may mount them.
+            Part::WorkerProxy | Part::MetricsClient | Part::Konnectivity | Part::Monitoring => {
+                situation.is_rolled_out()
+            }
+            _ => false,
+        };
+        let is_own = |it: &&AnyObject| it.name == name && !it.deleting && seen.origin.controls(it);
+        if is_due
+            && !is_needed
+            && let Some(object) = kind.observed(seen).into_iter().find(is_own)
+        {
+            effects.push(Effect::Delete {
+                what: kind.id(&seen.origin.namespace, &name),
+                uid: object.uid.clone(),
+            });
+        }
     }
     effects
 }
 
-fn remove_own<'a, K: kube::Resource<DynamicType = ()>, F: 'a>(
-    seen: &Observed,
-    objects: impl Iterator<Item = &'a Seen<F>>,
-) -> Vec<Effect<Action>> {
-    let own = objects.filter(|object| !object.deleting && seen.origin.controls(object));
-    own.map(|object| remove::<K>(seen, &object.name, &object.uid)).collect()
-}
-
 /// When the Service of a former type may be deleted, if there is one and that is later.
 pub(super) fn former_service_timer(situation: &Situation<'_>) -> Option<Timestamp> {
-    let (seen, needed) = (situation.seen, services(situation));
-    let former = seen.services.iter().any(|service| !service.deleting && !needed.contains(&service.name));
-    former_service_until(situation).filter(|until| former && *until > seen.now)
+    former_service_until(situation)
+        .filter(|until| *until > situation.seen.now && former_services(situation).next().is_some())
 }
 
 fn former_service_until(situation: &Situation<'_>) -> Option<Timestamp> {
@@ -104,8 +90,8 @@ fn former_service_until(situation: &Situation<'_>) -> Option<Timestamp> {
     service.created?.checked_add(FORMER_SERVICE).ok()
 }
 
-/// The names of the Services that the cluster needs.
-fn services(situation: &Situation<'_>) -> [String; 4] {
-    let names = &situation.wanted.names;
-    [situation.wanted.service_name(), names.etcd_peers(), names.etcd_clients(), names.nats_peers()]
+fn former_services<'a>(situation: &Situation<'a>) -> impl Iterator<Item = &'a Seen<ServiceFact>> {
+    let all = inventory::all(&situation.wanted);
+    let is_part = move |name: &str| all.iter().any(|item| item.kind == Kind::Service && item.name == name);
+    situation.seen.services.iter().filter(move |service| !service.deleting && !is_part(&service.name))
 }

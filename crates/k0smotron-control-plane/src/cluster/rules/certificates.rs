@@ -15,68 +15,7 @@ use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::{nats, worker_proxy};
 
-/// A certificate that the manager issues for etcd.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum EtcdCertificate {
-    /// The client certificate of API servers.
-    ApiserverEtcdClient,
-    /// The certificate that members show to clients.
-    EtcdServer,
-    /// The certificate that members show to each other.
-    EtcdPeer,
-    /// The client certificate of the manager.
-    Operator,
-}
-
-/// All certificates of a cluster with etcd.
-pub const ETCD_CERTIFICATES: [EtcdCertificate; 4] = [
-    EtcdCertificate::ApiserverEtcdClient,
-    EtcdCertificate::EtcdServer,
-    EtcdCertificate::EtcdPeer,
-    EtcdCertificate::Operator,
-];
-
-impl EtcdCertificate {
-    /// The type in `spec.certificateRefs` with which users can bring it. That of the manager is always generated.
-    fn purpose(self) -> Option<CertificateType> {
-        match self {
-            Self::ApiserverEtcdClient => Some(CertificateType::ApiserverEtcdClient),
-            Self::EtcdServer => Some(CertificateType::EtcdServer),
-            Self::EtcdPeer => Some(CertificateType::EtcdPeer),
-            Self::Operator => None,
-        }
-    }
-
-    /// Its Secret.
-    pub fn secret(self, wanted: &Wanted<'_>) -> String {
-        match self.purpose() {
-            Some(purpose) => wanted.certificate_secret(purpose),
-            None => wanted.names.secret("etcd-client"),
-        }
-    }
-
-    /// Its subject and names.
-    pub fn template(self, wanted: &Wanted<'_>) -> pki::CertificateTemplate {
-        let (headless, client) = (wanted.names.etcd_peers(), wanted.names.etcd_clients());
-        let names = pki::EtcdNames {
-            headless: &headless,
-            client: Some(&client),
-            namespace: &wanted.origin.namespace,
-            domain: &wanted.domain,
-        };
-        match self.purpose() {
-            Some(purpose) => pki::etcd_certificate(purpose.as_str(), &names),
-            None => pki::operator_etcd_client(),
-        }
-    }
-
-    /// A digest of what it is issued for: CA, subject and names. `ca` is the digest of the CA's certificate.
-    pub fn issued_for(self, wanted: &Wanted<'_>, ca: &str) -> String {
-        let template = self.template(wanted);
-        let names: Vec<_> = template.sans.iter().map(ToString::to_string).collect();
-        digest(&json!([ca, template.common_name, template.organizations, names]))
-    }
-}
+pub use crate::cluster::model::etcd_certificates::{ETCD_CERTIFICATES, EtcdCertificate};
 
 /// The CAs of a cluster, and the key pair for service accounts.
 pub fn cas(wanted: &Wanted<'_>) -> Vec<CertificateType> {
@@ -354,4 +293,12 @@ pub fn check_kubeconfig(
 /// Whether the spec names another Secret than the generated one.
 fn is_named(wanted: &Wanted<'_>, purpose: CertificateType) -> bool {
     wanted.certificate_secret(purpose) != wanted.names.secret(purpose.as_str())
+}
+
+/// Whether it does so for any purpose.
+pub(crate) fn any_is_named(seen: &Observed) -> bool {
+    let of_etcd =
+        ETCD_CERTIFICATES.iter().filter_map(|it| it.purpose()).filter(|_| seen.storage().runs_etcd());
+    let mut all = of_etcd.chain(seen.storage().cas());
+    all.any(|it| seen.spec.certificate_secret(&seen.origin.name, it) != seen.names().secret(it.as_str()))
 }

@@ -7,54 +7,28 @@ use serde_json::{Value, json};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::customise::{self, Customised};
+use crate::cluster::objects::inventory::{self, Item, Part};
 use crate::cluster::objects::sample::{as_new, template, with_address};
-use crate::cluster::objects::{
-    config, control_plane, etcd, konnectivity, manifests, monitoring, nats, policies, routes, service,
-};
+use crate::cluster::objects::{config, routes};
 use crate::cluster::rules::storage::volumes;
 
 /// The objects with fields that come from the spec, after the changes of the user.
 pub fn objects(seen: &Observed, wanted: &Wanted<'_>) -> Result<Vec<Customised>, ValidationError> {
-    let pods = |target| as_new(template(wanted, target));
-    let claims =
-        volumes::live_or_new(seen, wanted, seen.control_plane.as_ref(), control_plane::claims(wanted));
-    let mut all = vec![
-        service::service(wanted),
-        control_plane::stateful_set(
-            wanted,
-            wanted.spec.effective_replicas(),
-            &claims,
-            &pods(customise::CONTROL_PLANE),
-        ),
-    ];
-    all.extend(routes::wanted_routes(wanted, &seen.routes, true).iter().map(|route| route.object(wanted)));
-    all.extend(with_address(wanted, |discovered| policies::of_control_plane(wanted, discovered.ports)));
-    // Of these objects only patches can be wrong.
-    let mut constant = vec![manifests::telemetry(wanted)];
-    if wanted.runs_etcd() {
-        let claims = volumes::live_or_new(seen, wanted, seen.etcd.as_ref(), etcd::claims(wanted));
-        let replicas = seen.etcd.as_ref().map_or(1, |set| set.fact.replicas);
-        all.push(etcd::stateful_set(wanted, replicas, &claims, &pods(customise::ETCD)));
-        constant.extend([etcd::peer_service(wanted), etcd::client_service(wanted)]);
-        constant.extend(policies::budget_of_etcd(
-            wanted,
-            usize::try_from(wanted.spec.etcd_replicas()).unwrap_or_default(),
-        ));
-    }
-    constant.extend(konnectivity::agents(wanted));
-    constant.extend(policies::of_etcd(wanted));
-    constant.extend(policies::budget_of_control_plane(wanted));
-    constant.extend(wanted.runs_nats().then(|| nats::service(wanted)));
-    with_address(wanted, |discovered| {
-        constant.extend([
-            config::config_map(wanted, discovered),
-            manifests::endpoint(wanted, discovered.endpoint),
-        ]);
-        constant.extend(monitoring::config_map(wanted, discovered));
-        config::config(wanted, discovered, None)
-    })?;
-    all.extend(constant.into_iter().filter(|object| customise::sources(wanted, object).is_some()));
-    all.into_iter().map(|object| customise::apply(wanted, object)).collect()
+    with_address(wanted, |discovered| config::config(wanted, discovered, None))?;
+    let set = |part, target, replicas| {
+        Some(volumes::stateful_set(seen, wanted, part, replicas, &as_new(template(wanted, target))))
+    };
+    let build = |part: Part| with_address(wanted, |discovered| part.build(wanted, Some(discovered)));
+    let parts = inventory::needed(wanted).filter_map(|Item { part, .. }| match part {
+        Part::ControlPlane => set(part, customise::CONTROL_PLANE, wanted.spec.effective_replicas()),
+        Part::Etcd => set(part, customise::ETCD, seen.etcd.as_ref().map_or(1, |set| set.fact.replicas)),
+        Part::Service | Part::Policy => build(part),
+        // Of the others only patches can be wrong.
+        _ => build(part).filter(|object| customise::sources(wanted, object).is_some()),
+    });
+    let routes = routes::wanted_routes(wanted, &seen.routes, true);
+    let all = parts.chain(routes.iter().map(|route| route.object(wanted)));
+    all.map(|object| customise::apply(wanted, object)).collect()
 }
 
 /// A pod of a StatefulSet. Much is checked only when one is created, such as its priority class and Pod Security.

@@ -5,6 +5,7 @@
 
 use api::defaults::VOLUME_SIZE;
 use cluster_api::ValidationError;
+use kube::api::DynamicObject;
 use serde_json::{Map, Value};
 
 use super::claims::claims_of;
@@ -12,6 +13,8 @@ use crate::cluster::model::facts::{Seen, SetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quantity::{canonical, differ, is_less};
 use crate::cluster::model::wanted::{DataVolume, Wanted};
+use crate::cluster::objects::inventory::Part;
+use crate::cluster::objects::template::Template;
 use crate::cluster::objects::{control_plane, etcd, nats};
 
 /// Where a claim template has its size.
@@ -257,4 +260,20 @@ fn differences<'a>(
 
 fn member<'a>(object: &'a Map<String, Value>, key: &str) -> &'a Value {
     object.get(key).unwrap_or(&Value::Null)
+}
+
+/// One of the two StatefulSets, with the claim templates that the API server accepts.
+pub(crate) fn stateful_set(
+    seen: &Observed,
+    wanted: &Wanted<'_>,
+    part: Part,
+    replicas: i32,
+    template: &Template,
+) -> DynamicObject {
+    if part == Part::Etcd {
+        let claims = live_or_new(seen, wanted, seen.etcd.as_ref(), etcd::claims(wanted));
+        return etcd::stateful_set(wanted, replicas, &claims, template);
+    }
+    let claims = live_or_new(seen, wanted, seen.control_plane.as_ref(), control_plane::claims(wanted));
+    control_plane::stateful_set(wanted, replicas, &claims, template)
 }

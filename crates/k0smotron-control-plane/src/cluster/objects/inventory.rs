@@ -1,0 +1,164 @@
+//! The generated objects, for lookup, preview, apply, status and pruning. Routes are apart, because their kinds and
+//! their number depend on what is observed.
+
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::{ConfigMap, Secret, Service};
+use k8s_openapi::api::networking::v1::NetworkPolicy;
+use k8s_openapi::api::policy::v1::PodDisruptionBudget;
+use kube::api::DynamicObject;
+use reconcile::ObjectId;
+
+use super::config::{self, Discovered};
+use super::{etcd, konnectivity, manifests, monitoring, nats, policies, service};
+use crate::cluster::model::etcd_certificates::ETCD_CERTIFICATES;
+use crate::cluster::model::facts::Seen;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::wanted::Wanted;
+
+/// A generated object.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Part {
+    Service,
+    Ca,
+    EtcdCertificate,
+    Telemetry,
+    Config,
+    Monitoring,
+    Policy,
+    EtcdPolicy,
+    MetricsClient,
+    /// There are several, whose names end with a hash.
+    ConfigRevision,
+    WorkerProxy,
+    Konnectivity,
+    EtcdPeers,
+    EtcdClients,
+    EtcdMembers,
+    Etcd,
+    NatsPeers,
+    NatsCertificate,
+    ControlPlane,
+    AcceptedSpec,
+    Kubeconfig,
+    Endpoint,
+    Budget,
+    EtcdBudget,
+}
+
+/// The kind of a generated object.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    Service,
+    Secret,
+    ConfigMap,
+    StatefulSet,
+    NetworkPolicy,
+    PodDisruptionBudget,
+}
+
+/// A part in one cluster.
+pub struct Item {
+    pub part: Part,
+    pub kind: Kind,
+    pub name: String,
+    pub is_needed: bool,
+}
+
+/// All parts in the order of their writes: what pods mount comes before their StatefulSet, and the spec is recorded
+/// when all that has succeeded. The kubeconfig comes before any pruning, because it may name a former Service.
+pub fn all(wanted: &Wanted<'_>) -> Vec<Item> {
+    use Kind::{ConfigMap, NetworkPolicy, PodDisruptionBudget, Secret, Service, StatefulSet};
+
+    let (names, spec) = (&wanted.names, wanted.spec);
+    let (etcd, nats, policies) = (wanted.runs_etcd(), wanted.runs_nats(), spec.network_policies().is_some());
+    let mut all = vec![(Part::Service, Service, wanted.service_name(), true)];
+    all.extend(
+        wanted.storage.cas().iter().map(|it| (Part::Ca, Secret, wanted.certificate_secret(*it), true)),
+    );
+    all.extend(ETCD_CERTIFICATES.map(|it| (Part::EtcdCertificate, Secret, it.secret(wanted), etcd)));
+    all.extend([
+        (Part::Telemetry, ConfigMap, names.telemetry(), true),
+        (Part::Config, ConfigMap, names.config(), true),
+        (Part::Monitoring, ConfigMap, names.monitoring(), spec.is_monitored()),
+        (Part::Policy, NetworkPolicy, names.control_plane(), policies),
+        (Part::EtcdPolicy, NetworkPolicy, names.etcd(), policies && etcd),
+        (Part::MetricsClient, Secret, names.metrics_client(), spec.is_monitored()),
+        (Part::ConfigRevision, Secret, names.config_revision(""), true),
+        (Part::WorkerProxy, Secret, names.worker_proxy(), spec.routing().is_some()),
+        (Part::Konnectivity, ConfigMap, names.konnectivity(), konnectivity::is_needed(wanted)),
+        (Part::EtcdPeers, Service, names.etcd_peers(), etcd),
+        (Part::EtcdClients, Service, names.etcd_clients(), etcd),
+        (Part::EtcdMembers, ConfigMap, names.etcd_members(), etcd),
+        (Part::Etcd, StatefulSet, names.etcd(), etcd),
+        (Part::NatsPeers, Service, names.nats_peers(), nats),
+        (Part::NatsCertificate, Secret, names.secret("nats"), nats && spec.effective_replicas() > 1),
+        (Part::ControlPlane, StatefulSet, names.control_plane(), true),
+        (Part::AcceptedSpec, Secret, names.accepted_spec(), true),
+        (Part::Kubeconfig, Secret, names.secret("kubeconfig"), true),
+        (Part::Endpoint, ConfigMap, names.endpoint(), true),
+        (Part::Budget, PodDisruptionBudget, names.control_plane(), spec.has_budgets()),
+        (Part::EtcdBudget, PodDisruptionBudget, names.etcd(), spec.has_budgets() && etcd),
+    ]);
+    all.into_iter().map(|(part, kind, name, is_needed)| Item { part, kind, name, is_needed }).collect()
+}
+
+/// Those that the spec needs.
+pub fn needed(wanted: &Wanted<'_>) -> impl Iterator<Item = Item> + use<> {
+    all(wanted).into_iter().filter(|item| item.is_needed)
+}
+
+impl Part {
+    /// The object, if it follows from the spec and the address of the API alone.
+    pub fn build(self, wanted: &Wanted<'_>, discovered: Option<&Discovered<'_>>) -> Option<DynamicObject> {
+        match self {
+            Self::Service => Some(service::service(wanted)),
+            Self::Telemetry => Some(manifests::telemetry(wanted)),
+            Self::Config => Some(config::config_map(wanted, discovered?)),
+            Self::Monitoring => monitoring::config_map(wanted, discovered?),
+            Self::Policy => policies::of_control_plane(wanted, discovered?.ports),
+            Self::EtcdPolicy => policies::of_etcd(wanted),
+            Self::Konnectivity => konnectivity::agents(wanted),
+            Self::EtcdPeers => Some(etcd::peer_service(wanted)),
+            Self::EtcdClients => Some(etcd::client_service(wanted)),
+            Self::NatsPeers => Some(nats::service(wanted)),
+            Self::Endpoint => Some(manifests::endpoint(wanted, discovered?.endpoint)),
+            Self::Budget => policies::budget_of_control_plane(wanted),
+            Self::EtcdBudget => {
+                policies::budget_of_etcd(wanted, wanted.spec.etcd_replicas().try_into().ok()?)
+            }
+            _ => None,
+        }
+    }
+}
+
+/// An observed object of any kind.
+pub type AnyObject = Seen<dyn Sync>;
+
+impl Kind {
+    /// The observed objects of this kind, whoever owns them.
+    pub fn observed(self, seen: &Observed) -> Vec<&AnyObject> {
+        fn erased<'a, F: Sync + 'static>(all: impl IntoIterator<Item = &'a Seen<F>>) -> Vec<&'a AnyObject> {
+            all.into_iter().map(|object| object as &AnyObject).collect()
+        }
+        match self {
+            Self::Service => erased(&seen.services),
+            Self::Secret => erased(&seen.secrets),
+            Self::ConfigMap => erased(&seen.config_maps),
+            Self::StatefulSet => erased(seen.sets()),
+            Self::NetworkPolicy => erased(&seen.policies),
+            Self::PodDisruptionBudget => erased(&seen.budgets),
+        }
+    }
+
+    /// The coordinates of the object of this name.
+    pub fn id(self, namespace: &str, name: &str) -> ObjectId {
+        match self {
+            Self::Service => ObjectId::of::<Service>(namespace, name),
+            Self::Secret => ObjectId::of::<Secret>(namespace, name),
+            Self::ConfigMap => ObjectId::of::<ConfigMap>(namespace, name),
+            Self::StatefulSet => ObjectId::of::<StatefulSet>(namespace, name),
+            Self::NetworkPolicy => ObjectId::of::<NetworkPolicy>(namespace, name),
+            Self::PodDisruptionBudget => ObjectId::of::<PodDisruptionBudget>(namespace, name),
+        }
+    }
+}
