@@ -1,5 +1,6 @@
 //! Watch caches. There is one watch for each kind, which all controllers share, and it keeps only what they need.
 
+pub(crate) mod budget;
 mod entries;
 mod fill;
 
@@ -20,6 +21,7 @@ use crate::field_manager::FieldManager;
 use crate::owned::{Digest, Part};
 use crate::stored::Stored;
 use crate::{Missing, clock, without_permit};
+use budget::{Budget, Share};
 use entries::Entries;
 
 /// Which objects a cache contains.
@@ -49,6 +51,7 @@ type Reduce<F> = dyn Fn(DynamicObject) -> anyhow::Result<F> + Send + Sync;
 struct Inner<F> {
     client: Client,
     select: Select,
+    budget: OnceLock<Arc<Budget>>,
     reduce: Box<Reduce<F>>,
     entries: RwLock<Entries<F>>,
     unreadable: RwLock<BTreeMap<Key, Arc<Unreadable>>>,
@@ -96,6 +99,7 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
         Self(Arc::new(Inner {
             client,
             select,
+            budget: OnceLock::new(),
             reduce: Box::new(reduce),
             entries: RwLock::default(),
             unreadable: RwLock::default(),
@@ -106,6 +110,11 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
             refused_watch: OnceLock::new(),
             ended: CancellationToken::new(),
         }))
+    }
+
+    /// The cache ends with the first object that does not fit into this budget.
+    pub(crate) fn limit(&self, budget: &Arc<Budget>) {
+        self.0.budget.get_or_init(|| budget.clone());
     }
 
     /// Ends the watches. What the cache contains is outdated from now on.
@@ -215,7 +224,7 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
     }
 
     fn entry_or_error(&self, stored: Stored) -> anyhow::Result<Entry<F>> {
-        self.entry(stored).map_err(|entry| self.cannot_read(&entry))
+        self.entry(stored, None).map_err(|entry| self.cannot_read(&entry))
     }
 
     fn cannot_read(&self, entry: &Unreadable) -> anyhow::Error {
@@ -223,11 +232,12 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
     }
 
     /// What is kept of an object.
-    fn entry(&self, mut stored: Stored) -> Result<Entry<F>, Arc<Unreadable>> {
+    fn entry(&self, mut stored: Stored, share: Option<Share>) -> Result<Entry<F>, Arc<Unreadable>> {
         if let Some(annotations) = &mut stored.meta_mut().annotations {
             annotations.remove(LAST_APPLIED);
         }
-        let entry = Entry::new(stored.meta(), stored.owned().clone(), ());
+        let mut entry = Entry::new(stored.meta(), stored.owned().clone(), ());
+        entry.share = share.map(Arc::new);
         match stored.whole().and_then(|object| (self.0.reduce)(object)) {
             Ok(fact) => Ok(entry.with_fact(fact)),
             Err(why) => Err(Arc::new(entry.with_fact(format!("{why:#}")))),

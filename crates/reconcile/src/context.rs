@@ -13,6 +13,7 @@ use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use crate::cache::budget::{Budget, MIB_PER_CLUSTER};
 use crate::cache::{AnyCache, Cache, Listed, Select};
 use crate::clock;
 use crate::controller::Primary;
@@ -49,6 +50,8 @@ struct Inner {
     tasks: TaskTracker,
     shutdown_grace: Duration,
     sync_period: OnceLock<Duration>,
+    /// The management cluster has none.
+    budget: OnceLock<Arc<Budget>>,
     clusters: watch::Sender<Option<Cache<bool>>>,
     /// The number of controllers that have begun.
     running: watch::Sender<usize>,
@@ -125,6 +128,7 @@ impl Context {
             tasks: TaskTracker::new(),
             shutdown_grace,
             sync_period: OnceLock::new(),
+            budget: OnceLock::new(),
             clusters: watch::Sender::new(None),
             running: watch::Sender::new(0),
             caches: Mutex::default(),
@@ -148,7 +152,19 @@ impl Context {
     pub fn of_another_cluster(&self, client: Client, namespaces: Vec<String>) -> Self {
         let Inner { metrics, stop, shutdown_grace, fence, .. } = &*self.0;
         let scope = Scope { namespaces, watch_filter: None };
-        Self::fenced(client, scope, metrics.clone(), stop.child_token(), *shutdown_grace, fence.clone())
+        let context =
+            Self::fenced(client, scope, metrics.clone(), stop.child_token(), *shutdown_grace, fence.clone());
+        context.0.budget.get_or_init(|| Budget::new(MIB_PER_CLUSTER));
+        context
+    }
+
+    /// Waits until the objects of another cluster exceed their limit, and returns the message for users. The caches are
+    /// outdated from then on, so the context must be given up.
+    pub async fn overflowed(&self) -> String {
+        match self.0.budget.get() {
+            Some(budget) => budget.exceeded().await,
+            None => std::future::pending().await,
+        }
     }
 
     /// The client of the cluster.
@@ -256,6 +272,9 @@ impl Context {
         }
         let select = Select { resource: resource.clone(), namespaces, labels: labels.to_owned() };
         let cache = Cache::new(self.0.client.clone(), select, reduce);
+        if let Some(budget) = self.0.budget.get() {
+            cache.limit(budget);
+        }
         typed.insert(name, Box::new(cache.clone()));
         lock(&self.1).push(Arc::new(cache.clone()));
         self.lock().push((resource.group, resource.kind, Arc::new(cache.clone())));

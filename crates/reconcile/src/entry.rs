@@ -7,6 +7,7 @@ use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference, Time};
 use kube::ResourceExt;
 
+use crate::cache::budget::Share;
 use crate::owned::Owned;
 use crate::pairs::Pairs;
 
@@ -45,6 +46,8 @@ impl fmt::Display for Key {
 #[derive(Clone, Debug)]
 pub struct Entry<F> {
     meta: Meta,
+    /// Its part of the limit for the objects of another cluster.
+    pub(crate) share: Option<Arc<Share>>,
     /// What the field managers of k0smotron own in it.
     pub owned: Owned,
     /// The part of the object that controllers need.
@@ -85,12 +88,12 @@ impl<F> Entry<F> {
             annotations: meta.annotations.as_ref().map(Pairs::from).unwrap_or_default(),
             owners: meta.owner_references.as_deref().unwrap_or_default().into(),
         };
-        Self { meta, owned, fact }
+        Self { meta, share: None, owned, fact }
     }
 
     /// The same entry with another fact.
     pub fn with_fact<G>(self, fact: G) -> Entry<G> {
-        Entry { meta: self.meta, owned: self.owned, fact }
+        Entry { meta: self.meta, share: self.share, owned: self.owned, fact }
     }
 
     /// A copy of the metadata, without finalizers and managed fields.

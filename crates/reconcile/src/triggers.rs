@@ -176,9 +176,9 @@ impl Triggers {
     }
 }
 
-/// The controlling owner of a changed object, if it has this kind.
+/// The controlling owner of a changed object, if it has this kind, or the one whose reference it has just lost.
 fn owner<F>(change: &Change<F>, group: &str, kind: &str) -> Vec<Key> {
-    let name = change.entry().and_then(|entry| entry.controller(group, kind));
+    let name = change.after.iter().chain(&change.before).find_map(|entry| entry.controller(group, kind));
     name.map(|name| Key::new(&*change.key.namespace, name)).into_iter().collect()
 }
 

@@ -8,7 +8,7 @@ use std::time::Duration;
 use anyhow::Context as _;
 use either::Either;
 use kube::api::{
-    Api, ApiResource, DeleteParams, DynamicObject, Patch, PatchParams, PostParams, Preconditions,
+    Api, ApiResource, DeleteParams, DynamicObject, ListParams, Patch, PatchParams, PostParams, Preconditions,
 };
 use kube::core::{DynamicResourceScope, GroupVersionKind, Status};
 use kube::{Client, Resource, ResourceExt};
@@ -25,6 +25,7 @@ use crate::field_manager::FieldManager;
 use crate::objects::NO_VERSION;
 use crate::owned::{Digest, Part, STORED_FORM, forms, is_empty, wanted_digest};
 use crate::redact::redacted;
+use crate::restored_fields::taken_back;
 use crate::stored::Stored;
 
 /// What a cache must show before the next reconcile of the object begins.
@@ -229,13 +230,24 @@ impl Writer {
         }
         let api: Api<DynamicObject> = api(self.context.client(), &resource, &key.namespace);
         let how = PatchParams::apply(manager.name()).force();
+        let what = || format!("cannot apply {} {key}", resource.kind);
+        // Without a cache it is not known what the object was before. One with a uid is created by somebody else.
+        let restorable = part == Part::Main && !caches.is_empty() && object.metadata.uid.is_none();
+        let is_first = restorable && known.as_ref().is_none_or(|(_, owned)| owned.is_none());
+        // Before the apply, which could otherwise be refused for a list with both old and new items.
+        if is_first && known.is_some() && object.metadata.resource_version.is_none() {
+            // Roles allow a list of each kind that is watched, but not always a get.
+            let by_name = ListParams::default().fields(&format!("metadata.name={}", key.name));
+            for live in api.list(&by_name).await.with_context(what)? {
+                self.take_fields(&resource, &live, object, manager).await?;
+            }
+        }
         let annotated = self.with_stored_form(&resource, object, manager, &wanted).await;
         let object = annotated.as_ref().unwrap_or(object);
         let sent = match part {
             Part::Main => api.patch(&key.name, &how, &Patch::Apply(object)).await,
             Part::Status => api.patch_status(&key.name, &how, &Patch::Apply(object)).await,
         };
-        let what = || format!("cannot apply {} {key}", resource.kind);
         let written = match sent {
             Ok(written) => written,
             Err(error)
@@ -254,16 +266,34 @@ impl Writer {
             }
         };
         self.wrote("apply", &resource, &written);
+        // The object may have been restored so recently that the cache did not have it.
+        if is_first && caches.iter().any(|cache| cache.selects(written.metadata.labels.as_ref())) {
+            self.take_fields(&resource, &written, object, manager).await?;
+        }
         let before = lock(&self.applied).states.insert(name, wanted_hash);
         let changed = known
             .as_ref()
             .is_none_or(|(version, _)| Some(version) != written.metadata.resource_version.as_ref());
-        // Without a cache it is not known what the object was before. One with a uid is created by somebody else.
-        let restorable = part == Part::Main && !caches.is_empty() && object.metadata.uid.is_none();
         if changed && restorable && before == Some(wanted_hash) {
             lock(&self.restored).push(format!("{} {}", resource.kind, key.name));
         }
         Ok(changed)
+    }
+
+    /// Makes `manager` the only owner of the fields that it applies, if it is not.
+    async fn take_fields(
+        &self,
+        resource: &ApiResource,
+        live: &DynamicObject,
+        wanted: &DynamicObject,
+        manager: FieldManager,
+    ) -> anyhow::Result<()> {
+        if let Some(fields) = taken_back(live, wanted, manager) {
+            let patch =
+                json!({"metadata": {"resourceVersion": live.resource_version(), "managedFields": fields}});
+            self.merge(resource, &Key::of(live), None, &patch).await?;
+        }
+        Ok(())
     }
 
     /// The object with the digest of its stored form, if it is marked for that. If the dry run fails, the apply itself

@@ -33,21 +33,23 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
             watching::watch(api, config.clone()).map(move |event| (index, event)).boxed()
         });
         let mut events = futures::stream::select_all(streams);
-        let mut listing: HashMap<usize, Vec<Key>> = HashMap::new();
+        let mut listing: HashMap<usize, HashSet<Key>> = HashMap::new();
         let mut unlisted: HashSet<usize> = (0..scopes.len()).collect();
         loop {
             let (scope, event) = tokio::select! {
+                // A cache that has left out an object must not reach the end of its list.
+                biased;
                 () = stop.cancelled() => return,
                 () = self.0.ended.cancelled() => return,
                 event = events.next() => match event { Some(event) => event, None => return },
             };
             match event {
                 Ok(watcher::Event::Init) => {
-                    listing.insert(scope, Vec::new());
+                    listing.insert(scope, HashSet::new());
                 }
                 Ok(watcher::Event::InitApply(object)) => {
                     if let Some(keys) = listing.get_mut(&scope) {
-                        keys.push(Key::of(&object));
+                        keys.insert(Key::of(&object));
                     }
                     self.put(scope, object);
                 }
@@ -100,7 +102,11 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
     fn put(&self, watch: usize, object: Stored) {
         let version = version_of(&object);
         let key = Key::of(&object);
-        match self.entry(object) {
+        let share = match self.0.budget.get().map(|budget| budget.reserve(self.kind(), object.object())) {
+            Some(None) => return self.end(),
+            share => share.flatten(),
+        };
+        match self.entry(object, share) {
             Ok(entry) => {
                 let entry = Arc::new(entry);
                 let before = self.write().insert(entry.clone());
@@ -135,8 +141,7 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
     }
 
     /// After a new list: what it does not contain is gone.
-    fn keep_only(&self, namespace: &str, keys: &[Key]) {
-        let keep: HashSet<&Key> = keys.iter().collect();
+    fn keep_only(&self, namespace: &str, keep: &HashSet<Key>) {
         for key in self.keys() {
             if (namespace.is_empty() || key.namespace == namespace) && !keep.contains(&key) {
                 self.remove(key);
@@ -176,6 +181,34 @@ mod tests {
 
     use super::*;
     use crate::cache::{AnyCache as _, Select, nothing};
+
+    #[tokio::test]
+    async fn h62_a_list_beyond_the_limit_never_counts_as_complete_and_its_memory_is_returned() {
+        let large =
+            |n: usize| json!({"metadata": {"name": n.to_string()}, "data": {"a": "x".repeat(300_000)}});
+        let list = tower::service_fn(move |_: Request<Body>| async move {
+            let list =
+                json!({"metadata": {"resourceVersion": "7"}, "items": (0..4).map(large).collect::<Vec<_>>()});
+            Ok::<_, std::io::Error>(http::Response::new(Body::from(list.to_string().into_bytes())))
+        });
+        let resource = ApiResource::erase::<k8s_openapi::api::core::v1::Secret>(&());
+        let select = Select { resource, namespaces: Vec::new(), labels: String::new() };
+        let budget = crate::cache::Budget::new(1);
+        let [first, second] = [(); 2].map(|()| {
+            let cache = Cache::new(Client::new(list, "default"), select.clone(), nothing);
+            cache.limit(&budget);
+            cache
+        });
+        first.clone().keep(CancellationToken::new()).await;
+        assert_eq!((first.all().len(), first.listed().borrow().clone()), (3, Listed::No(None)));
+        assert!(budget.exceeded().await.contains("exceed 1 MiB, reached with the kind Secret"));
+
+        first.keep_only("", &HashSet::new());
+        for n in 0..10 {
+            second.put(0, serde_json::from_value(large(n % 2)).unwrap());
+        }
+        assert!(!second.has_ended());
+    }
 
     #[tokio::test]
     async fn an_event_of_one_namespace_does_not_mean_that_another_one_is_current() {

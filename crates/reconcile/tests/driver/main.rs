@@ -7,6 +7,7 @@ mod forbidden;
 mod outage;
 mod outside;
 mod referred;
+mod restored;
 mod shared;
 mod toy;
 mod unreadable;
