@@ -5,10 +5,11 @@ use cluster_api::names::{ANNOTATION_CONTROL_PLANE_HOOK, ANNOTATION_UPGRADE_STEP,
 use cluster_api::{Machine, Reason, ValidationError, reason};
 use kube::ResourceExt;
 use membership::{Cause, Facts};
+use reconcile::Tie;
 use workload::keys;
 
 use crate::observe::{Observed, Template};
-use crate::{FINALIZER, objects, refused, tunnel, version};
+use crate::{FINALIZER, objects, refused, restore, tunnel, version};
 
 /// What is done next.
 #[derive(Debug, PartialEq)]
@@ -28,7 +29,7 @@ pub enum Step<'a> {
 /// 1. The control plane is being deleted: that needs nothing but its Machines. With `--cascade=orphan` they stay.
 /// 2. No Cluster refers to it: wait.
 /// 3. It has no finalizer: add it.
-/// 4. A Machine has another owner: change nothing. One has no owner or no hook: adopt it.
+/// 4. A Machine has another owner: change nothing. One lacks our current owner reference or hook: adopt it.
 /// 5. The spec has no version: write one. A new cluster has no CAs: generate them.
 /// 6. Do what the rules for members say, but neither create a Machine that could not work, nor delete one for it, nor
 ///    delete the one through whose tunnel client the cluster is managed.
@@ -70,6 +71,9 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
             if !facts.initialized && observed.workload.yes().is_some() =>
         {
             return Step::Members(membership::Step::Wait(Cause::Joining(name)));
+        }
+        membership::Step::Create(_) if let Some(why) = restore::missing_machine(facts) => {
+            Some((reconciled::MEMBER_WITHOUT_MACHINE, why))
         }
         _ if step.needs_new_machine() => creation_obstacle(observed),
         membership::Step::StartUpdate(_) => topology_obstacle(observed),
@@ -113,15 +117,19 @@ fn ownership(observed: &Observed) -> Option<Step<'_>> {
         observed.others.iter().find_map(|it| Some((it, objects::controller_of(it)?)))
     {
         let message = format!(
-            "control plane Machine {} belongs to another {} ({}); remove the Machine or its owner reference",
+            "control plane Machine {} belongs to another {} ({}); remove its owner reference to have it adopted",
             machine.name_any(),
             owner.kind,
             owner.name
         );
         return Some(Step::Wait(reconciled::MIXED_MANAGEMENT, message));
     }
-    let mut own = observed.machines.iter();
-    let unprotected = own.find(|it| !it.object.is_deleting() && !it.has(ANNOTATION_CONTROL_PLANE_HOOK));
+    let ours = objects::as_controller(observed);
+    let mut own = observed.machines.iter().filter(|it| !it.object.is_deleting());
+    let unprotected = own.find(|it| {
+        !it.has(ANNOTATION_CONTROL_PLANE_HOOK)
+            || Tie::of(it.object.owner_references(), &ours) == Tie::Outdated
+    });
     observed.others.first().or(unprotected.map(|it| &it.object)).map(|machine| Step::Adopt(machine))
 }
 

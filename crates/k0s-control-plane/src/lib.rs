@@ -18,6 +18,7 @@ mod objects;
 mod observe;
 mod plan;
 mod refused;
+mod restore;
 mod status;
 mod tunnel;
 mod up_to_date;
@@ -33,6 +34,7 @@ use api::reasons::k0s_control_plane::reconciled;
 use api::{K0sControlPlane, K0sControlPlaneStatus};
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use cluster_api::{Cluster, Machine, MachinePool};
+use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::ApiResource;
 use reconcile::{
     Cache, Change, Condition, Context, Controller, Effect, Entry, FieldManager, Key, OptionalKind, Plan,
@@ -50,6 +52,8 @@ use observe::kept::{self, Config, Infrastructure};
 const GROUP: &str = "controlplane.cluster.x-k8s.io";
 const KIND: &str = "K0sControlPlane";
 const FINALIZER: &str = "k0s.controlplane.cluster.x-k8s.io";
+/// The labels that the bootstrap provider gives to init locks.
+const INIT_LOCKS: &str = "cluster.x-k8s.io/cluster-name,app.kubernetes.io/component=bootstrap";
 
 struct ControlPlanes {
     client: kube::Client,
@@ -64,6 +68,7 @@ struct ControlPlanes {
     infrastructure: Referred<Infrastructure>,
     /// The `spec.template` of templates for infrastructure machines.
     templates: Referred<serde_json::Value>,
+    init_locks: Cache<()>,
     keys: Keys,
     tunnels: tunnel::Watches,
     pushes: ConfigPushes,
@@ -86,6 +91,7 @@ pub async fn run(context: Context, workloads: WorkloadClusters, concurrency: usi
         configs: Referred::new(&context, kept::config),
         infrastructure: Referred::new(&context, kept::infrastructure),
         templates: Referred::new(&context, kept::template),
+        init_locks: context.cache(ApiResource::erase::<ConfigMap>(&()), INIT_LOCKS, reconcile::nothing),
         keys,
         tunnels,
         pushes: ConfigPushes::default(),
@@ -109,6 +115,7 @@ pub async fn run(context: Context, workloads: WorkloadClusters, concurrency: usi
             }),
         )
         .by(&controller.machine_pools, by_label(&primary, |change| change.after.is_none()))
+        .by(&controller.init_locks, by_label(&primary, |_| true))
         .optional(
             &controller.health_checks,
             move |change| {

@@ -59,8 +59,8 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
         ),
         Cause::AllLost => (
             reasons::ALL_CONTROLLERS_LOST,
-            "no controller of this cluster is left, and restoring one is not supported yet; if its data survives in a \
-             database or backup, save the Secrets with its CAs, then delete the Cluster and create it again"
+            "no controller of this cluster is left, and no second cluster is founded; restore its Machines if their \
+             hosts still exist, and keep the Secrets with its CAs, which a new Cluster needs to use its data"
                 .to_owned(),
         ),
         Cause::Joining(name) => {
@@ -133,7 +133,8 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
         Cause::WithoutMachine(name) => (
             reasons::MEMBER_WITHOUT_MACHINE,
             format!(
-                "etcd member {name} has no Machine that stays; it is removed once its k0s has stopped, if it was a \
+                "etcd member {name} has no Machine that stays; after a restore from a backup, restore that Machine \
+                 too; otherwise it is removed once its k0s has stopped, if it was a \
                  controller of this control plane; to remove it yourself, set spec.leave of its EtcdMember in the \
                  workload cluster to true"
             ),

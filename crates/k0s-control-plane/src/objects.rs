@@ -159,7 +159,7 @@ fn object(
 }
 
 /// A name that is too long for a label is replaced by its FNV-1a hash, in the form that Cluster API looks for.
-fn label_value(name: &str) -> String {
+pub fn label_value(name: &str) -> String {
     if name.len() <= 63 {
         return name.to_owned();
     }

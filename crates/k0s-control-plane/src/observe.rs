@@ -45,6 +45,7 @@ pub struct Observed {
     pub workers: usize,
     /// The MachineHealthChecks of the Cluster.
     pub health_checks: Vec<HealthCheck>,
+    pub secrets: keys::KeyFacts,
     pub keys: keys::Verdict,
     pub tunnel: tunnel::Facts,
     pub template: Result<Template, String>,
@@ -53,6 +54,8 @@ pub struct Observed {
     pub missing: Option<String>,
     /// It is read only while it may have to be released.
     pub init_lock: Option<InitLock>,
+    /// Its metadata, at any time.
+    pub cached_lock: Option<Arc<Entry<()>>>,
     /// `None` inside while the watches begin.
     pub workload: Reach<Option<Controllers>>,
     pub lost_quorum: Option<LostQuorum>,
@@ -73,12 +76,14 @@ impl Observed {
             others: Vec::new(),
             workers: 0,
             health_checks: Vec::new(),
+            secrets: keys::KeyFacts::default(),
             keys: keys::Verdict::default(),
             tunnel: tunnel::Facts::default(),
             template: Err(String::new()),
             parts: Vec::new(),
             missing: None,
             init_lock: None,
+            cached_lock: None,
             workload: Reach::No("no controller has started".to_owned()),
             lost_quorum: None,
             push: PushState::default(),
@@ -162,6 +167,8 @@ pub async fn observe(
         observed.health_checks =
             all.iter().map(|it| &it.fact).filter(|it| it.cluster == key.name).cloned().collect();
     }
+    observed.cached_lock =
+        controller.init_locks.get(&Key::new(&*key.namespace, api::records::init_lock(&key.name)));
     observed.parts = creation::parts(controller, reconcile).await?;
     let pushed = object.status.as_ref().and_then(|status| status.dynamic_config.as_ref());
     observed.push = controller.pushes.observe(&reconcile.key, pushed.map(|pushed| pushed.digest.as_str()));
@@ -196,6 +203,7 @@ async fn read_keys(
     let secrets = controller.keys.observe(reconcile, &plain.cluster, further).await?;
     observed.keys = keys::check(&tunnel::for_cluster_api(observed, plain), &secrets, reconcile.now);
     observed.tunnel.keys = for_users.map(|it| keys::check(&it, &secrets, reconcile.now)).unwrap_or_default();
+    observed.secrets = secrets;
     Ok(())
 }
 

@@ -20,7 +20,8 @@ use crate::decide::{Step, decide};
 use crate::observe::{Observed, OwnMachine};
 use crate::status::Report;
 use crate::{
-    config, health_paths, in_place, label, machine_template, messages, objects, tunnel, up_to_date, upkeep,
+    config, health_paths, in_place, label, machine_template, messages, objects, restore, tunnel, up_to_date,
+    upkeep,
 };
 
 type OwnPlan = Plan<K0sControlPlaneStatus, Action>;
@@ -52,6 +53,11 @@ pub fn plan(observed: &Observed) -> OwnPlan {
     plan.independent = upkeep::effects(observed, &facts);
     if plan.effects.is_empty() && facts.replicas.is_some() && !facts.deleting && !observed.is_paused() {
         plan.effects = machine_template::effects(observed);
+    }
+    if plan.effects.is_empty() {
+        plan.effects = restore::effects(observed);
+        // A deletion with `--cascade=orphan` removes owners too, and the cache may not show it yet.
+        plan.disruptive = !plan.effects.is_empty();
     }
     if !plan.disruptive && !facts.deleting && !observed.is_paused() {
         plan.independent.extend(observed.joined().filter_map(pass_on_addresses));

@@ -2,6 +2,7 @@
 
 mod changes;
 mod providers;
+mod restored;
 mod stored_formats;
 mod tunnel;
 

@@ -6,7 +6,7 @@ use api::records::CLUSTER_ID;
 use cluster_api::Cluster;
 use kube::{Resource, ResourceExt};
 use membership::{Facts, Record};
-use reconcile::{Effect, Guard, Next, ObjectId};
+use reconcile::{Effect, Guard, Next, ObjectId, Tie};
 use serde_json::json;
 use workload::keys;
 
@@ -56,9 +56,10 @@ fn own_template(observed: &Observed, cluster: &Cluster) -> Option<Effect<Action>
     let template = observed.template.as_ref().ok()?;
     let (meta, owner) = (&template.entry.meta(), cluster.owner_ref(&())?);
     let mut owners = meta.owner_references.clone().unwrap_or_default();
-    if cluster.metadata.deletion_timestamp.is_some() || owners.iter().any(|known| known.uid == owner.uid) {
+    if cluster.metadata.deletion_timestamp.is_some() || Tie::of(&owners, &owner) == Tie::Current {
         return None;
     }
+    owners.retain(|known| known.uid != owner.uid);
     owners.push(owner);
     Some(Effect::Patch {
         what: ObjectId {

@@ -28,6 +28,11 @@ reasons! {
             next: "The controller creates a new one after that.",
             remedy: "If that takes long, look for the cause in the condition Deleting of that Cluster.",
         }
+        WAITING_FOR_RESTORE "WaitingForRestore" {
+            meaning: "The control plane was restored from a backup, and its `k0smotron.io` Cluster was not.",
+            next: "The controller creates no new one, which could start empty.",
+            remedy: "Restore that Cluster, or remove the annotation that the message names.",
+        }
         INFRASTRUCTURE_NOT_PROVISIONED "InfrastructureNotProvisioned" {
             meaning: "The API answers, but the infrastructure object that k0smotron manages is not marked as \
                       provisioned, so the Cluster gets no workers.",
@@ -38,7 +43,7 @@ reasons! {
             meaning: "A `k0smotron.io` Cluster with the name that is needed exists and belongs to somebody \
                       else.",
             next: "The controller leaves that Cluster alone and creates no other.",
-            remedy: "Delete that Cluster, or create the Cluster of Cluster API with another name.",
+            remedy: "Create the Cluster of Cluster API with another name.",
         }
     }
 

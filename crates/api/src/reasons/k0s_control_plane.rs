@@ -67,7 +67,7 @@ reasons! {
         MIXED_MANAGEMENT "MixedManagement" {
             meaning: "The Cluster has a control plane Machine that this control plane does not own.",
             next: "The controller changes no Machine, because it cannot protect the quorum of etcd.",
-            remedy: "Remove that Machine, or its owner reference.",
+            remedy: "Remove the owner reference of that Machine.",
         }
         CONNECTION_DOWN "ConnectionDown" {
             meaning: "The members of etcd cannot be read.",
@@ -82,7 +82,7 @@ reasons! {
         ALL_CONTROLLERS_LOST "AllControllersLost" {
             meaning: "The cluster was founded, and none of its controllers is left.",
             next: "The controller founds no second cluster.",
-            remedy: "Delete the Cluster and create it again.",
+            remedy: "Restore its Machines from a backup if their hosts still exist.",
         }
         WAITING_FOR_JOIN "WaitingForJoin" {
             meaning: "A controller is joining, or has just joined.",

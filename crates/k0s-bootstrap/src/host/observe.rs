@@ -8,13 +8,14 @@ use cluster_api::names::{
 };
 use cluster_api::{Cluster, ValidationError, machine_owner, machine_pool_owner};
 use jiff::Timestamp;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use kube::{Resource as _, ResourceExt as _};
-use reconcile::{Entry, Key, Reconcile};
+use reconcile::{Entry, Key, Reconcile, Tie};
 use serde::{Deserialize, Serialize};
 use workload::SecretFact;
 
 use super::content::{self, Missing};
-use super::secret::INPUTS_ANNOTATION;
+use super::secret::{INPUTS_ANNOTATION, SETUP_KEY, as_owner};
 use super::token::TokenRecord;
 use super::{Hosts, Spec};
 
@@ -127,6 +128,9 @@ pub struct DataFacts {
     pub uid: String,
     /// The config controls it, or nothing does.
     pub ours: bool,
+    /// Its metadata, if it was made for this config and its owner reference is lost or outdated.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub to_take_back: Option<ObjectMeta>,
     /// It contains data.
     pub complete: bool,
     /// The size of that data in bytes.
@@ -174,11 +178,17 @@ impl From<&Cluster> for ClusterFacts {
 }
 
 impl DataFacts {
-    fn new(secret: &Entry<SecretFact>, config_uid: &str) -> Self {
+    fn new(secret: &Entry<SecretFact>, config: &OwnerReference) -> Self {
+        let is_loose = match Tie::of(secret.owners(), config) {
+            // Users may provide the data themselves.
+            Tie::Lost => secret.fact.digests.contains_key(SETUP_KEY),
+            tie => tie == Tie::Outdated,
+        };
         let controller = secret.owners().iter().find(|owner| owner.controller == Some(true));
         Self {
             uid: secret.uid().to_owned(),
-            ours: controller.is_none_or(|owner| owner.uid == config_uid),
+            ours: controller.is_none_or(|owner| owner.uid == config.uid),
+            to_take_back: is_loose.then(|| secret.meta()),
             complete: secret.fact.digests.contains_key(SECRET_KEY_VALUE),
             size: secret.fact.value_size,
             inputs: secret.annotation(INPUTS_ANNOTATION).map(str::to_owned),
@@ -216,7 +226,7 @@ impl Hosts {
         };
         let cluster = cluster.map(|entry| ClusterFacts::from(&entry.fact));
         let data = reconcile.get_here(&self.secrets, &config.name).await?;
-        let data = data.map(|entry| DataFacts::new(&entry, &config.uid));
+        let data = data.map(|entry| DataFacts::new(&entry, &as_owner(&config)));
         let status = S::of(&reconcile.object).1.cloned().unwrap_or_default();
         let errors = reconcile.errors.clone();
         let facts =

@@ -9,7 +9,7 @@ use reconcile::{Condition, Effect, Event, Next, Plan};
 use super::act::Action;
 use super::decide::{HostStep, Wait};
 use super::observe::HostFacts;
-use super::{Spec, status};
+use super::{Spec, secret, status};
 
 /// When a missing CA or missing content is looked for again: Secrets without the label of a Cluster are not watched,
 /// and neither are ConfigMaps.
@@ -31,7 +31,11 @@ pub fn plan<S: Spec, How>(facts: &HostFacts<S>, step: HostStep) -> HostPlan<How>
         HostStep::Ownerless => {
             Plan::nothing("Wait", "waiting for a Machine or MachinePool to own this config")
         }
-        HostStep::Settled { next } => Plan { next, ..report(facts, "Settled", status::available(facts)) },
+        HostStep::Settled { next } => Plan {
+            effects: Vec::from_iter(take_back(facts)),
+            next,
+            ..report(facts, "Settled", status::available(facts))
+        },
         HostStep::Joined => report(facts, "Joined", status::joined::<S>()),
         HostStep::Occupied => warn(facts, "Occupied", status::occupied(facts)),
         HostStep::Reject(errors) => warn(facts, "Reject", status::invalid(&errors)),
@@ -54,6 +58,12 @@ pub fn plan<S: Spec, How>(facts: &HostFacts<S>, step: HostStep) -> HostPlan<How>
             ..report(facts, "RemoveToken", status::available(facts))
         },
     }
+}
+
+/// Without its owner, the Secret would outlive the config, and `clusterctl move` would leave it behind (K-38).
+fn take_back<S: Spec, A>(facts: &HostFacts<S>) -> Option<Effect<A>> {
+    let meta = facts.data.as_ref()?.to_take_back.as_ref()?;
+    reconcile::take_back(secret::id(facts), meta, &secret::as_owner(&facts.config))
 }
 
 fn why_no_token<S: Spec>(facts: &HostFacts<S>) -> &'static str {

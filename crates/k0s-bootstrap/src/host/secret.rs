@@ -7,13 +7,14 @@ use bootstrap_data::{NodeSetup, to_json};
 use cluster_api::names::{LABEL_CLUSTER_NAME, SECRET_KEY_FORMAT, SECRET_KEY_VALUE, SECRET_TYPE};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::Resource as _;
 use kube::api::DynamicObject;
 use reconcile::{ObjectId, Reconcile};
 use serde_json::json;
 
 use super::act::labels;
-use super::observe::HostFacts;
+use super::observe::{ConfigFacts, HostFacts};
 use super::token::TokenRecord;
 use super::{Hosts, Spec};
 
@@ -44,8 +45,7 @@ impl Hosts {
         let object = data_secret(facts, token, data)?;
         if !reconcile.create(&object).await? {
             bail!(
-                "Secret {}/{} exists and has no label {LABEL_CLUSTER_NAME}; delete it, or create the config with \
-                 another name",
+                "Secret {}/{} exists and has no label {LABEL_CLUSTER_NAME}; create the config with another name",
                 config.namespace,
                 config.name
             );
@@ -68,6 +68,18 @@ impl Hosts {
             "data": body["data"],
         });
         reconcile.patch(&id(facts), &former.uid, &patch).await
+    }
+}
+
+/// The config as the owner of its Secret.
+pub fn as_owner<S: Spec>(config: &ConfigFacts<S>) -> OwnerReference {
+    OwnerReference {
+        api_version: S::Kind::api_version(&()).into_owned(),
+        kind: S::Kind::kind(&()).into_owned(),
+        name: config.name.clone(),
+        uid: config.uid.clone(),
+        controller: Some(true),
+        block_owner_deletion: None,
     }
 }
 
@@ -106,13 +118,7 @@ fn data_secret<S: Spec>(
             "namespace": config.namespace,
             "labels": labels,
             "annotations": annotations,
-            "ownerReferences": [{
-                "apiVersion": S::Kind::api_version(&()),
-                "kind": S::Kind::kind(&()),
-                "name": config.name,
-                "uid": config.uid,
-                "controller": true,
-            }],
+            "ownerReferences": [as_owner(config)],
         },
         "type": SECRET_TYPE,
         "data": data,

@@ -37,7 +37,7 @@ pub fn joined<S: Spec>() -> Condition {
 
 pub fn occupied<S: Spec>(facts: &HostFacts<S>) -> Condition {
     let message = format!(
-        "Secret {} belongs to another object; delete it, or create the config with another name",
+        "Secret {} belongs to another object; create the config with another name",
         facts.config.name
     );
     Condition::new(reasons::TYPE, false, reasons::DATA_SECRET_GENERATION_FAILED, message)

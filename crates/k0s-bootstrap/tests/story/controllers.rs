@@ -35,6 +35,18 @@ async fn lifecycle(world: &World) -> Result<()> {
         assert_eq!(key.content.expose_str(), Some(secret));
     }
 
+    // An owner reference that is lost or outdated comes back (K-38).
+    let owners = async || {
+        anyhow::Ok(json!(world.api(plane.namespace, "Secret").get("a").await?.metadata.owner_references))
+    };
+    let current = owners().await?;
+    let mut outdated = current.clone();
+    outdated[0]["apiVersion"] = "bootstrap.cluster.x-k8s.io/v1alpha1".into();
+    for broken in [json!([]), outdated] {
+        world.patch(plane.namespace, "Secret", "a", json!({"metadata": {"ownerReferences": broken}})).await?;
+        until(async || Ok((owners().await? == current).then_some(()))).await?;
+    }
+
     // The data of the first controller keeps others waiting even without the lock.
     plane.delete("ConfigMap", "c1-k0s-init").await?;
     // One API server has a certificate of the cluster, and the other has not (C-35).

@@ -4,6 +4,7 @@ use anyhow::Context as _;
 use api::records::{INIT_LOCK_KEY, init_lock};
 use api::{K0sControlPlane, PooledRemoteMachine};
 use cluster_api::ContractVersionedObjectReference as Reference;
+use cluster_api::names::LABEL_CONTROL_PLANE_NAME;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::{Api, ResourceExt};
@@ -11,7 +12,7 @@ use reconcile::{Entry, Lookup, ObjectId, Reconcile};
 use serde_json::Value;
 
 use super::{Observed, config_named};
-use crate::{ControlPlanes, annotations};
+use crate::{ControlPlanes, annotations, objects};
 
 /// The template of infrastructure machines.
 #[derive(Clone)]
@@ -78,11 +79,13 @@ fn part<F>(owner: &K0sControlPlane, lookup: Lookup<F>) -> anyhow::Result<Option<
         Lookup::Unknown(why) => anyhow::bail!(why),
         Lookup::Absent | Lookup::NoCrd(_) => return Ok(None),
     };
+    let is_restored = entry.owners().is_empty()
+        && entry.label(LABEL_CONTROL_PLANE_NAME) == Some(&objects::label_value(&owner.name_any()));
     let owners = entry.owners().iter();
     Ok(Some(Part {
         id: ObjectId { resource, namespace: owner.namespace(), name: entry.name().to_owned() },
         uid: entry.uid().to_owned(),
-        ours: owners.map(|one| &one.uid).eq(&owner.metadata.uid),
+        ours: owners.map(|one| &one.uid).eq(&owner.metadata.uid) || is_restored,
         deleting: entry.deleting(),
     }))
 }

@@ -78,7 +78,22 @@ impl OwnMachine {
 
     /// A RemoteMachine that is deleted stays until its controller has left.
     pub fn is_host_gone(&self) -> bool {
-        self.infrastructure.as_ref().map_or(self.infrastructure_read, |it| it.deleting())
+        self.infrastructure
+            .as_ref()
+            .map_or(self.infrastructure_read && !self.awaits_restore(), |it| it.deleting())
+    }
+
+    /// It has had a host, but in this management cluster Cluster API has never seen its infrastructure machine.
+    fn awaits_restore(&self) -> bool {
+        let seen =
+            self.object.status.as_ref().and_then(|it| it.initialization.as_ref()?.infrastructure_provisioned);
+        self.object.spec.provider_id.is_some() && seen != Some(true) && !self.object.is_deleting()
+    }
+
+    /// When its host got its first certificates. A restored Machine is younger than those.
+    pub fn installed(&self) -> Timestamp {
+        let joined = annotations::time(self.object.annotations(), api::records::JOINED_AT);
+        joined.map_or(self.created(), |joined| joined.min(self.created()))
     }
 
     /// A MachineHealthCheck that has its own template for remediation leaves `OwnerRemediated` unset.

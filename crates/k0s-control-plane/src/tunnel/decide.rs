@@ -259,7 +259,9 @@ fn has_key(observed: &Observed, key: &str) -> bool {
 /// Machines of the Go implementation have no annotation, but then there is a server.
 pub(super) fn may_generate_credentials(observed: &Observed) -> bool {
     let has_machines = !observed.machines.is_empty() || !observed.others.is_empty();
-    !(has_clients(observed) || (has_machines && observed.tunnel.server.is_some()))
+    // The Machines that would tell may not have been restored yet.
+    let is_unknown = observed.is_initialized() && !has_machines;
+    !(is_unknown || has_clients(observed) || (has_machines && observed.tunnel.server.is_some()))
 }
 
 pub(super) fn has_clients(observed: &Observed) -> bool {

@@ -5,7 +5,7 @@ use std::time::Duration;
 use k8s_openapi::api::apps::v1::Deployment;
 use k8s_openapi::api::core::v1::{Secret, Service};
 use kube::Resource;
-use reconcile::{Effect, Entry, ObjectId};
+use reconcile::{Effect, Entry, ObjectId, Tie};
 use workload::keys;
 
 use super::decide::{
@@ -13,6 +13,7 @@ use super::decide::{
 };
 use super::{Action, kubeconfigs, server, service, status};
 use crate::act;
+use crate::objects::as_controller;
 use crate::observe::Observed;
 
 /// Nodes, objects of others and the client in the workload cluster are not watched.
@@ -42,7 +43,10 @@ pub fn effects(observed: &Observed) -> Vec<Effect<act::Action>> {
             if has_manifest(observed, &record) {
                 effects.extend(server::objects(observed, tunnel, &record).into_iter().map(Effect::apply));
             }
-            let is_owned = facts.secret.as_ref().is_some_and(|it| is_ours(observed, &it.meta()));
+            let is_owned = facts
+                .secret
+                .as_ref()
+                .is_some_and(|it| Tie::of(it.owners(), &as_controller(observed)) == Tie::Current);
             if !(is_owned && has_manifest(observed, &record) && facts.record.as_ref() == Some(&record)) {
                 effects.push(act(Action::WriteSecret(record)));
             } else if clients_need_correction(observed, &record) {

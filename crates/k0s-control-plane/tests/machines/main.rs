@@ -14,4 +14,5 @@ mod lifecycle;
 mod objects;
 mod providers;
 mod repairs;
+mod restored;
 mod world;

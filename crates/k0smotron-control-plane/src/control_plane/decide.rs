@@ -24,6 +24,8 @@ pub enum Step {
     RejectForeign,
     /// The former `k0smotron.io` Cluster is being deleted. A new one is created after that.
     WaitForFormerHosted,
+    /// The control plane was restored from a backup before its `k0smotron.io` Cluster.
+    WaitForRestore,
     /// The Go implementation created the `k0smotron.io` Cluster, so only conditions are written.
     LeaveAlone,
     /// Apply everything that should exist.
@@ -42,8 +44,10 @@ pub enum Step {
 /// Otherwise:
 ///
 /// 4. No Cluster owns the control plane: wait, and write nothing (K-8).
-/// 5. The `k0smotron.io` Cluster belongs to somebody else: do not write it (H-7).
-/// 6. It is being deleted, or belongs to a former control plane of this name: wait until it is gone.
+/// 5. The `k0smotron.io` Cluster belongs to somebody else: do not write it (H-7). One that has only lost its owner
+///    is ours (K-38).
+/// 6. It is being deleted, or belongs to a former control plane of this name: wait until it is gone. It has not been
+///    restored yet: wait for it.
 /// 7. The Go implementation created it: do not write it, because back there any change would restart its pods.
 /// 8. Apply everything that should exist (H-44).
 pub fn decide(observed: &Observed) -> Step {
@@ -62,9 +66,15 @@ pub fn decide(observed: &Observed) -> Step {
     if !observed.cluster.as_ref().is_some_and(|cluster| cluster.exists) {
         return Step::WaitForCluster;
     }
+    let has_served = observed.cluster.as_ref().is_some_and(|cluster| cluster.id.is_some());
+    // A user's own Cluster may have our label too, but then this control plane has never got that far.
+    let has_declared = observed.has_finalizer || has_served;
+    let remembers =
+        observed.status.initialization.as_ref().and_then(|it| it.control_plane_initialized) == Some(true);
     match &observed.hosted {
+        None if has_served && observed.has_finalizer && !remembers => Step::WaitForRestore,
         Some(hosted) if hosted.former => Step::WaitForFormerHosted,
-        Some(hosted) if !hosted.ours => Step::RejectForeign,
+        Some(hosted) if !(hosted.ours || (hosted.ownerless && has_declared)) => Step::RejectForeign,
         Some(hosted) if hosted.deleting => Step::WaitForFormerHosted,
         Some(hosted) if is_not_taken_over(hosted) => Step::LeaveAlone,
         _ => Step::Declare,

@@ -74,6 +74,8 @@ pub struct ClusterFacts {
     pub name: String,
     /// Its uid.
     pub uid: String,
+    /// The id of its workload cluster, once that has answered.
+    pub id: Option<String>,
     /// It exists. An owner reference may name an object that is gone.
     pub exists: bool,
     /// It is being deleted.
@@ -128,6 +130,8 @@ pub struct HostedFacts {
     pub ours: bool,
     /// Its owner is a deleted K0smotronControlPlane of the same name, so garbage collection will delete it.
     pub former: bool,
+    /// It has the label of the Cluster, and neither a control plane nor a controller among its owners.
+    pub ownerless: bool,
     /// It has the annotation of the Go implementation.
     pub annotated_by_go: bool,
     /// Whether it deletes the PVC with its data, and the PVCs of its etcd, when it is deleted.
@@ -167,6 +171,8 @@ pub(super) async fn observe(
                 deleting: entry.deleting(),
                 ours,
                 former: !ours && owners.next().is_some(),
+                ownerless: entry.label(LABEL_CLUSTER_NAME) == Some(&cluster.name)
+                    && entry.owners().iter().all(|it| it.kind != KIND && it.controller != Some(true)),
                 annotated_by_go: entry.fact.annotations().contains_key(GO_SPEC_HASH),
                 auto_delete: auto_delete(&entry.fact.spec),
                 other_replicas: Some(entry.fact.spec.effective_replicas())
@@ -227,6 +233,7 @@ async fn cluster(
     Ok(Some(ClusterFacts {
         name: entry.name().to_owned(),
         uid: entry.uid().to_owned(),
+        id: entry.annotation(api::records::CLUSTER_ID).map(str::to_owned),
         exists: true,
         deleting: entry.deleting(),
         network: spec.cluster_network.clone(),

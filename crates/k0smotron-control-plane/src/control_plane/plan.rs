@@ -38,9 +38,12 @@ pub(super) fn plan(observed: &Observed) -> Plan<K0smotronControlPlaneStatus> {
         | Step::WaitForHostedGone
         | Step::WaitForCluster
         | Step::RejectForeign
+        | Step::WaitForRestore
         | Step::LeaveAlone
         | Step::WaitForFormerHosted => Vec::new(),
     };
+    // A deletion with `--cascade=orphan` removes owners too, and the cache may not show it yet.
+    let takes_back = step == Step::Declare && observed.hosted.as_ref().is_some_and(|hosted| !hosted.ours);
     Plan {
         effects,
         independent,
@@ -50,7 +53,7 @@ pub(super) fn plan(observed: &Observed) -> Plan<K0smotronControlPlaneStatus> {
         step: step_name(&step, observed),
         message: step.message(observed),
         events,
-        disruptive: step == Step::DeleteHosted,
+        disruptive: step == Step::DeleteHosted || takes_back,
     }
 }
 
@@ -110,7 +113,8 @@ fn publish_endpoint(observed: &Observed, events: &mut Vec<Event>) -> Vec<Effect>
     {
         effects.push(Effect::apply(objects::infrastructure_endpoint(observed, infrastructure, &endpoint)));
     }
-    let uid = workload_cluster_uid(observed);
+    // After a restore, the Cluster is the only one to know it until the API answers.
+    let uid = workload_cluster_uid(observed).or_else(|| cluster.id.as_ref()?.strip_prefix("kube-system:"));
     effects.push(Effect::apply(objects::cluster_part(observed, cluster, &endpoint, uid)));
     if cluster.endpoint.as_ref() != Some(&endpoint) {
         let message = format!("The control plane answers at {endpoint}");

@@ -29,6 +29,7 @@ impl Step {
             Self::WaitForCluster => Some(available::WAITING_FOR_CLUSTER),
             Self::RejectForeign => Some(available::APPLY_FAILED),
             Self::WaitForFormerHosted => Some(available::WAITING_FOR_FORMER_HOSTED_CLUSTER),
+            Self::WaitForRestore => Some(available::WAITING_FOR_RESTORE),
             Self::LeaveAlone => Some(cluster::reconciled::NOT_TAKEN_OVER),
             Self::Declare => None,
         }
@@ -47,12 +48,17 @@ impl Step {
             Self::WaitForHostedGone => format!("Waiting for k0smotron.io Cluster {cluster} to be deleted"),
             Self::WaitForCluster => "Waiting for a Cluster that refers to this control plane".into(),
             Self::RejectForeign => format!(
-                "k0smotron.io Cluster {cluster} exists and does not belong to this control plane; delete it, or \
+                "k0smotron.io Cluster {cluster} exists and does not belong to this control plane; \
                  create the Cluster API Cluster with another name"
             ),
             Self::WaitForFormerHosted => {
                 format!("Waiting for the former k0smotron.io Cluster {cluster} to be deleted")
             }
+            Self::WaitForRestore => format!(
+                "Waiting for k0smotron.io Cluster {cluster} to be restored; to create a new one instead, remove the \
+                 annotation {} from Cluster {cluster}",
+                api::records::CLUSTER_ID
+            ),
             Self::LeaveAlone => format!(
                 "k0smotron.io Cluster {cluster} was not created by this manager, which leaves it alone; manage it \
                  with the k0smotron release that created it"

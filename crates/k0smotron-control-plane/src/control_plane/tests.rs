@@ -54,6 +54,28 @@ fn applied(observed: &Observed) -> Vec<serde_json::Value> {
 }
 
 #[test]
+fn k38_a_hosted_cluster_without_an_owner_is_taken_back_unless_it_is_the_users_or_was_orphaned() {
+    let hosted = HostedFacts { ownerless: true, ..HostedFacts::default() };
+    let restored = Observed { hosted: Some(hosted), ..owned() };
+    assert_eq!(applied(&restored)[0]["metadata"]["ownerReferences"][0]["uid"], "u-cp");
+    assert!(plan(&restored).disruptive);
+    assert_eq!(decide(&Observed { has_finalizer: false, ..restored.clone() }), Step::RejectForeign);
+    assert_eq!(decide(&Observed { deleting: true, ..restored }), Step::RemoveFinalizer);
+}
+
+#[test]
+fn k38_a_restored_control_plane_waits_for_its_hosted_cluster_and_keeps_the_id() {
+    let mut observed = owned();
+    observed.cluster.as_mut().unwrap().id = Some("kube-system:1".into());
+    observed.status = plan(&observed).status.unwrap();
+    assert_eq!((decide(&observed), applied(&observed).len()), (Step::WaitForRestore, 0));
+    observed.hosted = serving().hosted;
+    assert_eq!(applied(&observed)[1]["metadata"]["annotations"][api::records::CLUSTER_ID], "kube-system:1");
+    observed.status = plan(&observed).status.unwrap();
+    assert_eq!(decide(&Observed { hosted: None, ..observed }), Step::Declare);
+}
+
+#[test]
 fn without_an_owning_cluster_nothing_is_written() {
     let observed = Observed { cluster: None, has_finalizer: false, ..owned() };
     assert_eq!(decide(&observed), Step::WaitForCluster);

@@ -16,7 +16,7 @@ use workload::{Made, Reach, WorkloadCluster, digest, new_token};
 use super::JoinTokens;
 use super::facts::ClusterToken;
 use super::observe::Observed;
-use super::token::{ID_ANNOTATION, INPUTS_ANNOTATION, description};
+use super::token::{COMPONENT, ID_ANNOTATION, INPUTS_ANNOTATION, REQUEST_LABEL, description};
 
 /// The longest value of a label. A longer name is left out.
 const LABEL_LENGTH: usize = 63;
@@ -128,10 +128,10 @@ fn secret(observed: &Observed, id: &str, text: &[u8]) -> anyhow::Result<DynamicO
         (LABEL_CLUSTER_NAME, &*cluster),
         ("k0smotron.io/cluster", &*cluster),
         ("k0smotron.io/role", "worker"),
-        ("app.kubernetes.io/component", "jointoken"),
+        COMPONENT,
     ]);
     if request.name.len() <= LABEL_LENGTH {
-        labels.insert("k0smotron.io/token-request", &request.name);
+        labels.insert(REQUEST_LABEL, &request.name);
     }
     if let Some(filter) = request.labels.get(WATCH_FILTER_LABEL) {
         labels.insert(WATCH_FILTER_LABEL, filter);
@@ -146,13 +146,7 @@ fn secret(observed: &Observed, id: &str, text: &[u8]) -> anyhow::Result<DynamicO
             "namespace": request.namespace,
             "labels": labels,
             "annotations": annotations,
-            "ownerReferences": [{
-                "apiVersion": "k0smotron.io/v1beta2",
-                "kind": "JoinTokenRequest",
-                "name": request.name,
-                "uid": request.uid,
-                "controller": true,
-            }],
+            "ownerReferences": [request.as_owner()],
         },
         "type": "Opaque",
         "data": { "token": ByteString(text.to_vec()) },

@@ -6,6 +6,8 @@ use api::hosted::CertificateType;
 use api::reasons::cluster::control_plane_functional as functional;
 use api::{HostedCluster, JoinTokenRequest, JoinTokenRequestSpec, JoinTokenRequestStatus};
 use jiff::Timestamp;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
+use kube::Resource as _;
 use reconcile::{Entry, Key};
 use serde::{Deserialize, Serialize};
 
@@ -83,8 +85,11 @@ impl ClusterFacts {
 pub struct TokenSecretFacts {
     /// Its uid.
     pub uid: String,
-    /// The request owns it.
+    /// The request owns it, or did before a restore.
     pub ours: bool,
+    /// Its metadata, if that owner reference is lost or outdated.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub to_take_back: Option<ObjectMeta>,
     /// The digest of the token in it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub text: Option<String>,
@@ -177,6 +182,18 @@ impl RequestFacts {
             moved: annotated(cluster_api::names::ANNOTATION_DELETE_FOR_MOVE),
             spec: request.spec.clone(),
             cluster_namespace: cluster_key(request).namespace,
+        }
+    }
+
+    /// The request as the owner of its Secret.
+    pub(super) fn as_owner(&self) -> OwnerReference {
+        OwnerReference {
+            api_version: JoinTokenRequest::api_version(&()).into_owned(),
+            kind: JoinTokenRequest::kind(&()).into_owned(),
+            name: self.name.clone(),
+            uid: self.uid.clone(),
+            controller: Some(true),
+            block_owner_deletion: None,
         }
     }
 

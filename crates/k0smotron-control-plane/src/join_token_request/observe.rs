@@ -8,14 +8,14 @@ use cluster_api::ValidationError;
 use jiff::Timestamp;
 use k0s::{BootstrapToken, JoinToken};
 use k8s_openapi::ByteString;
-use reconcile::{Entry, Key, Reconcile};
+use reconcile::{Entry, Key, Reconcile, Tie};
 use serde::{Deserialize, Serialize};
 use workload::{Reach, SecretFact, TokenSecret};
 
 use super::JoinTokens;
 use super::decide::before_reads;
 use super::facts::{ClusterFacts, ClusterToken, RequestFacts, TokenSecretFacts, issued_for};
-use super::token::{ID_ANNOTATION, INPUTS_ANNOTATION, description, fresh_id};
+use super::token::{COMPONENT, ID_ANNOTATION, INPUTS_ANNOTATION, REQUEST_LABEL, description, fresh_id};
 
 /// The facts of a reconcile.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -133,14 +133,20 @@ impl JoinTokens {
         entry: &Entry<SecretFact>,
         request: &RequestFacts,
     ) -> anyhow::Result<TokenSecretFacts> {
-        let ours = entry.owners().iter().any(|owner| owner.uid == request.uid);
+        let tie = Tie::of(entry.owners(), &request.as_owner());
+        let is_restored = tie == Tie::Lost
+            && entry.label(COMPONENT.0) == Some(COMPONENT.1)
+            && entry.label("k0smotron.io/cluster") == Some(&request.spec.cluster_name)
+            && entry.label(REQUEST_LABEL).is_none_or(|name| name == request.name);
+        let ours = tie.holds() || is_restored;
+        let to_take_back = (ours && tie != Tie::Current).then(|| entry.meta());
         let text = entry.fact.digests.get("token").map(str::to_owned);
         let mut id = entry.annotation(ID_ANNOTATION).map(str::to_owned);
         if id.is_none() && ours && text.is_some() {
             id = self.token_in_secret(request).await?.map(|token| token.id().to_owned());
         }
         let inputs = entry.annotation(INPUTS_ANNOTATION).map(str::to_owned);
-        Ok(TokenSecretFacts { uid: entry.uid().to_owned(), ours, text, id, inputs })
+        Ok(TokenSecretFacts { uid: entry.uid().to_owned(), ours, to_take_back, text, id, inputs })
     }
 
     async fn token_in_secret(&self, request: &RequestFacts) -> anyhow::Result<Option<BootstrapToken>> {

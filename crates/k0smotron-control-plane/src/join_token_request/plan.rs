@@ -68,7 +68,7 @@ pub fn plan(observed: &Observed) -> TokenPlan {
         }
         Step::Keep { why, next } => {
             let plan = warn(observed, "Keep", status::kept(observed, why));
-            Plan { effects: vec![attach_to_cluster(observed)], next, ..plan }
+            Plan { effects: owners(observed), next, ..plan }
         }
         Step::Wait(wait) => {
             let next = retry(&wait);
@@ -79,7 +79,10 @@ pub fn plan(observed: &Observed) -> TokenPlan {
             events: vec![Event::normal(events::TOKEN_EXPIRED, format!("token {id} has expired"))],
             ..expired(observed, "Expire")
         },
-        Step::Expired => expired(observed, "Expired"),
+        Step::Expired => {
+            let attach = observed.recorded().map(|_| attach_to_cluster(observed));
+            Plan { independent: Vec::from_iter(attach), ..expired(observed, "Expired") }
+        }
         Step::Record { id, expires } => {
             // Without effects: the next reconcile creates the token, after the status was written.
             let message = "the id of the token is recorded before the token is created";
@@ -97,7 +100,7 @@ pub fn plan(observed: &Observed) -> TokenPlan {
         }
         Step::Settled { next } => {
             let plan = report(observed, "Settled", created(true, reasons::CREATED, ""));
-            Plan { effects: vec![attach_to_cluster(observed)], next, ..plan }
+            Plan { effects: owners(observed), next, ..plan }
         }
     }
 }
@@ -137,6 +140,17 @@ fn expired(observed: &Observed, step: &'static str) -> TokenPlan {
 fn delete_secret(observed: &Observed) -> Option<Effect<Action>> {
     let what = ObjectId::of::<Secret>(&observed.request.namespace, &observed.request.name);
     observed.secret.as_ref().map(|secret| Effect::Delete { what, uid: secret.uid.clone() })
+}
+
+/// Keeps the owners of the request and of its Secret in place (K-38).
+fn owners(observed: &Observed) -> Vec<Effect<Action>> {
+    let request = &observed.request;
+    let what = ObjectId::of::<Secret>(&request.namespace, &request.name);
+    let secret = observed
+        .secret
+        .as_ref()
+        .and_then(|it| reconcile::take_back(what, it.to_take_back.as_ref()?, &request.as_owner()));
+    [attach_to_cluster(observed)].into_iter().chain(secret).collect()
 }
 
 /// A request in the namespace of its Cluster is owned by it, so that both are deleted together. Owners must be in the

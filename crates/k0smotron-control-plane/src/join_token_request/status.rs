@@ -77,7 +77,7 @@ pub fn waiting(observed: &Observed, wait: Wait) -> Condition {
         Wait::Occupied => (
             reasons::NOT_OURS,
             format!(
-                "Secret {} exists and does not belong to this request; delete it, or create a request with another \
+                "Secret {} exists and does not belong to this request; create a request with another \
                  name",
                 observed.request.name
             ),

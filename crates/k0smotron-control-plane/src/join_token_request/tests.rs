@@ -60,6 +60,7 @@ fn issued(changes: Value) -> Observed {
     observed.secret = Some(TokenSecretFacts {
         uid: "s1".to_owned(),
         ours: true,
+        to_take_back: None,
         text: Some("text".to_owned()),
         id: Some("abcdef".to_owned()),
         inputs,

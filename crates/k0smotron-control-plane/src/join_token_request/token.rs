@@ -23,3 +23,8 @@ pub fn fresh_id(uid: &str, seed: u64) -> String {
     };
     digest.chunks_exact(2).take(6).map(letter).collect()
 }
+
+/// The label of all Secrets with the token of a request.
+pub const COMPONENT: (&str, &str) = ("app.kubernetes.io/component", "jointoken");
+/// Their label with the name of the request, unless that is too long.
+pub const REQUEST_LABEL: &str = "k0smotron.io/token-request";

@@ -51,6 +51,23 @@ async fn a_request_leads_to_one_token_that_works_and_is_deleted_with_it() -> Res
     assert_eq!(request.metadata.owner_references.context("no owner")?[0].kind, "Cluster");
     assert_eq!(world.tokens("a").await?, [join.token.id()]);
 
+    // A restored request has another uid and no status, and its Secret has no owner. The token stays (K-38).
+    stop(context).await;
+    let loose = Patch::Merge(json!({"metadata": {"ownerReferences": null, "finalizers": null}}));
+    Api::<Secret>::namespaced(world.client.clone(), "a").patch("j", &PatchParams::default(), &loose).await?;
+    world.requests("a").patch("j", &PatchParams::default(), &loose).await?;
+    world.requests("a").delete("j", &DeleteParams::default()).await?;
+    world.request("a", "j", json!({"clusterName": "c1", "expiry": "1h"})).await?;
+    let context = world.start(world.client.clone(), "a");
+    world.reason("a", "j", "Created").await?;
+    let restored = world.secret("a", "j").await?.context("no Secret")?;
+    let owner = restored.metadata.owner_references.context("no owner")?.remove(0);
+    assert_eq!(
+        (Some(owner.uid), &restored.data),
+        (world.requests("a").get("j").await?.metadata.uid, &secret.data)
+    );
+    assert_eq!(world.tokens("a").await?, [join.token.id()]);
+
     // A settled request costs nothing, also after a restart (H-22).
     stop(context).await;
     tokio::time::sleep(Duration::from_secs(1)).await;

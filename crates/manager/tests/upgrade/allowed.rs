@@ -9,8 +9,15 @@ use crate::snapshot::Change;
 const ALLOWED: &[(&str, &str)] = &[
     // Only a message: it gives the size of large bootstrap data.
     ("k0scontrollerconfigs", "/status/conditions/DataSecretAvailable/message"),
+    // Only metadata: SSH keys are held, and what a restore would lose with the status is recorded.
+    ("secrets", "/metadata/finalizers"),
+    ("secrets", "/metadata/labels/k0smotron.io/key-in-use"),
+    ("remotemachines", "/metadata/annotations/k0smotron.io/reported-addresses"),
+    ("pooledremotemachines", "/metadata/annotations/k0smotron.io/used-by"),
     // The data of a MachinePool stays, and gets a record of its inputs so that it can follow later changes.
     ("secrets", "/metadata/annotations/k0smotron.io/bootstrap-inputs"),
+    // Generated CAs keep their data, and get the mark by which they are recognized after a restore.
+    ("secrets", "/metadata/annotations/k0smotron.io/generated-for"),
     // A control plane behind port 443 keeps its configuration, and warns about it.
     ("events", "/EndpointPortMismatch"),
 ];

@@ -7,6 +7,7 @@
 //! Secrets and let users name them, so they call the functions for single Secrets of which these consist.
 
 mod issue;
+mod owners;
 mod rules;
 #[cfg(test)]
 mod tests;
@@ -23,6 +24,7 @@ use reconcile::{Cache, Context, Key, Reads, Reconcile, Triggers};
 use crate::{References, SecretFact};
 
 pub use issue::{generate_cas, issue_kubeconfig, pair_data, read_ca, secret_body};
+pub use owners::take_back_cas;
 pub use rules::{CaState, ISSUED_FOR, KubeconfigState, Purpose, check_ca, check_expiry, issued};
 pub use verdict::{Action, KeyFacts, Verdict, check};
 pub use wanted::{Route, Wanted};

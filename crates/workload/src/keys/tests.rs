@@ -116,11 +116,31 @@ fn the_kubeconfig_follows_endpoint_and_metadata_and_is_repaired() {
 
 #[test]
 fn a_foreign_kubeconfig_is_never_written_and_that_of_the_go_implementation_only_for_renewal() {
-    assert_eq!(action(after(400), |_, meta, _| meta.owner_references = None), None);
+    assert_eq!(
+        action(after(400), |_, meta, _| (meta.owner_references, meta.annotations) = (None, None)),
+        None
+    );
+    assert_eq!(
+        action(after(400), |_, meta, fact| (meta.owner_references, fact.digest) = (None, "theirs".into())),
+        None
+    );
     assert_eq!(action(after(400), |_, _, fact| fact.type_ = "Opaque".into()), None);
     for (days, due) in [(0, false), (200, true)] {
         let action =
             action(after(days), |_, meta, _| drop(meta.annotations.as_mut().unwrap().remove(ISSUED_FOR)));
         assert_eq!(action.is_some(), due);
+    }
+}
+
+#[test]
+fn k38_a_ca_of_an_earlier_release_is_marked_and_one_of_the_user_with_the_same_labels_is_not_written() {
+    let (mut wanted, mut facts) = settled();
+    wanted.owner.controller = Some(true);
+    facts.0.retain(|name, _| name == "c-ca");
+    let plain = facts.0["c-ca"].0.owner_references.clone();
+    for (owners, patches) in [(Some(vec![wanted.owner.clone()]), 1), (plain, 0), (None, 0)] {
+        let (meta, _) = facts.0.get_mut("c-ca").unwrap();
+        (meta.annotations, meta.owner_references) = (None, owners);
+        assert_eq!(take_back_cas::<()>(&wanted, &facts).len(), patches);
     }
 }

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use cluster_api::names::SECRET_TYPE;
 use jiff::{SignedDuration, Timestamp};
 use kube::api::ObjectMeta;
+use reconcile::Tie;
 use serde::{Deserialize, Serialize};
 
 use super::rules::{CaState, ISSUED_FOR, KubeconfigState, Purpose, check_ca, check_expiry};
@@ -115,7 +116,12 @@ fn kubeconfig(
         return KubeconfigState::Due;
     };
     let annotation = meta.annotations.as_ref().and_then(|all| all.get(ISSUED_FOR)).map(String::as_str);
-    let owned = cluster_api::cluster_owner(meta).is_some_and(|owner| owner.uid == wanted.cluster_uid);
+    let tie = Tie::of(meta.owner_references.as_deref().unwrap_or_default(), &wanted.kubeconfig_owner());
+    // Whoever has removed the owner and also replaced the content wants to keep that.
+    let is_restored = tie == Tie::Lost
+        && cluster_api::cluster_name(meta) == Some(&wanted.cluster)
+        && annotation.is_some_and(|issued| issued.ends_with(&found.digest));
+    let owned = tie.holds() || is_restored;
     if !owned || found.type_ != SECRET_TYPE || (annotation.is_none() && found.validity.is_none()) {
         return KubeconfigState::NotOurs;
     }
@@ -124,7 +130,8 @@ fn kubeconfig(
             .iter()
             .all(|(key, value)| key == ISSUED_FOR || found.and_then(|all| all.get(key)) == Some(value))
     };
-    if !has(meta.labels.as_ref(), &wanted.kubeconfig_labels())
+    if tie != Tie::Current
+        || !has(meta.labels.as_ref(), &wanted.kubeconfig_labels())
         || !has(meta.annotations.as_ref(), &wanted.annotations)
     {
         return KubeconfigState::Due;

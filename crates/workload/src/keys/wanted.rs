@@ -12,6 +12,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::issue::{pair_data, secret_body};
+use super::owners::GENERATED_FOR;
 
 /// Everything that the Secrets of a cluster depend on.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -92,22 +93,27 @@ impl Wanted {
 
     pub(super) fn ca_secret(&self, name: &str, pair: &PemPair) -> DynamicObject {
         let body = secret_body(&pair_data(pair), None, &mut BTreeMap::new());
-        secret(name, self.own_labels(), self.owner.clone(), body)
+        let mut object = secret(name, self.own_labels(), self.owner.clone(), body);
+        object.metadata.annotations = Some([(GENERATED_FOR.to_owned(), self.owner.name.clone())].into());
+        object
     }
 
-    /// `ca` is the digest of the certificate of the CA that has issued `text`.
-    pub(super) fn kubeconfig_secret(&self, name: &str, text: &SecretBytes, ca: &str) -> DynamicObject {
-        let owner = OwnerReference {
+    pub(super) fn kubeconfig_owner(&self) -> OwnerReference {
+        OwnerReference {
             api_version: format!("{}/{}", cluster_api::GROUP, cluster_api::VERSION),
             kind: "Cluster".to_owned(),
             name: self.cluster.clone(),
             uid: self.cluster_uid.clone(),
             ..OwnerReference::default()
-        };
+        }
+    }
+
+    /// `ca` is the digest of the certificate of the CA that has issued `text`.
+    pub(super) fn kubeconfig_secret(&self, name: &str, text: &SecretBytes, ca: &str) -> DynamicObject {
         let mut annotations = self.annotations.clone();
         let body =
             secret_body(&[(SECRET_KEY_VALUE, text.expose())], Some(&self.issued_for(ca)), &mut annotations);
-        let mut object = secret(name, self.kubeconfig_labels(), owner, body);
+        let mut object = secret(name, self.kubeconfig_labels(), self.kubeconfig_owner(), body);
         object.metadata.annotations = Some(annotations);
         object
     }

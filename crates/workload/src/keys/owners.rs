@@ -1,0 +1,33 @@
+//! Generated CAs get their owner back after a restore (K-38).
+
+use k8s_openapi::api::core::v1::Secret;
+use reconcile::{Effect, Guard, ObjectId, Tie};
+use serde_json::json;
+
+use super::{KeyFacts, Purpose, Wanted};
+
+/// Annotation: the control plane for which a CA was generated. Without an owner, nothing else tells it from a CA of the
+/// user, which may have the same name, type and labels.
+pub(super) const GENERATED_FOR: &str = "k0smotron.io/generated-for";
+
+/// The patches that repair the owners of generated CAs, and mark those that an earlier release has generated.
+pub fn take_back_cas<Action>(wanted: &Wanted, facts: &KeyFacts) -> Vec<Effect<Action>> {
+    let owner = &wanted.owner;
+    let patch = |purpose: Purpose| {
+        let name = purpose.secret(&wanted.cluster);
+        let (meta, _) = facts.0.get(&name)?;
+        let what = ObjectId::of::<Secret>(meta.namespace.as_deref().unwrap_or_default(), &name);
+        if meta.annotations.as_ref().and_then(|all| all.get(GENERATED_FOR)) == Some(&owner.name) {
+            return reconcile::take_back(what, meta, owner);
+        }
+        // A user may have added the control plane as a plain owner.
+        let owners = meta.owner_references.as_deref()?;
+        let is_ours = owners.iter().any(|it| it.controller == Some(true)) && Tie::of(owners, owner).holds();
+        is_ours.then(|| Effect::Patch {
+            what,
+            guard: Guard::Uid(meta.uid.clone().unwrap_or_default()),
+            patch: json!({"metadata": {"annotations": {GENERATED_FOR: owner.name}}}),
+        })
+    };
+    Purpose::ALL.into_iter().filter_map(patch).collect()
+}
