@@ -264,11 +264,12 @@ fn start_with_core(context: &Context, flags: &Flags, workloads: &WorkloadCluster
         }
     }
     if mode.infrastructure() {
-        started += 3;
+        started += 4;
         let concurrency = flags.concurrency_of::<api::RemoteMachine>();
         let options =
             remote_machine::machine::Options { concurrency, hosts: usize::from(flags.remote_concurrency) };
         context.spawn(remote_machine::machine::run(context.of_one_controller(), options));
+        context.spawn(remote_machine::key::run(context.of_one_controller(), concurrency));
         let concurrency = flags.concurrency_of::<api::PooledRemoteMachine>();
         context.spawn(remote_machine::pool::run(context.of_one_controller(), concurrency));
         let concurrency = flags.concurrency_of::<api::RemoteCluster>();

@@ -13,6 +13,7 @@ pub mod data;
 pub mod facts;
 pub mod failure;
 pub mod host;
+pub mod key;
 pub mod machine;
 mod names;
 pub mod owner;

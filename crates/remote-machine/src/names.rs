@@ -30,3 +30,9 @@ pub(crate) const MARK_CLEAN: &str = "k0smotron.io/mark-clean";
 /// On a PooledRemoteMachine: when a RemoteMachine that could not log in there was deleted. Other hosts are preferred
 /// until one has been bootstrapped there.
 pub(crate) const LAST_FAILURE: &str = "k0smotron.io/last-failure";
+/// Finalizer and label of a Secret that a RemoteMachine needs for its clean-up.
+pub(crate) const KEY_IN_USE: &str = "k0smotron.io/key-in-use";
+/// On a RemoteMachine: a copy of `status.addresses`. Controllers join through them, also after the status was lost.
+pub(crate) const REPORTED_ADDRESSES: &str = "k0smotron.io/reported-addresses";
+/// On a PooledRemoteMachine: `<name of its RemoteMachine>/<its own uid>`. Another uid shows that it was restored or moved.
+pub(crate) const USED_BY: &str = "k0smotron.io/used-by";

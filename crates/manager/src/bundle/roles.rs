@@ -85,7 +85,9 @@ const CONTROL_PLANE: &[Rule] = &[
 ];
 
 const INFRASTRUCTURE: &[Rule] = &[
-    ("", &["secrets"], READ),
+    // A finalizer keeps SSH keys until their hosts are clean, if their namespace is deleted.
+    ("", &["secrets"], READ_PATCH),
+    ("", &["namespaces"], GET),
     ("", &["services"], LIST),
     ("cluster.x-k8s.io", &["clusters"], WATCH),
     // Labels of a RemoteMachine are copied to its Machine.

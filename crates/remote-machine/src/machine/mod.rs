@@ -2,12 +2,13 @@
 //! deleted.
 //!
 //! It watches RemoteMachines, PooledRemoteMachines, Machines and Clusters (`triggers.rs`). Secrets are read when they
-//! are needed.
+//! are needed; of those with keys, the metadata is watched.
 //!
 //! Work on a host takes minutes, so it runs in the background, and triggers a reconcile whenever it has got further. A
 //! reconcile only starts such work, watches it, or cancels it.
 
 mod act;
+mod addresses;
 mod decide;
 mod deletion;
 mod force;
@@ -31,10 +32,12 @@ use tokio::sync::mpsc;
 pub use act::Action;
 pub use decide::{Step, decide};
 pub use deletion::leave;
+pub(crate) use observe::touched_host;
 pub use observe::{ClusterFacts, Input, MachineFacts, Observed};
 pub use plan::plan;
 pub use pooled::PoolFacts;
 
+use crate::key::{self, HeldSecret};
 use crate::names;
 use crate::tasks::Tasks;
 
@@ -65,6 +68,7 @@ pub async fn run(context: Context, options: Options) {
         hosts: context.primary(),
         machines: context.typed(""),
         clusters: context.typed(""),
+        held: key::held(&context),
         tasks: Tasks::new(options.hosts, wake, context.stop().clone()),
     });
     let triggers = triggers::all(&controller).signal(woken);
@@ -79,6 +83,7 @@ pub(crate) struct RemoteMachines {
     hosts: Cache<PooledRemoteMachine>,
     machines: Cache<Machine>,
     clusters: Cache<Cluster>,
+    held: Cache<HeldSecret>,
     tasks: Arc<Tasks>,
 }
 

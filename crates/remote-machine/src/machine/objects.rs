@@ -64,7 +64,7 @@ pub(super) fn remove_annotations(remote: &RemoteMachine, names: &[&str]) -> Effe
     }
 }
 
-fn id(remote: &RemoteMachine) -> ObjectId {
+pub(super) fn id(remote: &RemoteMachine) -> ObjectId {
     ObjectId::of::<RemoteMachine>(&remote.namespace().unwrap_or_default(), &remote.name_any())
 }
 

@@ -6,6 +6,7 @@ use api::remote_machine::RemoteMachine;
 use cluster_api::names::{ANNOTATION_CONTROL_PLANE_HOOK, LABEL_CLUSTER_NAME};
 use cluster_api::{Cluster, Machine, ValidationError, machine_owner};
 use jiff::Timestamp;
+use kube::ResourceExt as _;
 use reconcile::{Controller as _, Entry, Key, Reconcile};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
@@ -50,6 +51,9 @@ pub struct Observed {
     /// What work on the host would be started with. Only read when such work may be started.
     #[serde(default)]
     pub input: Option<Input>,
+    /// The Secrets that its clean-up needs and that are not held yet: the name, and the uid if the Secret exists.
+    #[serde(default)]
+    pub unheld: Vec<(String, Option<String>)>,
 }
 
 /// What is used of a Machine.
@@ -170,6 +174,7 @@ pub(super) async fn observe(
         pool: PoolFacts::default(),
         task: controller.tasks.of(&reconcile.key, uid),
         input: None,
+        unheld: controller.unheld(remote).await?,
     };
     if observed.deleting() {
         observed.same_host = same_host(controller, &observed);
@@ -246,6 +251,11 @@ fn is_provisioned(remote: &RemoteMachine) -> bool {
     reported || remote.spec.provider_id.as_deref().is_some_and(|id| !id.is_empty())
 }
 
+/// Whether something may have been sent to the host. The annotation is written before the first byte is.
+pub(crate) fn touched_host(remote: &RemoteMachine) -> bool {
+    remote.annotations().contains_key(CLEAN_UP) || is_provisioned(remote)
+}
+
 impl Observed {
     /// The uid of the RemoteMachine.
     pub fn uid(&self) -> &str {
@@ -300,9 +310,8 @@ impl Observed {
         }
     }
 
-    /// Whether something may have been sent to the host. The annotation is written before the first byte is.
     pub(super) fn touched_host(&self) -> bool {
-        self.annotation(CLEAN_UP).is_some() || self.provisioned()
+        touched_host(&self.remote)
     }
 
     /// Whether it needs a host of its pool, and none is free.

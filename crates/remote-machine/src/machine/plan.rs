@@ -8,7 +8,8 @@ use reconcile::{Effect, Event, Next, Plan};
 use super::act::Action;
 use super::decide::{Step, decide};
 use super::observe::Observed;
-use super::{objects, pooled, retry, status};
+use super::{addresses, objects, pooled, retry, status};
+use crate::key;
 use crate::names::{
     ACCEPT_NEW_HOST_KEY, CLEAN_UP, FORCE_PROVISION, HOST_OWNER, RETRY_PROVISION, SSH_HOST_KEY,
 };
@@ -74,6 +75,7 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
         Step::Settled => {
             let copied =
                 observed.machine.as_ref().and_then(|machine| objects::copied_metadata(remote, machine));
+            effects.extend(addresses::record(observed));
             effects.extend(copied.map(Effect::apply));
             ("Settled", "the host is bootstrapped".to_owned())
         }
@@ -175,9 +177,17 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
     }
     let no_host = conditions.iter().find(|one| one.type_ == host_reserved::TYPE && observed.waits_for_host());
     events.extend(no_host.map(|condition| Event::of(condition, true)));
+    let mut independent = Vec::new();
+    for (name, uid) in &observed.unheld {
+        match uid {
+            Some(uid) => independent.push(key::hold(&remote.namespace().unwrap_or_default(), name, uid)),
+            // A Secret that is created again lacks the label, so no watch shows it.
+            None => next = next.or_sooner(Next::In(retry::LOOK_AGAIN)),
+        }
+    }
     Plan {
         effects,
-        independent: Vec::new(),
+        independent,
         status: Some(status::status(observed, &step)),
         conditions,
         next,

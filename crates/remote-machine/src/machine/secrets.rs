@@ -1,18 +1,22 @@
 //! What work on a host needs from Secrets: the SSH key, the accepted host keys, the bootstrap data.
 //!
-//! The Secrets are read by name at the moment when they are needed. They are not watched, because those of users and of
+//! The Secrets are read by name at the moment when they are needed. Their data is not watched, because those of users and of
 //! other bootstrap providers have no label that could select them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use api::remote_machine::{HostKeyPolicy, RemoteMachine};
 use k8s_openapi::ByteString;
+use kube::ResourceExt as _;
+use reconcile::Key;
 
 use super::RemoteMachines;
 use super::observe::Observed;
 use crate::data::Payload;
 use crate::facts::Role;
 use crate::failure::{Failure, Reason};
+use crate::key::needed_by;
+use crate::names::KEY_IN_USE;
 use crate::ssh::{UserKey, pins};
 
 impl RemoteMachines {
@@ -96,6 +100,26 @@ impl RemoteMachines {
                 format!("Secret {name} with the bootstrap data of the Machine does not exist"),
             )),
         }))
+    }
+
+    /// See [`Observed::unheld`].
+    pub(super) async fn unheld(
+        &self,
+        remote: &RemoteMachine,
+    ) -> anyhow::Result<Vec<(String, Option<String>)>> {
+        let namespace = remote.metadata.namespace.as_deref().unwrap_or_default();
+        let is_held = |finalizers: &[String]| finalizers.iter().any(|one| one == KEY_IN_USE);
+        let mut unheld = Vec::new();
+        for name in needed_by(remote) {
+            if self.held.get(&Key::new(namespace, &*name)).is_none_or(|it| !is_held(it.fact.finalizers())) {
+                let found = reconcile::read_secret(&self.client, namespace, &name).await?;
+                // A deleted Secret accepts no new finalizer, but must get a lost label back to be released.
+                let found =
+                    found.filter(|it| it.metadata.deletion_timestamp.is_none() || is_held(it.finalizers()));
+                unheld.push((name, found.and_then(|it| it.metadata.uid)));
+            }
+        }
+        Ok(unheld)
     }
 
     async fn secret(

@@ -1,13 +1,10 @@
 //! What users read: the conditions and the status.
 
-use std::net::IpAddr;
-
 use api::reasons::remote_machine::{
     bootstrap_exec_succeeded as bootstrap, deleting, host_key_verified, host_reserved, ready,
 };
 use api::remote_machine::{
-    HostInfo, HostKeyPolicy, MachineAddress, MachineAddressType, MachineInitialization, RemoteMachine,
-    RemoteMachineStatus, RunStatus,
+    HostInfo, HostKeyPolicy, MachineInitialization, RemoteMachine, RemoteMachineStatus, RunStatus,
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt as _;
@@ -15,7 +12,7 @@ use reconcile::{Condition, ConditionStatus};
 
 use super::decide::Step;
 use super::observe::Observed;
-use super::pooled;
+use super::{addresses, pooled};
 use crate::failure::{Failure, Reason};
 use crate::names::{ACCEPT_NEW_HOST_KEY, CLEAN_UP, SKIP_CLEAN_UP, SSH_HOST_KEY};
 use crate::pool::HostState;
@@ -80,7 +77,11 @@ fn no_free_host(observed: &Observed) -> String {
     states.sort_by_key(|(_, state)| {
         !matches!(
             state,
-            HostState::NotClean | HostState::Invalid(_) | HostState::Duplicate(_) | HostState::Paused
+            HostState::NotClean
+                | HostState::Awaits(_)
+                | HostState::Invalid(_)
+                | HostState::Duplicate(_)
+                | HostState::Paused
         )
     });
     let mut hosts: Vec<_> = states
@@ -210,15 +211,13 @@ pub(super) fn status(observed: &Observed, step: &Step) -> RemoteMachineStatus {
                 operating_system: Some(host.operating_system.clone()),
             });
         }
-        if status.addresses.is_empty() || observed.host().is_some() {
-            status.addresses = addresses(observed);
-        }
+        status.addresses = addresses::of_provisioned(observed);
     } else if matches!(step, Step::WaitForDeletion) {
         status.addresses.clear();
     } else if observed.remote.spec.wanted_address().is_some()
         && (observed.touched_host() || !observed.deleting())
     {
-        status.addresses = addresses(observed);
+        status.addresses = addresses::found(observed);
     }
     status.run = run(observed, step, status.run.take());
     status
@@ -262,38 +261,4 @@ fn run(observed: &Observed, step: &Step, live: Option<RunStatus>) -> Option<RunS
 pub(super) fn shows_address(remote: &RemoteMachine) -> bool {
     let first = remote.status.as_ref().and_then(|status| status.addresses.first());
     first.map(|first| first.address.as_str()) == remote.spec.wanted_address()
-}
-
-/// `spec.address` as `ExternalIP` comes first, whatever it is. Then it follows with its proper type, and then
-/// what the host says of itself.
-fn addresses(observed: &Observed) -> Vec<MachineAddress> {
-    let mut all = Vec::new();
-    let mut add = |type_: MachineAddressType, address: &str| {
-        let address = MachineAddress { type_, address: address.to_owned() };
-        if !address.address.is_empty() && address.address.len() <= 256 && !all.contains(&address) {
-            all.push(address);
-        }
-    };
-    if let Some(address) = observed.remote.spec.wanted_address() {
-        add(MachineAddressType::ExternalIp, address);
-        match address.trim_matches(['[', ']']).parse::<IpAddr>() {
-            Err(_) => add(MachineAddressType::ExternalDns, address),
-            Ok(ip) if is_private(ip) => add(MachineAddressType::InternalIp, address),
-            Ok(_) => {}
-        }
-    }
-    if let Some(host) = observed.host() {
-        for address in &host.addresses {
-            add(MachineAddressType::InternalIp, address);
-        }
-        add(MachineAddressType::Hostname, &host.hostname);
-    }
-    all
-}
-
-fn is_private(ip: IpAddr) -> bool {
-    match ip {
-        IpAddr::V4(ip) => ip.is_private() || ip.is_loopback() || ip.is_link_local(),
-        IpAddr::V6(ip) => ip.is_unique_local() || ip.is_loopback() || ip.is_unicast_link_local(),
-    }
 }

@@ -8,6 +8,7 @@ use reconcile::{Cache, Change, Key, Triggers};
 use super::RemoteMachines;
 use super::observe::ClusterFacts;
 use super::pooled::{goes_first, is_own, needs_host};
+use crate::key::{HeldSecret, needed_by};
 use crate::pool::inventory::{Endpoint, reservation};
 use crate::pool::versions;
 
@@ -20,6 +21,7 @@ pub(super) fn all(controller: &RemoteMachines) -> Triggers {
         .by(&controller.clusters, among(remotes.clone(), of_cluster))
         .by(&controller.hosts, among(remotes.clone(), of_host))
         .by(&controller.all_remotes, among(remotes.clone(), of_other_remote))
+        .by(&controller.held, among(remotes.clone(), of_secret))
 }
 
 fn among<K>(remotes: Remotes, keys: fn(&Remotes, &Change<K>) -> Vec<Key>) -> impl Fn(&Change<K>) -> Vec<Key> {
@@ -74,4 +76,13 @@ fn of_other_remote(remotes: &Remotes, change: &Change<RemoteMachine>) -> Vec<Key
     }
     let all = remotes.list(&change.key.namespace, &[]);
     all.iter().filter(|entry| needs_host(&entry.fact)).map(|entry| entry.key()).collect()
+}
+
+/// Those that need a Secret.
+fn of_secret(remotes: &Remotes, change: &Change<HeldSecret>) -> Vec<Key> {
+    let all = remotes.list(&change.key.namespace, &[]);
+    all.iter()
+        .filter(|entry| needed_by(&entry.fact).contains(&change.key.name))
+        .map(|entry| entry.key())
+        .collect()
 }

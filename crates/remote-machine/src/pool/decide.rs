@@ -3,7 +3,7 @@
 use api::RemoteMachine;
 use kube::ResourceExt as _;
 
-use super::inventory::{HostState, is_dirty, is_reserved, is_surplus};
+use super::inventory::{HostState, awaited, is_dirty, is_reserved, is_surplus};
 use super::observe::Observed;
 use crate::names::MARK_CLEAN;
 
@@ -29,7 +29,8 @@ pub enum Step<'a> {
 /// 1. A reservation ends if its RemoteMachine uses another host.
 /// 2. A reservation that was lost, or names a former uid, is restored. A RemoteMachine that is being deleted may
 ///    have ended it on purpose.
-/// 3. If the RemoteMachine of a reservation is gone, the host is marked as not clean, and then released.
+/// 3. If the RemoteMachine of a reservation is gone, the host is marked as not clean, and then released. A restored
+///    host needs no such mark, because it waits for its RemoteMachine.
 /// 4. The annotation `mark-clean` is used once. It does not cover a clean-up that fails later.
 /// 5. The status says that the host is not reserved.
 pub fn decide(observed: &Observed) -> Step<'_> {
@@ -40,7 +41,11 @@ pub fn decide(observed: &Observed) -> Step<'_> {
             return Step::Restore(user);
         }
         (None, None, HostState::Reserved(name)) => {
-            return if is_dirty(host) { Step::Release } else { Step::MarkDirty(name) };
+            return if is_dirty(host) || awaited(host).is_some() {
+                Step::Release
+            } else {
+                Step::MarkDirty(name)
+            };
         }
         _ => {}
     }

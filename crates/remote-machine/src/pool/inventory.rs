@@ -9,7 +9,7 @@ use cluster_api::{Validate as _, ValidationError};
 use kube::ResourceExt as _;
 use serde::{Deserialize, Serialize};
 
-use crate::names::{MARK_CLEAN, NOT_CLEAN, POOLED_MACHINE};
+use crate::names::{MARK_CLEAN, NOT_CLEAN, POOLED_MACHINE, USED_BY};
 
 /// Address and SSH port. Objects with the same endpoint mean the same host.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -39,6 +39,8 @@ pub enum HostState {
     Invalid(String),
     /// The RemoteMachine with this name has its address, but no reservation.
     InUse(String),
+    /// It was restored or moved, and the RemoteMachine with this name has not followed yet.
+    Awaits(String),
     /// The PooledRemoteMachine with this name stands for the same host.
     Duplicate(String),
     /// Its PooledRemoteMachine is being deleted.
@@ -59,6 +61,10 @@ impl fmt::Display for HostState {
             }
             Self::Invalid(errors) => write!(f, "has an invalid spec ({errors})"),
             Self::InUse(user) => write!(f, "is in use by RemoteMachine {user}"),
+            Self::Awaits(name) => write!(
+                f,
+                "was in use by RemoteMachine {name} before a restore or move (restore that too, or clean the host and set annotation {MARK_CLEAN}: \"true\")"
+            ),
             Self::Duplicate(name) => write!(f, "has the same address and port as PooledRemoteMachine {name}"),
             Self::Deleting => f.write_str("is being deleted"),
             Self::Paused => f.write_str("is paused"),
@@ -98,6 +104,9 @@ impl<'a> Inventory<'a> {
         if let Some(user) = self.remotes.get(&endpoint) {
             return HostState::InUse(user.name_any());
         }
+        if let Some(name) = awaited(host) {
+            return HostState::Awaits(name.to_owned());
+        }
         match self.hosts.get(&endpoint) {
             Some(first) if first.metadata.name != host.metadata.name => {
                 HostState::Duplicate(first.name_any())
@@ -107,6 +116,12 @@ impl<'a> Inventory<'a> {
             _ => HostState::Free,
         }
     }
+}
+
+/// The RemoteMachine that used the host when its object was saved, if this object is the copy.
+pub(super) fn awaited(host: &PooledRemoteMachine) -> Option<&str> {
+    let (name, uid) = host.annotations().get(USED_BY)?.split_once('/')?;
+    (uid != host.metadata.uid.as_deref().unwrap_or_default()).then_some(name)
 }
 
 pub(crate) fn is_dirty(host: &PooledRemoteMachine) -> bool {

@@ -42,6 +42,7 @@ pub fn plan(observed: &Observed) -> Plan<PooledRemoteMachineStatus> {
             let clean = status::clean(observed);
             let event = (clean.status == ConditionStatus::False).then(|| Event::of(&clean, true));
             Plan {
+                independent: writes::record_user(host, observed.user.as_ref()).into_iter().collect(),
                 status: Some(status::status(observed)),
                 conditions: vec![status::ready(observed), clean],
                 events: event.into_iter().collect(),

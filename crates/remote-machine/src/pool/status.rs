@@ -15,7 +15,9 @@ pub(super) fn ready(observed: &Observed) -> Condition {
         HostState::Reserved(_) => (true, ready::RESERVED),
         HostState::NotClean => (false, ready::NOT_CLEAN),
         HostState::Invalid(_) => (false, ready::INVALID_SPEC),
-        HostState::InUse(_) | HostState::Duplicate(_) => (false, ready::ADDRESS_IN_USE),
+        HostState::InUse(_) | HostState::Awaits(_) | HostState::Duplicate(_) => {
+            (false, ready::ADDRESS_IN_USE)
+        }
         HostState::Deleting | HostState::Paused => (false, ready::UNAVAILABLE),
     };
     Condition::new(ready::TYPE, is_ready, reason, format!("the host {}", observed.state))
@@ -31,7 +33,7 @@ pub(super) fn clean(observed: &Observed) -> Condition {
         return Condition::new(clean::TYPE, false, reason, message);
     }
     match observed.state {
-        HostState::Reserved(_) | HostState::InUse(_) => {
+        HostState::Reserved(_) | HostState::Awaits(_) | HostState::InUse(_) => {
             Condition::new(clean::TYPE, ConditionStatus::Unknown, clean::IN_USE, "")
         }
         _ => Condition::new(clean::TYPE, true, clean::CLEAN, ""),

@@ -7,7 +7,8 @@ use kube::ResourceExt as _;
 use reconcile::{Effect, Guard, ObjectId};
 use serde_json::{Value, json};
 
-use crate::names::{LAST_FAILURE, MARK_CLEAN, NOT_CLEAN, SSH_HOST_KEY};
+use super::inventory::awaited;
+use crate::names::{LAST_FAILURE, MARK_CLEAN, NOT_CLEAN, SSH_HOST_KEY, USED_BY};
 
 pub(crate) fn reserve<A>(host: &PooledRemoteMachine, remote: &RemoteMachine) -> Effect<A> {
     let to = json!({"name": remote.name_any(), "namespace": remote.namespace(), "uid": remote.uid()});
@@ -26,7 +27,15 @@ pub(crate) fn mark_dirty<A>(host: &PooledRemoteMachine, reason: Reason, why: &st
 }
 
 pub(super) fn mark_clean<A>(host: &PooledRemoteMachine) -> Effect<A> {
-    annotate(host, Guard::Version(version(host)), &json!({NOT_CLEAN: null, MARK_CLEAN: null}))
+    annotate(host, Guard::Version(version(host)), &json!({NOT_CLEAN: null, MARK_CLEAN: null, USED_BY: null}))
+}
+
+/// Keeps the annotation `used-by` current. That of a restored host stays until its RemoteMachine is back.
+pub(super) fn record_user<A>(host: &PooledRemoteMachine, user: Option<&RemoteMachine>) -> Option<Effect<A>> {
+    let wanted = user.map(|user| format!("{}/{}", user.name_any(), host.uid().unwrap_or_default()));
+    let is_due =
+        wanted.as_ref() != host.annotations().get(USED_BY) && (user.is_some() || awaited(host).is_none());
+    is_due.then(|| annotate(host, Guard::Version(version(host)), &json!({USED_BY: wanted})))
 }
 
 /// Later RemoteMachines of this host accept only this key.

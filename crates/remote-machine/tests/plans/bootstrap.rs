@@ -205,7 +205,9 @@ fn the_provider_id_is_written_before_the_status_says_provisioned() {
         0,
     );
     let plan = plan(&observed);
-    assert!(plan.effects.is_empty());
+    assert!(
+        matches!(&plan.effects[..], [Effect::Patch { patch, .. }] if patch["metadata"]["annotations"]["k0smotron.io/reported-addresses"].is_string())
+    );
     let status = serde_json::to_value(plan.status.unwrap()).unwrap();
     assert_eq!(status["initialization"], json!({"provisioned": true}));
     assert_eq!(

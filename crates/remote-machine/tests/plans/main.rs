@@ -11,6 +11,7 @@
 mod bootstrap;
 mod controllers;
 mod deletion;
+mod keys;
 mod pool;
 mod stored_formats;
 

@@ -262,3 +262,20 @@ fn r4_mark_clean_does_not_cover_a_later_failure() {
     marked["metadata"]["annotations"]["k0smotron.io/not-clean"] = "x".into();
     assert_eq!(course(host(1, marked), &[]), "MarkClean, Free/Clean");
 }
+
+#[test]
+fn r36_a_restored_host_waits_for_its_machine_until_the_user_calls_it_clean() {
+    let used = |uid: &str, mut changes: Value| {
+        merge(
+            &mut changes,
+            json!({"metadata": {"uid": uid, "annotations": {"k0smotron.io/used-by": "m/old"}}}),
+        );
+        host(1, changes)
+    };
+    let released = course(used("new", reserved("m", Some("u"))), &[]);
+    assert!(released.contains("AddressInUse") && !released.contains("MarkDirty"), "{released}");
+    let clean = json!({"metadata": {"annotations": {"k0smotron.io/mark-clean": "true"}}});
+    assert!(course(used("new", clean), &[]).contains("Free"));
+    // An earlier release returns a host without removing the annotation.
+    assert!(course(used("old", json!({})), &[]).contains("Free"));
+}

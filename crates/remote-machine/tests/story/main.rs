@@ -11,9 +11,11 @@
 mod competition;
 mod deletion;
 mod failures;
+mod keys;
 mod lifecycle;
 mod pool;
 mod remote_cluster;
+mod restore;
 #[path = "../support/mod.rs"]
 mod support;
 mod world;

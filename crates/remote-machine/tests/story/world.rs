@@ -39,6 +39,7 @@ impl Process {
             remote_machine::cluster::Options::default(),
         ));
         context.spawn(remote_machine::pool::run(context.clone(), 5));
+        context.spawn(remote_machine::key::run(context.clone(), 5));
         Self { stop, context }
     }
 

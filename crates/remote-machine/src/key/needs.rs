@@ -1,0 +1,42 @@
+//! Which Secrets a RemoteMachine needs for its clean-up, and how it holds them.
+
+use std::collections::BTreeSet;
+
+use api::RemoteMachine;
+use api::reasons::remote_machine::deleting;
+use api::remote_machine::{CleanUpPolicy, HostKeyPolicy};
+use kube::ResourceExt as _;
+use reconcile::{Controller as _, Effect, ObjectId, part_of};
+use serde_json::json;
+
+use super::{HeldSecret, Keys};
+use crate::failure::Reason;
+use crate::machine::touched_host;
+use crate::names::{FINALIZER, KEY_IN_USE};
+
+pub(crate) fn needed_by(remote: &RemoteMachine) -> BTreeSet<String> {
+    let spec = &remote.spec;
+    let will_clean = remote.finalizers().iter().any(|one| one == FINALIZER)
+        && touched_host(remote)
+        && spec.effective_clean_up_policy() != CleanUpPolicy::Skip;
+    let is_pinned = spec.effective_host_key_policy() == HostKeyPolicy::Pinned;
+    let host_keys = spec.host_keys_ref.as_ref().filter(|_| is_pinned).map(|it| it.name.as_str());
+    spec.ssh_key_secret().into_iter().chain(host_keys).filter(|_| will_clean).map(str::to_owned).collect()
+}
+
+/// Whether its clean-up fails because of what the Secrets contain.
+pub(super) fn is_locked_out(remote: &RemoteMachine) -> bool {
+    use Reason::{AuthFailed, HostKeyMismatch, HostKeysInvalid, SSHKeyInvalid, SSHKeyMissing};
+    let causes = [AuthFailed, HostKeyMismatch, HostKeysInvalid, SSHKeyInvalid, SSHKeyMissing];
+    remote.status.iter().flat_map(|status| &status.conditions).any(|condition| {
+        condition.type_ == deleting::TYPE && causes.iter().any(|it| condition.message.starts_with(it.name()))
+    })
+}
+
+/// An apply, so that RemoteMachines with the same key do not conflict.
+pub(crate) fn hold<A>(namespace: &str, name: &str, uid: &str) -> Effect<A> {
+    let mut part = part_of(&ObjectId::of::<HeldSecret>(namespace, name), uid, json!({}));
+    part.labels_mut().insert(KEY_IN_USE.to_owned(), "true".to_owned());
+    part.finalizers_mut().push(KEY_IN_USE.to_owned());
+    Effect::ApplyAs(Keys::FIELD_MANAGER, Box::new(part))
+}
