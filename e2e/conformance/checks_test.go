@@ -22,11 +22,13 @@ type scope struct {
 
 type finalizers = func(types.NamespacedName) []string
 
-// checkSettledCluster runs Cluster API's checks that removed finalizers return, and that nothing is written afterwards.
+// checkSettledCluster runs Cluster API's checks that removed owner references and finalizers return, and that nothing is
+// written afterwards.
 func (plane controlPlane) checkSettledCluster(proxy framework.ClusterProxy, namespace, name string) {
 	getter := proxy.GetClient()
 	framework.VerifyClusterAvailable(ctx, framework.VerifyClusterAvailableInput{Getter: getter, Namespace: namespace, Name: name})
 	object := framework.GetClusterByName(ctx, framework.GetClusterByNameInput{Getter: getter, Namespace: namespace, Name: name})
+	plane.checkOwners(proxy, namespace, name, object.Spec.Topology.IsDefined())
 	scopes := plane.scopes(name, object.Spec.Topology.IsDefined())
 
 	for _, scope := range scopes {

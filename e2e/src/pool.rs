@@ -27,7 +27,8 @@ pub struct Pool {
     pub balancer: Balancer,
     /// The hosts.
     pub hosts: Vec<Machine>,
-    key: PathBuf,
+    /// The file with the private SSH key for all hosts.
+    pub key: PathBuf,
     _network: Network,
 }
 

@@ -50,6 +50,7 @@ pub async fn run(bed: &Bed, engine: &Engine, filter: &str) -> Result<()> {
     path.extend(env::split_paths(&env::var_os("PATH").unwrap_or_default()));
     let status = tokio::process::Command::new(build("github.com/onsi/ginkgo/v2/ginkgo", "ginkgo")?)
         .args(["-v", "--no-color", "--timeout=4h", "--procs", AT_ONCE, "--label-filter", filter])
+        .arg("--fail-on-empty")
         .arg(suite)
         .env("PATH", env::join_paths(path)?)
         .env("KUBECONFIG", bed.cluster.kubeconfig())

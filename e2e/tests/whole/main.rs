@@ -20,6 +20,7 @@ mod observed;
 mod one_address;
 mod plug_in;
 mod private_images;
+mod recovery;
 mod rights;
 mod shown;
 mod silence;
@@ -46,7 +47,11 @@ use tokio::try_join;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
-    let run = &TestRun::start().await?;
+    let run = TestRun::start().await?;
+    if support::scenario() == recovery::velero::NAME {
+        return Box::pin(recovery::velero::clusters_outlive_their_management_cluster(run)).await;
+    }
+    let run = &run;
     versions::stored_objects_are_migrated(run).await?;
     match support::scenario().as_str() {
         "" => Box::pin(all_scenarios(run)).await?,
@@ -144,7 +149,7 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
             hosting::NAME,
             charts::NAME,
         ];
-        for name in machines::LONG.into_iter().chain(sites::LONG).chain(others) {
+        for name in machines::LONG.into_iter().chain(sites::LONG).chain(recovery::LONG).chain(others) {
             long_scenarios(run, &[name]).await?;
         }
     }
@@ -212,6 +217,7 @@ async fn long_scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
             charts::NAME => Box::pin(charts::survive_a_restart(run)).await,
             dual_stack::NAME => Box::pin(dual_stack::a_service_is_reached_by_both_families(run)).await,
             workers_in_pods::NAME => Box::pin(workers_in_pods::run_a_deployment(run)).await,
+            _ if recovery::LONG.contains(name) => Box::pin(recovery::long_scenario(run, name)).await,
             _ if sites::LONG.contains(name) => Box::pin(sites::long_scenario(run, name)).await,
             _ => Box::pin(machines::long_scenario(run, name)).await,
         };

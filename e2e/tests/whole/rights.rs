@@ -45,6 +45,7 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
         "/pods",
         "the dry run for a changed pod template; tested in crates/k0smotron-control-plane",
     ),
+    ("infrastructure", "get", "/namespaces", "used in the long run, by the scenario namespace-deletion"),
     ("*", "patch", "events.k8s.io/events", "an event that is repeated within minutes"),
     (
         "*",
@@ -110,7 +111,17 @@ impl Right {
 pub fn no_manager_lacks_a_right(run: &TestRun) -> Result<()> {
     let ours = format!("system:serviceaccount:{NAMESPACE}:");
     let mut refused = run.bed.cluster.audit()?;
-    refused.retain(|entry| entry.user.starts_with(&ours) && entry.code == 403);
+    // A deleted namespace refuses new objects with the same code, whatever the role allows.
+    let mut deleted = BTreeSet::new();
+    refused.retain(|entry| {
+        if entry.resource == "namespaces" && entry.verb == "delete" {
+            deleted.insert(entry.name.clone());
+        } else if entry.resource == "namespaces" && entry.code == 201 {
+            deleted.remove(&entry.name);
+        }
+        let is_too_late = deleted.contains(&entry.namespace) && ["create", "patch"].contains(&&*entry.verb);
+        entry.user.starts_with(&ours) && entry.code == 403 && !is_too_late
+    });
     ensure!(refused.is_empty(), "requests of managers were refused: {refused:#?}");
     Ok(())
 }
