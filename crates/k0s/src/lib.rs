@@ -45,7 +45,7 @@ pub use install::{NodeArgs, START_WORKER, install_controller, install_worker};
 pub use network::with_network;
 pub use notation::in_notation;
 pub use posix_words::{SplitError, split_words};
-pub use storage::{Misplaced, Storage, kine_source, misplaced_database, quorum};
+pub use storage::{Misplaced, Storage, is_local_source, kine_source, misplaced_database, quorum};
 pub use token::{BootstrapToken, JoinToken, Role, TokenError};
 pub use upgrade::{Kubelet, UpgradeBlocked, UpgradeFacts, judge_upgrade};
 pub use version::{Version, VersionError, image_tag};

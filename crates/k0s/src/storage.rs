@@ -39,7 +39,7 @@ impl Storage {
             return if external { Self::Shared } else { Self::OwnEtcd };
         }
         let (_, source) = kine_source(config);
-        if source.contains("://") && place_on_host(&source).is_none() { Self::Shared } else { Self::Local }
+        if is_local_source(&source) { Self::Local } else { Self::Shared }
     }
 
     /// Whether there can be more than one controller.
@@ -98,6 +98,11 @@ fn arguments(config: &ClusterConfig, program: &str, name: &str) -> Vec<(String, 
     config.text(&extra).map(|value| (extra.clone(), value.to_owned())).into_iter().chain(of_raw).collect()
 }
 
+/// Whether a data source of kine names no server, so that the data is where kine runs.
+pub fn is_local_source(source: &str) -> bool {
+    !source.contains("://") || place_on_host(source).is_some()
+}
+
 /// Where kine keeps the data of this source on its own host, and the usual place for that in the data directory.
 fn place_on_host(source: &str) -> Option<(&str, &'static str)> {
     match source.split_once("://")? {
@@ -110,7 +115,8 @@ fn place_on_host(source: &str) -> Option<(&str, &'static str)> {
 }
 
 fn parameter<'a>(address: &'a str, name: &str) -> Option<&'a str> {
-    let (_, query) = address.split_once('?')?;
+    // kine reads no options of a second address.
+    let (_, query) = address.split(',').next()?.split_once('?')?;
     let mut all = query.split('&').map(|parameter| parameter.split_once('=').unwrap_or((parameter, "")));
     all.find_map(|(key, value)| (key == name).then_some(value))
 }

@@ -23,6 +23,7 @@ use super::model::wanted::Wanted;
 use super::objects::config::{config_secret, revision};
 use super::objects::etcd::{domain, peers};
 use super::objects::{nats, secrets, worker_proxy};
+use super::observe::database::read_credentials;
 use super::observe::targets;
 use super::rules::address::exposure::kubeconfig_server;
 use super::rules::certificates::{EtcdCertificate, kubeconfig_issued_for};
@@ -162,10 +163,10 @@ impl Hosted {
                 "Secret {name} with the k0s configuration of the running pods is gone; set the annotation k0smotron.io/restart-at to restart them with a new one"
             );
         }
-        let credentials = self
-            .read_credentials(&wanted.origin.namespace, wanted.spec)
-            .await?
-            .map_err(|why| anyhow!(why))?;
+        let credentials =
+            read_credentials(self.management.context.client(), &wanted.origin.namespace, wanted.spec)
+                .await?
+                .map_err(|why| anyhow!(why))?;
         if Source::of(credentials.as_ref()) != situation.seen.source {
             bail!("the credentials for the database have changed meanwhile");
         }

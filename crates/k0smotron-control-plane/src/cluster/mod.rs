@@ -40,6 +40,7 @@ use model::routes::TLS_ROUTE;
 use observe::trial;
 use plan::action::Action;
 
+pub(crate) use model::storage::Storage;
 pub use model::wanted::Operator;
 pub use released::*;
 

@@ -4,7 +4,7 @@
 //! something changes there, to etcd and to the workload cluster. The objects of a new cluster are not looked for: they
 //! are written so that they can only be created, and are read if that fails.
 
-mod database;
+pub(crate) mod database;
 mod defragmentation;
 mod expansion;
 mod foreign_objects;

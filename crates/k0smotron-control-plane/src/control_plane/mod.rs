@@ -40,6 +40,7 @@ const KIND: &str = "K0smotronControlPlane";
 
 /// The controller.
 pub struct ControlPlanes {
+    client: kube::Client,
     clusters: Cache<Cluster>,
     hosted: Cache<HostedCluster>,
     /// Of each Machine: whether it belongs to a control plane.
@@ -52,6 +53,7 @@ pub struct ControlPlanes {
 pub async fn run(context: Context, concurrency: usize) {
     let primary = context.primary::<K0smotronControlPlane>();
     let controller = Arc::new(ControlPlanes {
+        client: context.client().clone(),
         clusters: context.typed(""),
         hosted: context.typed(""),
         machines: context.cache(cluster_api_kind("Machine", "machines"), "", is_control_plane),

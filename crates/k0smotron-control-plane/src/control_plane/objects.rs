@@ -2,7 +2,6 @@
 
 use anyhow::Context as _;
 use api::FreeForm;
-use api::defaults::Backend;
 use api::hosted::HostedCluster;
 use api::records::CLUSTER_ID;
 use cluster_api::cluster::ApiEndpoint;
@@ -14,6 +13,7 @@ use serde_json::{Value, json};
 
 use super::observe::{ClusterFacts, InfrastructureFacts, Observed};
 use super::{GROUP, KIND};
+use crate::cluster::Storage;
 
 /// The reason in the annotation that holds back `clusterctl move` (K-28).
 const DATA_STAYS: &str =
@@ -48,7 +48,7 @@ pub fn hosted(observed: &Observed, cluster: &ClusterFacts) -> anyhow::Result<Dyn
 /// Whether the data is in volumes of this management cluster, and not in an external database or another cluster.
 fn keeps_data_here(observed: &Observed) -> bool {
     observed.spec.hosting_kubeconfig().is_none()
-        && matches!(observed.spec.backend(), Backend::Members | Backend::Nats | Backend::Sqlite)
+        && Storage::of(&observed.spec, &observed.source).blocks_move()
 }
 
 /// The coordinates of the `k0smotron.io` Cluster.

@@ -16,6 +16,8 @@ use reconcile::{Controller, Key, Lookup, Reconcile};
 use serde::{Deserialize, Serialize};
 
 use super::{ControlPlanes, KIND};
+use crate::cluster::Storage;
+use crate::cluster::observe::{Source, database::read_source};
 
 /// On a K0smotronControlPlane: delete it although its Cluster still has workers (H-57).
 const DELETE_WITHOUT_WORKERS: &str = "k0smotron.io/delete-without-workers";
@@ -46,6 +48,8 @@ pub struct Observed {
     pub delete_without_workers: bool,
     /// Its spec.
     pub spec: HostedControlPlaneSpec,
+    /// Its data source, which decides whether it can be moved.
+    pub source: Source,
     /// Its annotations with settings of the Service.
     pub former_service: BTreeMap<String, String>,
     /// Its status as written before: once initialized, it stays so.
@@ -181,6 +185,14 @@ pub(super) async fn observe(
             }
         });
     }
+    // A change of its Secret reaches this controller through the status of the `k0smotron.io` Cluster.
+    let source = if !Storage::of(&object.spec, &Source::None).has_data_source() {
+        Source::None
+    } else if reconcile.errors.is_empty() && object.metadata.deletion_timestamp.is_none() {
+        read_source(&controller.client, &reconcile.key.namespace, &object.spec).await?
+    } else {
+        Source::Missing("it has not been read".to_owned())
+    };
     let finalizer = <ControlPlanes as Controller>::FINALIZER.unwrap_or_default();
     Ok(Observed {
         namespace: reconcile.key.namespace.clone(),
@@ -196,6 +208,7 @@ pub(super) async fn observe(
             .get(DELETE_WITHOUT_WORKERS)
             .is_some_and(|value| value == "true"),
         spec: object.spec.clone(),
+        source,
         former_service: former_service_annotations(object.annotations()),
         status: object.status.clone().unwrap_or_default(),
         cluster,

@@ -374,3 +374,19 @@ fn h_56_a_deletion_with_cascade_orphan_leaves_the_hosted_cluster() {
     observed.orphans = true;
     assert_eq!(plan(&observed).effects, vec![Effect::RemoveFinalizer]);
 }
+
+#[test]
+fn k_28_a_move_is_blocked_unless_the_data_source_is_known_to_name_a_server() {
+    for (source, is_blocked) in
+        [(json!({"inPod": ""}), true), (json!({"missing": ""}), true), (json!({"known": ""}), false)]
+    {
+        let mut observed = json!(owned());
+        observed["spec"] = json!({"storage": {"type": "kine", "kine": {"dataSourceSecretName": "db"}}});
+        observed["source"] = source;
+        let object = &applied(&serde_json::from_value(observed).unwrap())[0];
+        assert_eq!(
+            object["metadata"]["annotations"][cluster_api::names::ANNOTATION_BLOCK_MOVE].is_string(),
+            is_blocked
+        );
+    }
+}

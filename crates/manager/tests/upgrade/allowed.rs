@@ -18,6 +18,8 @@ const ALLOWED: &[(&str, &str)] = &[
     ("secrets", "/metadata/annotations/k0smotron.io/bootstrap-inputs"),
     // Generated CAs keep their data, and get the mark by which they are recognized after a restore.
     ("secrets", "/metadata/annotations/k0smotron.io/generated-for"),
+    // Only clusterctl reads it. It now covers a data source that names no server.
+    ("clusters", "/metadata/annotations/clusterctl.cluster.x-k8s.io/block-move"),
     // A control plane behind port 443 keeps its configuration, and warns about it.
     ("events", "/EndpointPortMismatch"),
 ];

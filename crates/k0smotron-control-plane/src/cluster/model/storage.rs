@@ -182,7 +182,7 @@ impl Source {
     pub(in crate::cluster) fn of(credentials: Option<&Credentials>) -> Self {
         match credentials {
             None => Self::None,
-            Some(Credentials::DataSource(text)) if is_in_the_pod(text) => {
+            Some(Credentials::DataSource(text)) if k0s::is_local_source(text) => {
                 Self::InPod(workload::digest(text.as_bytes()))
             }
             Some(Credentials::DataSource(text)) => Self::Known(workload::digest(text.as_bytes())),
@@ -191,10 +191,4 @@ impl Source {
             )),
         }
     }
-}
-
-/// kine starts a server of its own for NATS, unless the first address says `noEmbed`.
-fn is_in_the_pod(source: &str) -> bool {
-    let first = source.split(',').next().unwrap_or_default();
-    first.starts_with("sqlite:") || (first.starts_with("nats:") && !first.contains("noEmbed"))
 }

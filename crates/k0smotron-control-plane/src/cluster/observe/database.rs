@@ -3,6 +3,7 @@
 use api::defaults::{Backend, KineSource};
 use api::{HostedCluster, HostedControlPlaneSpec};
 use jiff::SignedDuration;
+use kube::Client;
 
 use crate::cluster::clients::hosted::Hosted;
 use crate::cluster::model::observed::Observed;
@@ -35,38 +36,43 @@ impl Hosted {
             seen.retry = seen.now.checked_add(SignedDuration::from_mins(1)).ok();
         }
     }
+}
 
-    pub(super) async fn read_source(&self, seen: &Observed) -> anyhow::Result<Source> {
-        let credentials = self.read_credentials(&seen.origin.namespace, &seen.spec).await?;
-        Ok(credentials.map_or_else(Source::Missing, |credentials| Source::of(credentials.as_ref())))
-    }
+/// What is known of the data source of a spec.
+pub(crate) async fn read_source(
+    client: &Client,
+    namespace: &str,
+    spec: &HostedControlPlaneSpec,
+) -> anyhow::Result<Source> {
+    let credentials = read_credentials(client, namespace, spec).await?;
+    Ok(credentials.map_or_else(Source::Missing, |credentials| Source::of(credentials.as_ref())))
+}
 
-    /// The credentials if the spec needs any, or what is missing.
-    pub(in crate::cluster) async fn read_credentials(
-        &self,
-        namespace: &str,
-        spec: &HostedControlPlaneSpec,
-    ) -> anyhow::Result<Result<Option<Credentials>, String>> {
-        if let (Backend::DataSource, KineSource::Inline(text)) = (spec.backend(), spec.kine_source()) {
-            return Ok(Ok(Some(Credentials::DataSource(text.0.clone()))));
-        }
-        let Some((name, keys)) = secret_of(spec) else { return Ok(Ok(None)) };
-        let secret = reconcile::read_secret(self.management.context.client(), namespace, name).await?;
-        let mut data = secret.and_then(|secret| secret.data).unwrap_or_default();
-        let mut values = Vec::new();
-        for key in keys {
-            let Some(value) = data.remove(*key).filter(|value| !value.0.is_empty()) else {
-                return Ok(Err(format!(
-                    "Secret {name} with key {key} does not exist; create it in namespace {namespace}"
-                )));
-            };
-            values.push(value);
-        }
-        if spec.backend() != Backend::DataSource {
-            return Ok(Ok(Some(Credentials::Etcd(values))));
-        }
-        let text = String::from_utf8(values.remove(0).0)
-            .map_err(|_| format!("the address in Secret {name} is not valid UTF-8"));
-        Ok(text.map(|text| Some(Credentials::DataSource(text))))
+/// The credentials if the spec needs any, or what is missing.
+pub(in crate::cluster) async fn read_credentials(
+    client: &Client,
+    namespace: &str,
+    spec: &HostedControlPlaneSpec,
+) -> anyhow::Result<Result<Option<Credentials>, String>> {
+    if let (Backend::DataSource, KineSource::Inline(text)) = (spec.backend(), spec.kine_source()) {
+        return Ok(Ok(Some(Credentials::DataSource(text.0.clone()))));
     }
+    let Some((name, keys)) = secret_of(spec) else { return Ok(Ok(None)) };
+    let secret = reconcile::read_secret(client, namespace, name).await?;
+    let mut data = secret.and_then(|secret| secret.data).unwrap_or_default();
+    let mut values = Vec::new();
+    for key in keys {
+        let Some(value) = data.remove(*key).filter(|value| !value.0.is_empty()) else {
+            return Ok(Err(format!(
+                "Secret {name} with key {key} does not exist; create it in namespace {namespace}"
+            )));
+        };
+        values.push(value);
+    }
+    if spec.backend() != Backend::DataSource {
+        return Ok(Ok(Some(Credentials::Etcd(values))));
+    }
+    let text = String::from_utf8(values.remove(0).0)
+        .map_err(|_| format!("the address in Secret {name} is not valid UTF-8"));
+    Ok(text.map(|text| Some(Credentials::DataSource(text))))
 }

@@ -5,6 +5,7 @@ use k8s_openapi::api::core::v1::Namespace;
 use kube::Api;
 use reconcile::{Key, Reconcile};
 
+use super::database::read_source;
 use crate::cluster::clients::hosted::Hosted;
 use crate::cluster::model::facts::{Seen, SetFact};
 use crate::cluster::model::hosting::Hosting;
@@ -23,10 +24,11 @@ impl Hosted {
         seen: &mut Observed,
         reconcile: &Reconcile<HostedCluster>,
     ) -> anyhow::Result<()> {
+        let client = self.management.context.client();
         // The name of a Secret becomes a part of a URL.
         let is_readable = seen.errors.is_empty();
         if is_readable {
-            seen.source = self.read_source(seen).await?;
+            seen.source = read_source(client, &reconcile.key.namespace, &seen.spec).await?;
         }
         if accepted::record_of(seen).is_none() {
             return Ok(());
@@ -46,7 +48,7 @@ impl Hosted {
             let is_read = is_readable && accepted.storage == seen.spec.storage;
             accepted::fall_back(seen, accepted, errors, retry);
             if !is_read {
-                seen.source = self.read_source(seen).await?;
+                seen.source = read_source(client, &reconcile.key.namespace, &seen.spec).await?;
             }
         }
         Ok(())

@@ -1,6 +1,7 @@
 //! Each question about the storage, for each back end on each kind of volume.
 
 use api::hosted::CertificateType;
+use serde_json::json;
 
 use super::world::with_spec;
 use crate::cluster::model::observed::Observed;
@@ -47,5 +48,15 @@ fn each_back_end_answers_each_question_on_each_volume() {
                 "{spec}\n{source:?}"
             );
         }
+    }
+}
+
+#[test]
+fn hosts_and_pods_agree_on_which_data_sources_are_local() {
+    for source in ["nats://a,nats://b?&noEmbed", "nats://noEmbed", "nats://a?noEmbed,nats://b", "mysql://a"] {
+        let config = json!({"spec": {"storage": {"type": "kine", "kine": {"dataSource": source}}}});
+        let on_hosts = k0s::Storage::of(&k0s::ClusterConfig::from_user(Some(&config)).unwrap(), &[""; 0]);
+        let in_pods = Source::of(Some(&Credentials::DataSource(source.into())));
+        assert_eq!(on_hosts == k0s::Storage::Local, matches!(in_pods, Source::InPod(_)), "{source}");
     }
 }
