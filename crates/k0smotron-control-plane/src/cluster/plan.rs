@@ -188,7 +188,7 @@ fn restart(plan: &mut ClusterPlan, seen: &Observed, pod: &PodRestart) {
 fn replace(plan: &mut ClusterPlan, situation: &Situation<'_>, name: &str, step: &Replace) {
     let seen = situation.seen;
     let Some(set) = seen.sets().find(|set| set.name == name) else { return };
-    declare(plan, situation, &Step::Settled);
+    declare(plan, situation, &Step::Replace(name.to_owned(), step.clone()));
     objects::leave_out(plan, name);
     plan.effects.extend(replacement::effects(seen, &situation.wanted, set, step));
     plan.disruptive = *step == Replace::Delete;
@@ -302,10 +302,10 @@ fn reject(seen: &Observed, errors: &[ValidationError]) -> ClusterPlan {
 
 fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
     let set = |set: &Option<Seen<SetFact>>| -> Vec<Effect<Action>> {
-        set.iter()
-            .filter(|set| !set.deleting)
-            .map(|set| remove::<StatefulSet>(seen, &set.name, &set.uid))
-            .collect()
+        let Some(set) = set else { return Vec::new() };
+        let labels =
+            retention::unlabelled(seen, set).into_iter().map(|it| Effect::apply(objects::label(seen, it)));
+        labels.chain((!set.deleting).then(|| remove::<StatefulSet>(seen, &set.name, &set.uid))).collect()
     };
     let (mut message, last) = match deletion {
         Deletion::Keep(keep) => ("making sure that the PVCs stay".to_owned(), retention::effects(seen, keep)),

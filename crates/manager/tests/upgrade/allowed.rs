@@ -20,6 +20,9 @@ const ALLOWED: &[(&str, &str)] = &[
     ("secrets", "/metadata/annotations/k0smotron.io/generated-for"),
     // Only clusterctl reads it. It now covers a data source that names no server.
     ("clusters", "/metadata/annotations/clusterctl.cluster.x-k8s.io/block-move"),
+    // With autoDeletePVCs a StatefulSet no longer owns its PVCs. The policy is no part of the pod template.
+    ("statefulsets", "/spec/persistentVolumeClaimRetentionPolicy"),
+    ("persistentvolumeclaims", "/metadata/ownerReferences"),
     // A control plane behind port 443 keeps its configuration, and warns about it.
     ("events", "/EndpointPortMismatch"),
 ];

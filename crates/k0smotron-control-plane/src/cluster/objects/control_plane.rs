@@ -53,7 +53,8 @@ pub fn stateful_set(
         (String::new(), "OrderedReady")
     };
     let claims = (!claims.is_empty()).then(|| json!(claims));
-    let retention = wanted.spec.auto_delete_claims().then(|| json!({"whenDeleted": "Delete"}));
+    // Former releases have set `Delete` (H-74).
+    let retention = wanted.spec.auto_delete_claims().then(|| json!({"whenDeleted": "Retain"}));
     let body = json!({"spec": {
         "replicas": replicas.min(MOST_REPLICAS),
         "selector": {"matchLabels": wanted.origin.control_plane_selector()},

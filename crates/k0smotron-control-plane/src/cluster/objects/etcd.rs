@@ -90,7 +90,8 @@ pub fn stateful_set(
     claims: &[Value],
     template: &Template,
 ) -> DynamicObject {
-    let retention = wanted.spec.auto_delete_etcd_claims().then(|| json!({"whenDeleted": "Delete"}));
+    // Former releases have set `Delete` (H-74).
+    let retention = wanted.spec.auto_delete_etcd_claims().then(|| json!({"whenDeleted": "Retain"}));
     let body = json!({"spec": {
         "replicas": replicas.min(MOST_REPLICAS),
         "selector": {"matchLabels": wanted.origin.etcd_selector()},

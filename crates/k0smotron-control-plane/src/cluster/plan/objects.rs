@@ -21,7 +21,7 @@ use crate::cluster::objects::{etcd, manifests, routes, service};
 use crate::cluster::rules::etcd::membership::{MemberStep, Membership};
 use crate::cluster::rules::pods::{budgets, hibernation};
 use crate::cluster::rules::spec::accepted;
-use crate::cluster::rules::storage::{claims, volumes};
+use crate::cluster::rules::storage::{claims, retention, volumes};
 use crate::cluster::situation::{Situation, former_routes};
 
 /// What does not depend on the address of the Service: the finalizer, the Service itself, and the CAs.
@@ -57,6 +57,9 @@ pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &
     plan.independent.extend(super::hosting::record_handover(seen));
     let templates = [situation.template.as_ref(), situation.etcd_template.as_ref()];
     plan.independent.extend(budgets::effects(seen, wanted, situation.record(), templates));
+    if !matches!(step, Step::Replace(..)) {
+        plan.independent.extend(retention::release(seen));
+    }
     let unlabelled = claims::unlabelled(seen, wanted);
     plan.independent.extend(unlabelled.into_iter().map(|claim| Effect::apply(label(seen, claim))));
     for growth in &situation.growths {
@@ -147,7 +150,7 @@ fn etcd_replicas(situation: &Situation<'_>, step: &Step, record: Option<&Record>
 }
 
 /// Labels a PVC with the uid of the cluster.
-fn label(seen: &Observed, claim: &Seen<ClaimFact>) -> DynamicObject {
+pub(super) fn label(seen: &Observed, claim: &Seen<ClaimFact>) -> DynamicObject {
     let what = ObjectId::of::<PersistentVolumeClaim>(&seen.origin.namespace, &claim.name);
     let mut object = part_of(&what, &claim.uid, json!({}));
     object.metadata.labels = Some([(CLUSTER_UID.to_owned(), seen.origin.uid.clone())].into());

@@ -16,7 +16,9 @@ const KEPT: &str = "version: v1.36.3+k0s.2\nreplicas: 3\nstorage: {etcd: {autoDe
 /// A cluster that ran with the first spec and is deleted with the second one. The control plane is gone already.
 fn deleted(ran: &str, with: &str) -> Observed {
     let mut seen = settled(ran);
-    let set = seen.etcd.as_ref().unwrap();
+    let set = seen.etcd.as_mut().unwrap();
+    // As a former release has left it.
+    set.fact.deletes_claims = ran == DELETED;
     if set.fact.deletes_claims {
         let owner =
             OwnerReference { uid: set.uid.clone(), kind: "StatefulSet".into(), ..OwnerReference::default() };
@@ -130,4 +132,22 @@ fn h_56_a_deletion_with_cascade_orphan_deletes_nothing_else() {
         seen.etcd.as_mut().unwrap().controller = None;
         assert_eq!(effects(&plan(&seen)), ["RemoveFinalizer"], "{ran}");
     }
+}
+
+#[test]
+fn h74_no_statefulset_owns_pvcs() {
+    let mut seen = settled(DELETED);
+    let set = seen.etcd.as_ref().unwrap();
+    assert!(!set.fact.deletes_claims);
+    // Its controller leaves this behind on a PVC without a Ready pod.
+    seen.claims[0].owners = vec![OwnerReference { uid: set.uid.clone(), ..OwnerReference::default() }];
+    let all = effects(&plan(&seen));
+    assert!(all.iter().any(|it| it.contains("etcd-data-kmc-one-etcd-0") && it.contains("ownerReferences")));
+}
+
+#[test]
+fn h74_a_pvc_that_has_no_label_yet_goes_with_its_cluster() {
+    let mut seen = deleted(DELETED, DELETED);
+    seen.claims[0].labels.clear();
+    assert_eq!(effects(&plan(&seen))[0], "apply PersistentVolumeClaim etcd-data-kmc-one-etcd-0");
 }

@@ -47,10 +47,7 @@ pub fn former_claims<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a str
     if reuse {
         return Vec::new();
     }
-    let former = |claim: &&Seen<ClaimFact>| {
-        let empty = claim.fact.phase == "Pending" && claim.fact.volume.is_empty();
-        !seen.origin.has_labelled(claim) && !empty
-    };
+    let former = |claim: &&Seen<ClaimFact>| !seen.origin.has_labelled(claim) && !is_unused(claim);
     let mut names = Vec::new();
     if seen.control_plane.is_none() {
         names.extend(of_control_plane(seen, wanted).filter(former).map(|claim| claim.name.as_str()));
@@ -93,4 +90,9 @@ pub fn unlabelled<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a Seen<C
     };
     claims.retain(|claim| !claim.deleting && !seen.origin.has_labelled(claim) && has_volume(claim));
     claims
+}
+
+/// Whether a PVC has never had a volume.
+pub fn is_unused(claim: &Seen<ClaimFact>) -> bool {
+    claim.fact.phase == "Pending" && claim.fact.volume.is_empty()
 }

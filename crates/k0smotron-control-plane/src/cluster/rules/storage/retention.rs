@@ -1,8 +1,8 @@
 //! Which PVCs stay when their cluster is deleted.
 //!
 //! Kubernetes deletes the PVCs that a deleted StatefulSet owns. Whether it owns them depends on its retention policy,
-//! which the StatefulSet controller follows. That policy may be older than the spec: an invalid spec is not applied,
-//! and a spec may change just before the cluster is deleted. So the policy is corrected first.
+//! which the StatefulSet controller follows. Ours own none (H-74), but one of a former release may still have
+//! its policy, because an invalid spec is not applied. So the policy is corrected first.
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::apps::v1::StatefulSet;
@@ -10,7 +10,9 @@ use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use reconcile::{Effect, Guard, ObjectId};
 use serde_json::json;
 
+use super::claims;
 use crate::cluster::model::facts::{ClaimFact, Seen, SetFact};
+use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 
 /// Annotation of a StatefulSet that is about to be deleted: when its policy was corrected so that its PVCs stay.
@@ -86,9 +88,14 @@ pub fn kept(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
     ours(seen).filter(|claim| !is_deleted(seen, claim))
 }
 
-/// PVCs that must be deleted one by one. They have no owner, because the policy was another one when their pods ran.
+/// PVCs that must be deleted one by one. Garbage collection deletes those that a StatefulSet still owns.
 pub fn without_owner(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
-    ours(seen).filter(|claim| is_deleted(seen, claim) && claim.owners.is_empty())
+    // A deletion in the foreground removes the StatefulSets before such a one gets its label.
+    let unused = seen
+        .claims
+        .iter()
+        .filter(|it| claims::is_unused(it) && !it.deleting && !it.labels.contains_key(CLUSTER_UID));
+    ours(seen).chain(unused).filter(|claim| is_deleted(seen, claim) && claim.owners.is_empty())
 }
 
 fn ours(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
@@ -105,4 +112,24 @@ fn is_deleted(seen: &Observed, claim: &Seen<ClaimFact>) -> bool {
     } else {
         seen.spec.auto_delete_claims()
     }
+}
+
+/// Ends the ownership of PVCs that the StatefulSet controller has left after a change of the policy.
+pub fn release<Action>(seen: &Observed) -> Vec<Effect<Action>> {
+    let retaining = seen.sets().filter(|set| set.fact.current && !set.fact.deletes_claims);
+    retaining.flat_map(|set| effects(seen, &Keep::Disown(set.uid.clone()))).collect()
+}
+
+/// PVCs that go with the cluster, and that only this StatefulSet shows to be its own.
+pub fn unlabelled<'a>(seen: &'a Observed, set: &Seen<SetFact>) -> Vec<&'a Seen<ClaimFact>> {
+    let templates = set.fact.claim_templates();
+    let names = templates.iter().filter_map(|template| template["metadata"]["name"].as_str());
+    let all = names.flat_map(|name| claims::claims_of(seen, name, &set.name));
+    all.filter(|claim| {
+        !claim.deleting
+            && !seen.origin.has_labelled(claim)
+            && is_deleted(seen, claim)
+            && (!claims::is_unused(claim) || claim.labels.contains_key(CLUSTER_UID))
+    })
+    .collect()
 }
