@@ -407,6 +407,11 @@ reasons! {
             next: "The controller waits until Kubernetes has deleted them.",
             remedy: "If that takes long, delete the object that the message names.",
         }
+        DATA_MISSING "DataMissing" {
+            meaning: "The cluster has served, and the volumes with its data are gone or empty.",
+            next: "It stays down, because its workers would drop their pods if it started empty.",
+            remedy: "Restore the volumes, or start empty with the annotation that the message names.",
+        }
         VOLUMES_OF_FORMER_CLUSTER "VolumesOfFormerCluster" {
             meaning: "PVCs of a deleted cluster of the same name exist, and their data may still be needed.",
             next: "The controller creates nothing until it is decided what happens to them.",
@@ -544,6 +549,16 @@ reasons! {
             meaning: "The cluster is deleted, but its pods, keys and PVCs may remain in the hosting cluster.",
             next: "Nothing else happens.",
             remedy: "Delete the ConfigMap that the message names there, and then the PVCs.",
+        }
+        STARTED_EMPTY "StartedEmpty" {
+            meaning: "A user has confirmed that the cluster starts without its lost data.",
+            next: "The annotation is removed, and does not apply to a later loss.",
+            remedy: "Create the workloads again, and let the workers join again.",
+        }
+        RESTARTED_EMPTY "RestartedEmpty" {
+            meaning: "The database was on an emptyDir, and has been deleted with its pod.",
+            next: "The cluster serves an empty database.",
+            remedy: "Use a PVC or another storage for a cluster whose data matters.",
         }
         VOLUMES_KEPT "VolumesKept" {
             meaning: "The cluster is deleted, but its PVCs stay, as the spec asks for.",

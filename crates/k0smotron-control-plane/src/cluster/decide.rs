@@ -11,7 +11,8 @@
 //! 3. Objects of a deleted cluster of this name still exist, or an object of somebody else has a name that is needed
 //!    (H-7): write nothing. An object without our labels is found only when a new cluster tries to create it, so the
 //!    objects before it may exist by then.
-//! 4. There are PVCs of a deleted cluster of this name: write nothing (H-36).
+//! 4. The data is gone: stay down until it is back, or a user gives it up (H-73).
+//!    There are PVCs of a deleted cluster of this name: write nothing (H-36).
 //! 5. The Service has no address yet: write the finalizer, the Service and the CAs, because the rest needs the address.
 //!    A StatefulSet is being deleted or replaced: declare all objects, because nobody would create a pod again.
 //!    The cluster is hibernated, or waits for etcd to wake up: declare all objects, with no pods (H-69).
@@ -53,6 +54,7 @@ use super::rules::pods::{hibernation, surge};
 use super::rules::storage::claims::{former_claims, other_size_of_nats};
 use super::rules::storage::database_in_pod;
 use super::rules::storage::growth::{Growth, Stage};
+use super::rules::storage::loss::{self, Loss};
 use super::rules::storage::replacement::{self, Replace};
 use super::rules::storage::retention::{self, Keep};
 use super::situation::Situation;
@@ -62,6 +64,10 @@ use super::situation::Situation;
 pub enum Step {
     /// Write nothing until the user has acted: reason and message of condition `Reconciled`.
     Refuse(Reason, String),
+    /// Stop the pods, because the PVCs with the data are gone.
+    StayDown,
+    /// Give up the lost data, as a user has asked.
+    StartEmpty,
     /// Write the finalizer, the Service and the CAs.
     Open,
     /// Change the members of etcd.
@@ -220,6 +226,11 @@ fn refuse(situation: &Situation<'_>) -> Option<Step> {
             foreign.object
         );
         return Some(Step::Refuse(reconciled::APPLY_FAILED, message));
+    }
+    match situation.loss {
+        Some(_) if loss::is_accepted(&seen.origin) => return Some(Step::StartEmpty),
+        Some(Loss::Claims) => return Some(Step::StayDown),
+        Some(Loss::Database | Loss::Members) | None => {}
     }
     let former = former_claims(seen, &situation.wanted);
     if !former.is_empty() {

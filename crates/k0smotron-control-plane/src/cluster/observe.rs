@@ -32,6 +32,8 @@ use super::objects::inventory;
 use super::rules::address::exposure;
 use super::rules::adoption::{former, traces};
 use super::rules::spec::validation;
+use super::rules::storage::claims;
+use super::rules::storage::loss::{self, Loss};
 
 pub use super::model::observed::{
     FollowedSpec, ForeignObject, Observed, RefusedExpansion, Request, WorkloadFacts, count,
@@ -75,6 +77,7 @@ pub(super) async fn observe(
     let parts: Vec<_> = validation::wanted(&seen).iter().flat_map(inventory::needed).collect();
     hosted.read_secrets(reconcile, &mut seen, &parts).await?;
     hosted.read_foreign_objects(reconcile, &mut seen, &parts).await?;
+    read_unwatched_claim(hosted, &mut seen).await?;
     hosted.try_growths(&mut seen, reconcile).await?;
     hosted.read_members(&mut seen, &reconcile.key).await?;
     hosted.read_databases(&mut seen, &reconcile.key).await?;
@@ -201,4 +204,15 @@ fn read_budgets(cache: &Cache<BudgetFact>, seen: &Observed) -> Vec<Seen<BudgetFa
         all.extend(cache.list(namespace, &[]).into_iter().filter(|budget| of_a_user(budget)));
     }
     all.iter().map(|budget| Seen::of(budget)).collect()
+}
+
+/// A PVC that a user has created may lack the labels by which PVCs are watched, and must not count as lost.
+async fn read_unwatched_claim(hosted: &Hosted, seen: &mut Observed) -> anyhow::Result<()> {
+    let Ok(wanted) = validation::wanted(seen) else { return Ok(()) };
+    let name = claims::first_with_data(&wanted);
+    if loss::of(seen, &wanted) == Some(Loss::Claims) && seen.claims.iter().all(|claim| claim.name != name) {
+        let found = hosted.claims.get_live(&Key::new(&*seen.origin.namespace, name)).await?;
+        seen.claims.extend(found.as_deref().map(Seen::of));
+    }
+    Ok(())
 }

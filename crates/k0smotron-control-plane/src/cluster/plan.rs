@@ -1,6 +1,7 @@
 //! What follows from the decided step: effects, status, events, and when to look again.
 
 pub(super) mod action;
+mod data;
 mod hosting;
 mod not_taken_over;
 mod objects;
@@ -72,6 +73,8 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
     match &step {
         // An object of somebody else may have none of the labels by which objects are watched.
         Step::Refuse(..) => plan.next = plan.next.or_sooner(Next::In(std::time::Duration::from_mins(1))),
+        Step::StayDown => data::stay_down(&mut plan, seen),
+        Step::StartEmpty => data::start_empty(&mut plan, situation),
         Step::Open => plan.effects = open(situation),
         Step::RestartControlPlane(pod) | Step::RestartEtcd(pod) => restart(&mut plan, seen, pod),
         Step::Membership(step) => change_members(&mut plan, situation, step),
@@ -379,6 +382,8 @@ fn name(step: &Step) -> &'static str {
         Step::Refuse(reason, _) => reason.name,
         Step::Wait(name, ..) => name,
         Step::Open => "Open",
+        Step::StayDown => "DataMissing",
+        Step::StartEmpty => "StartEmpty",
         Step::Membership(_) => "ChangeMembers",
         Step::MoveLeader(_) => "MoveLeader",
         Step::RestartEtcd(_) => "RestartEtcd",
@@ -395,6 +400,8 @@ fn name(step: &Step) -> &'static str {
 fn message(step: &Step) -> String {
     match step {
         Step::Refuse(_, message) | Step::Wait(_, message, _) => message.clone(),
+        Step::StayDown => "the data is missing".to_owned(),
+        Step::StartEmpty => "starting without the lost data".to_owned(),
         Step::Open => "creating the Service and the CAs".to_owned(),
         Step::Membership(step) => step.to_string(),
         Step::MoveLeader(pod) => format!("moving the leadership of etcd away from {pod}"),

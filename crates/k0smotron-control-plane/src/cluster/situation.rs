@@ -27,6 +27,7 @@ use super::rules::pods::{hibernation, surge, upgrade, window};
 use super::rules::spec::validation;
 use super::rules::storage::database_in_pod;
 use super::rules::storage::growth::{self, Growth};
+use super::rules::storage::loss::{self, Loss};
 
 /// What the observation of a cluster means that is not being deleted.
 pub struct Situation<'a> {
@@ -44,6 +45,8 @@ pub struct Situation<'a> {
     pub certificates: Certificates,
     /// The kubeconfig, once a replica was Ready and the address of the API is known.
     pub kubeconfig: Option<KubeconfigState>,
+    /// The data is gone.
+    pub loss: Option<Loss>,
     /// Why the version of the spec is not followed.
     pub blocked: Option<String>,
     /// The pod template of the control plane, once it can be built.
@@ -82,7 +85,9 @@ impl<'a> Situation<'a> {
         let former_addresses = former_addresses(seen, &exposure);
         let trusted = seen.control_plane.as_ref().and_then(|set| set.annotation(TRUSTED_CAS));
         let secret = |name: &str| seen.secret(name).cloned();
-        let mut certificates = certificates::check(&wanted, &secret, seen.has_run(), trusted, seen.now);
+        let needs_former_cas =
+            seen.has_run() && (!seen.origin.starts_empty() || seen.sets().next().is_some());
+        let mut certificates = certificates::check(&wanted, &secret, needs_former_cas, trusted, seen.now);
         certificates.check_nats(seen);
         let blocked = upgrade::blocked(seen, &wanted, image.as_deref(), etcd_image.as_deref());
         let mut growths = growth::of(seen, &wanted);
@@ -91,6 +96,7 @@ impl<'a> Situation<'a> {
         growths.retain(|growth| !seen.refused_expansions.iter().any(|refused| growth.is_held_up_by(refused)));
         let mut situation = Self {
             seen,
+            loss: loss::of(seen, &wanted),
             wanted,
             service,
             exposure,
@@ -119,6 +125,7 @@ impl<'a> Situation<'a> {
             situation.keep_templates();
         }
         situation.check_kubeconfig();
+        situation.sooner(loss::members_overdue_at(seen).filter(|at| *at > seen.now));
         situation.derive_membership();
         situation.derive_replicas();
         situation.sooner(defragment::start(seen).filter(|start| *start > seen.now));

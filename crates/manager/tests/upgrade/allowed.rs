@@ -23,6 +23,8 @@ const ALLOWED: &[(&str, &str)] = &[
     // With autoDeletePVCs a StatefulSet no longer owns its PVCs. The policy is no part of the pod template.
     ("statefulsets", "/spec/persistentVolumeClaimRetentionPolicy"),
     ("persistentvolumeclaims", "/metadata/ownerReferences"),
+    // The mark of a cluster that has served. Annotations of k0smotron reach no generated object.
+    ("clusters", "/metadata/annotations/k0smotron.io/served-as"),
     // A control plane behind port 443 keeps its configuration, and warns about it.
     ("events", "/EndpointPortMismatch"),
 ];

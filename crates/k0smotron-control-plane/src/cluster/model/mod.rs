@@ -13,5 +13,6 @@ pub mod ownership;
 pub mod quantity;
 pub mod record;
 pub mod routes;
+pub mod served;
 pub mod storage;
 pub mod wanted;

@@ -4,7 +4,7 @@ use cluster_api::ValidationError;
 use serde_json::json;
 
 use super::{customise, nats, stacks};
-use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::facts::{PodFact, Seen, SetFact};
 use crate::cluster::model::labels::Component;
 use crate::cluster::model::wanted::Wanted;
 
@@ -18,9 +18,30 @@ const COPY_CAS: &str = "mkdir -p /var/lib/k0s/pki\n\
 /// the container restarts.
 const TIME_LIMIT: [&str; 2] = ["timeout", "26352000"];
 
+/// The key in the ConfigMap of the telemetry that tells pods to expect a database. k0s ignores files without `.yaml`.
+pub const HAS_DATA: &str = "has-data";
+
+/// Only the pod can see that its volume is empty, and it may start while no manager runs (H-73).
+const GUARD: &str = "if [ -e /var/lib/k0s/manifests/k0s-telemetry/has-data ] && [ ! -e /var/lib/k0s/db ] && \
+                     [ ! -e /var/lib/k0s/pki ]; then \
+                     echo 'the volume has lost its database' >&2; exit 66; fi\n";
+
+/// Whether the pods of a StatefulSet look for [`HAS_DATA`].
+pub fn is_guarded(set: &Seen<SetFact>) -> bool {
+    set.fact.template.contains(GUARD.trim_end())
+}
+
+/// Whether a pod has refused to start for that reason.
+pub fn found_no_data(pod: &Seen<PodFact>) -> bool {
+    pod.fact.problem.as_ref().is_some_and(|problem| problem.ends_with("(exit code 66)"))
+}
+
 /// The script.
 fn generated(wanted: &Wanted<'_>) -> String {
     let mut parts = vec![COPY_CAS.to_owned(), stacks::hold(wanted)];
+    if wanted.storage.is_in_pod() && !wanted.loses_data_with_its_pod() {
+        parts.insert(0, GUARD.to_owned());
+    }
     if wanted.runs_nats() {
         // k0s runs kine as this user, or as root if the image lacks it.
         parts.push(format!("chown -R kube-apiserver {} || true\n", nats::DATA));

@@ -17,7 +17,7 @@ use crate::cluster::model::names::ordinal;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::record::Record;
 use crate::cluster::objects::inventory::{self, Item, Part};
-use crate::cluster::objects::{etcd, manifests, routes, service};
+use crate::cluster::objects::{etcd, manifests, routes, script, service};
 use crate::cluster::rules::etcd::membership::{MemberStep, Membership};
 use crate::cluster::rules::pods::{budgets, hibernation};
 use crate::cluster::rules::spec::accepted;
@@ -60,6 +60,7 @@ pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &
     if !matches!(step, Step::Replace(..)) {
         plan.independent.extend(retention::release(seen));
     }
+    super::data::mark(plan, situation);
     let unlabelled = claims::unlabelled(seen, wanted);
     plan.independent.extend(unlabelled.into_iter().map(|claim| Effect::apply(label(seen, claim))));
     for growth in &situation.growths {
@@ -103,6 +104,14 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
         // The last valid spec may be older than a policy, and would widen it.
         Part::Policy | Part::EtcdPolicy => {
             build().filter(|it| seen.followed.is_current() || seen.lacks(it)).map(Effect::apply)
+        }
+        Part::Telemetry
+            if seen.origin.served().is_some()
+                && seen.control_plane.as_ref().is_none_or(script::is_guarded) =>
+        {
+            let mut map = build()?;
+            map.data["data"][script::HAS_DATA] = json!("true");
+            Some(Effect::apply(map))
         }
         Part::MetricsClient => act(certificates.metrics_due, Action::WriteMetricsClient),
         Part::NatsCertificate => act(true, Action::WriteNatsCertificate(certificates.nats_due.clone()?)),

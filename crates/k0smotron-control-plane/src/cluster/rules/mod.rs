@@ -44,6 +44,7 @@ pub mod storage {
     pub mod claims;
     pub mod database_in_pod;
     pub mod growth;
+    pub mod loss;
     pub mod prefixes;
     pub mod replacement;
     pub mod retention;

@@ -34,14 +34,19 @@ use crate::cluster::situation::Situation;
 pub(super) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
     let functional = kept_asleep(situation).unwrap_or_else(|| functional(situation.seen));
     let mut conditions = vec![functional, kubeconfig(situation), exposed(situation)];
-    conditions.insert(0, available(&conditions));
+    let loss = situation.loss.map(|loss| {
+        Condition::new(reconciled::TYPE, false, reconciled::DATA_MISSING, loss.message(&situation.wanted))
+    });
+    conditions.insert(0, available(if loss.is_some() { loss.as_slice() } else { &conditions }));
     conditions.push(certificates(situation));
     conditions.extend(config_applied(situation));
     conditions.push(scaling(situation));
     conditions.push(up_to_date(situation));
     conditions.extend(situation.membership.as_ref().map(|membership| etcd_healthy(situation, membership)));
     conditions.push(Condition::new(deleting::TYPE, false, deleting::NOT_DELETING, ""));
-    conditions.push(reconciled(situation, step));
+    conditions.push(
+        loss.filter(|_| !matches!(step, Step::Refuse(..))).unwrap_or_else(|| reconciled(situation, step)),
+    );
     conditions.extend(hosting(situation.seen));
     conditions
 }

@@ -16,7 +16,8 @@ use crate::cluster::situation::Situation;
 /// which needs no warning.
 pub fn of_conditions(conditions: &[Condition]) -> Vec<Event> {
     /// Reasons that mean that something has failed or that a user must act.
-    const WARNINGS: [Reason; 24] = [
+    const WARNINGS: [Reason; 25] = [
+        reconciled::DATA_MISSING,
         certificates_available::CA_LOST,
         certificates_available::SIGNING_KEY_MISSING,
         certificates_available::INVALID_CERTIFICATE_REF,

@@ -16,6 +16,7 @@ mod growth;
 mod hosting;
 mod images;
 mod layers;
+mod loss;
 mod members;
 mod model;
 mod not_taken_over;

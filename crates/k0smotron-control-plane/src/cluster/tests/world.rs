@@ -168,6 +168,14 @@ pub fn after(mut seen: Observed, plan: &ClusterPlan) -> Observed {
                 secret.labels.insert("app.kubernetes.io/component".into(), "cluster-config".into());
                 seen.secrets.push(secret);
             }
+            Effect::Patch { what, patch, .. } if what.resource.kind == "Cluster" => {
+                let mut annotations = json!(seen.origin.annotations);
+                for (key, value) in patch["metadata"]["annotations"].as_object().unwrap() {
+                    annotations[key] = value.clone();
+                }
+                seen.origin.annotations =
+                    serde_json::from_value(crate::cluster::labels::clean(annotations)).unwrap();
+            }
             Effect::Act(Action::RecordSpec) => {
                 let name = Names::new(&seen.origin.name).accepted_spec();
                 let fact = SecretFact { digest: accepted::digest(&seen.spec), ..SecretFact::default() };

@@ -3,7 +3,7 @@
 use cluster_api::names::FINALIZER_ORPHAN;
 
 use super::root_owner::root_owner;
-use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::facts::{SecretFact, Seen, SetFact};
 use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
@@ -35,9 +35,19 @@ impl Observed {
         self.has_served() || claims::any_used(self) || self.control_plane.is_some()
     }
 
+    /// The Secrets that are generated only after a pod has been Ready.
+    pub fn witnesses(&self) -> impl Iterator<Item = &Seen<SecretFact>> {
+        let names = [self.names().secret("kubeconfig"), self.names().accepted_spec()];
+        names
+            .into_iter()
+            .filter_map(|name| self.secret(&name))
+            .filter(|it| self.origin.ownership(it).is_generated())
+    }
+
     /// Whether a pod is or has been Ready.
     pub fn has_served(&self) -> bool {
         self.ready() > 0
+            || self.origin.served().is_some()
             || self.status.version.is_some()
             || self.secret(&self.names().secret("kubeconfig")).is_some()
     }

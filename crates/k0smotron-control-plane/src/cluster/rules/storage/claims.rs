@@ -96,3 +96,27 @@ pub fn unlabelled<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a Seen<C
 pub fn is_unused(claim: &Seen<ClaimFact>) -> bool {
     claim.fact.phase == "Pending" && claim.fact.volume.is_empty()
 }
+
+/// The claim template and the StatefulSet of the PVCs with the database.
+fn of_database(wanted: &Wanted<'_>) -> (String, String) {
+    if wanted.runs_etcd() {
+        return ("etcd-data".to_owned(), wanted.names.etcd());
+    }
+    let template = if wanted.runs_nats() { nats::CLAIM } else { &wanted.data_name };
+    (template.to_owned(), wanted.names.control_plane())
+}
+
+/// Those PVCs.
+pub fn with_data<'a>(
+    seen: &'a Observed,
+    wanted: &Wanted<'_>,
+) -> impl Iterator<Item = &'a Seen<ClaimFact>> + use<'a> {
+    let (template, set) = of_database(wanted);
+    claims_of(seen, &template, &set)
+}
+
+/// The name of the first one.
+pub fn first_with_data(wanted: &Wanted<'_>) -> String {
+    let (template, set) = of_database(wanted);
+    format!("{template}-{set}-0")
+}

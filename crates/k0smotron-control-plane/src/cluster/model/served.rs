@@ -1,0 +1,38 @@
+//! The mark of a Cluster that has served. Unlike the status it is in every backup, and unlike the generated objects it
+//! cannot arrive later than the Cluster.
+
+use super::labels::Origin;
+
+/// The annotation: `<name>/<uid>/<uid of a pod>`. The name keeps it from applying to a copy of the manifest.
+pub const SERVED_AS: &str = "k0smotron.io/served-as";
+
+/// What the annotation says.
+#[derive(Clone, Copy)]
+pub struct Served<'a> {
+    /// The uid that the Cluster had.
+    pub uid: &'a str,
+    /// The pod that first served the present data. It is empty between a fresh start and the first Ready pod.
+    pub pod: &'a str,
+}
+
+impl Origin {
+    /// The mark, unless the cluster starts empty.
+    pub fn served(&self) -> Option<Served<'_>> {
+        self.mark().filter(|_| !self.starts_empty())
+    }
+
+    /// Whether a user has given up the data of this very Cluster, and no pod has served since.
+    pub fn starts_empty(&self) -> bool {
+        self.mark().is_some_and(|mark| mark.uid == self.uid && mark.pod.is_empty())
+    }
+
+    /// The value of the annotation for this pod.
+    pub fn served_by(&self, pod: &str) -> String {
+        format!("{}/{}/{pod}", self.name, self.uid)
+    }
+
+    fn mark(&self) -> Option<Served<'_>> {
+        let rest = self.annotations.get(SERVED_AS)?.strip_prefix(&self.name)?.strip_prefix('/')?;
+        rest.split_once('/').map(|(uid, pod)| Served { uid, pod })
+    }
+}

@@ -1,0 +1,70 @@
+//! The writes that keep a cluster from starting empty, or let it (H-73).
+
+use std::time::Duration;
+
+use api::HostedCluster;
+use api::reasons::cluster::events as event;
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use reconcile::{Effect, Event, Guard, Next, ObjectId};
+use serde_json::json;
+
+use super::action::Action;
+use super::{ClusterPlan, remove};
+use crate::cluster::model::labels::Origin;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::record::Record;
+use crate::cluster::model::served::SERVED_AS;
+use crate::cluster::objects::inventory::Kind;
+use crate::cluster::objects::{etcd, manifests};
+use crate::cluster::rules::storage::claims;
+use crate::cluster::rules::storage::loss::{self, START_EMPTY};
+use crate::cluster::situation::Situation;
+
+/// Marks the Cluster as one that has served.
+pub(super) fn mark(plan: &mut ClusterPlan, Situation { seen, wanted, .. }: &Situation<'_>) {
+    let Some(pod) = loss::new_mark(seen, wanted) else { return };
+    plan.independent.push(annotate(&seen.origin, pod));
+    if wanted.loses_data_with_its_pod() && seen.origin.served().is_some_and(|served| served.pod != pod) {
+        let message =
+            "the cluster has restarted empty, because its database was on the emptyDir of the former pod";
+        plan.events.push(Event::warning(event::RESTARTED_EMPTY, message));
+    }
+}
+
+/// Without pods, users can replace the empty PVCs. Afterwards the cluster wakes up as from a hibernation.
+pub(super) fn stay_down(plan: &mut ClusterPlan, seen: &Observed) {
+    let running = seen.sets().filter(|set| set.fact.replicas > 0 && !set.fact.recorded);
+    plan.effects.extend(running.map(|set| Effect::Patch {
+        what: Kind::StatefulSet.id(&seen.origin.namespace, &set.name),
+        guard: Guard::Uid(set.uid.clone()),
+        patch: json!({"spec": {"replicas": 0}}),
+    }));
+    plan.disruptive = !plan.effects.is_empty();
+    // A restored PVC may lack the labels by which PVCs are watched.
+    plan.next = plan.next.or_sooner(Next::In(Duration::from_mins(1)));
+}
+
+/// No volume is deleted, so a pod that finds data after all starts with it.
+pub(super) fn start_empty(plan: &mut ClusterPlan, Situation { seen, wanted, .. }: &Situation<'_>) {
+    plan.effects.push(Effect::apply(if wanted.runs_etcd() {
+        etcd::members(wanted, &Record::of_new_cluster(&wanted.names.etcd(), wanted.spec.etcd_replicas()))
+    } else {
+        manifests::telemetry(wanted)
+    }));
+    let without_volume = claims::with_data(seen, wanted).filter(|claim| claim.fact.phase == "Lost");
+    plan.effects.extend(without_volume.map(|it| remove::<PersistentVolumeClaim>(seen, &it.name, &it.uid)));
+    plan.effects.push(annotate(&seen.origin, ""));
+    // API servers have the lost data in their caches, and the kubelet is slow to update mounted files.
+    let pods = seen.pods.iter().chain(&seen.etcd_pods).filter(|pod| !pod.deleting);
+    plan.effects.extend(pods.map(|pod| remove::<Pod>(seen, &pod.name, &pod.uid)));
+    plan.disruptive = true;
+    plan.events.push(Event::warning(event::STARTED_EMPTY, "the cluster starts without its former data"));
+}
+
+fn annotate(origin: &Origin, pod: &str) -> Effect<Action> {
+    Effect::Patch {
+        what: ObjectId::of::<HostedCluster>(&origin.namespace, &origin.name),
+        guard: Guard::Uid(origin.uid.clone()),
+        patch: json!({"metadata": {"annotations": {SERVED_AS: origin.served_by(pod), START_EMPTY: null}}}),
+    }
+}

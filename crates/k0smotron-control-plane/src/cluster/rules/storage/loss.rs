@@ -1,0 +1,120 @@
+//! A cluster that has served never starts empty by accident (H-73).
+
+use jiff::{SignedDuration, Timestamp};
+use serde_json::json;
+use sha2::{Digest as _, Sha256};
+
+use super::claims;
+use crate::cluster::model::facts::{ClaimFact, PodFact, Seen};
+use crate::cluster::model::labels::{CLUSTER_UID, Origin};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::served::SERVED_AS;
+use crate::cluster::model::storage::Location;
+use crate::cluster::model::wanted::Wanted;
+use crate::cluster::objects::script;
+
+/// Annotation by users: start without the lost data.
+pub const START_EMPTY: &str = "k0smotron.io/start-empty";
+/// Members of etcd that have their data are Ready long before this.
+const ETCD_START: SignedDuration = SignedDuration::from_mins(1);
+
+/// How the loss of the data shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Loss {
+    /// No PVC is one that had the data, so the pods must be stopped.
+    Claims,
+    /// The pod finds no database and does not start k0s.
+    Database,
+    /// No restored member of etcd starts. Those without data wait by themselves.
+    Members,
+}
+
+/// The loss, if there is one.
+pub fn of(seen: &Observed, wanted: &Wanted<'_>) -> Option<Loss> {
+    let origin = &seen.origin;
+    let had_data =
+        origin.served().is_some() || seen.status.version.is_some() || seen.witnesses().next().is_some();
+    if !had_data || origin.starts_empty() || seen.etcd_pods.iter().any(|pod| pod.fact.ready_since.is_some()) {
+        return None;
+    }
+    // A StatefulSet replaces a deleted PVC by an empty one, which lacks our label. Before the mark, so may the first one.
+    let were_labelled = origin.served().is_some() || seen.witnesses().any(|it| !origin.has_labelled(it));
+    let has_data = |claim: &Seen<ClaimFact>| {
+        claim.fact.phase != "Lost" && (!were_labelled || claim.labels.contains_key(CLUSTER_UID))
+    };
+    // A pod keeps its PVC, so then that only lacks the labels by which it is watched.
+    let is_mounted =
+        seen.ready() > 0 && !wanted.runs_etcd() && claims::with_data(seen, wanted).next().is_none();
+    if seen.storage().location() == Location::Claims
+        && !is_mounted
+        && !claims::with_data(seen, wanted).any(has_data)
+    {
+        return Some(Loss::Claims);
+    }
+    if seen.pods.iter().any(script::found_no_data) {
+        return Some(Loss::Database);
+    }
+    members_overdue_at(seen).filter(|at| *at <= seen.now).map(|_| Loss::Members)
+}
+
+/// When the members of a restored etcd should be Ready, if all run and none has been.
+pub fn members_overdue_at(seen: &Observed) -> Option<Timestamp> {
+    seen.origin.served().filter(|served| served.uid != seen.origin.uid)?;
+    let waits = |pod: &Seen<PodFact>| {
+        pod.fact.running_since.is_some() && pod.fact.ready_since.or(pod.fact.unready_since).is_none()
+    };
+    let newest = seen.etcd_pods.iter().filter_map(|pod| pod.created).max()?;
+    newest.checked_add(ETCD_START).ok().filter(|_| seen.etcd_pods.iter().all(waits))
+}
+
+/// The value of [`START_EMPTY`] for this loss. After the fresh start the mark is another one, and so is this.
+fn token(origin: &Origin) -> String {
+    let hash = Sha256::digest(json!([origin.uid, origin.annotations.get(SERVED_AS)]).to_string());
+    hex::encode(&hash[..5])
+}
+
+/// Whether a user has given up the data.
+pub fn is_accepted(origin: &Origin) -> bool {
+    origin.annotations.get(START_EMPTY) == Some(&token(origin))
+}
+
+impl Loss {
+    /// What is missing, and the ways out.
+    pub fn message(self, wanted: &Wanted<'_>) -> String {
+        let Origin { name, namespace, uid, .. } = &wanted.origin;
+        let cause = match self {
+            Self::Claims => &format!(
+                "PVC {} is gone or is a new one; restore the PVCs, with the label {CLUSTER_UID}={uid}",
+                claims::first_with_data(wanted)
+            ),
+            Self::Database => {
+                "its volume has no database; restore the files, or for a hostPath bring the pod back to its node"
+            }
+            Self::Members => {
+                "no member of etcd starts since its restore; if their logs are empty, so are their volumes; restore the files"
+            }
+        };
+        format!(
+            "the cluster has served, but {cause}; or give up its data: kubectl annotate clusters.k0smotron.io -n {namespace} \
+             {name} --overwrite {START_EMPTY}={}",
+            token(&wanted.origin)
+        )
+    }
+}
+
+/// The uid of the pod for a new mark, if one is due. On an emptyDir each pod has other data.
+pub fn new_mark<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Option<&'a str> {
+    let pod = seen
+        .pods
+        .iter()
+        .min_by_key(|pod| pod.ordinal())
+        .filter(|pod| pod.fact.ready_since.is_some() && !pod.deleting)?;
+    let location = seen.storage().location();
+    let is_labelled = location != Location::Claims
+        || claims::with_data(seen, wanted).any(|it| seen.origin.has_labelled(it));
+    let is_marked = seen
+        .origin
+        .served()
+        .is_some_and(|it| it.uid == seen.origin.uid && (location != Location::Pod || it.pod == pod.uid));
+    (is_labelled && !is_marked).then_some(&pod.uid)
+}

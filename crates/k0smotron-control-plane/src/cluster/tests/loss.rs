@@ -1,0 +1,97 @@
+//! A cluster whose data is gone (H-73).
+
+use super::settled::{ETCD, SQLITE, condition, settled};
+use super::world::{applied, effects, reconciled, running, with_spec};
+use crate::cluster::model::labels::CLUSTER_UID;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::plan::plan;
+
+const ON_NODE: &str =
+    "version: v1.36.3+k0s.2\nstorage: {type: kine}\npersistence: {type: hostPath, hostPath: /a}";
+
+fn is_missing(seen: &Observed) -> bool {
+    condition(&plan(seen), "Available").reason == "DataMissing"
+}
+
+fn without_data(seen: Observed) -> Observed {
+    Observed { origin: seen.origin, secrets: seen.secrets, services: seen.services, ..with_spec(ETCD) }
+}
+
+/// Sets the annotation that the message names.
+fn confirmed(mut seen: Observed) -> Observed {
+    let message = condition(&plan(&seen), "Available").message.clone();
+    let (_, token) = message.split_once("k0smotron.io/start-empty=").unwrap();
+    seen.origin.annotations.insert("k0smotron.io/start-empty".into(), token.into());
+    seen
+}
+
+#[test]
+fn each_trace_of_a_former_service_keeps_an_empty_etcd_from_starting() {
+    let (mut by_secrets, mut by_annotation) = (without_data(settled(ETCD)), with_spec(ETCD));
+    by_annotation.origin.annotations = std::mem::take(&mut by_secrets.origin.annotations);
+    for seen in [&by_secrets, &by_annotation] {
+        assert!(is_missing(seen) && effects(&plan(seen)).is_empty(), "{:?}", effects(&plan(seen)));
+    }
+    by_annotation.origin.name = "copy".into();
+    assert!(!is_missing(&by_annotation));
+}
+
+#[test]
+fn a_fresh_start_is_granted_for_one_loss() {
+    let asked = confirmed(without_data(settled(ETCD)));
+    let mut seen = running(reconciled(reconciled(asked.clone())));
+    assert_eq!((seen.pods.len(), seen.etcd_pods.len()), (3, 3));
+    seen.pods[0].uid = "new".into();
+    let mut again = without_data(reconciled(seen));
+    // As a tool would that keeps the Cluster like its copy in Git.
+    again
+        .origin
+        .annotations
+        .extend(asked.origin.annotations.into_iter().filter(|it| it.0.ends_with("empty")));
+    assert!(is_missing(&again) && effects(&plan(&again)).is_empty());
+}
+
+#[test]
+fn pods_stop_on_pvcs_that_their_statefulset_has_created_again() {
+    let mut seen = settled(ETCD);
+    seen.claims.iter_mut().for_each(|claim| claim.labels.clear());
+    assert!(!is_missing(&seen), "members that are Ready have data");
+    seen.etcd_pods.clear();
+    let all = effects(&plan(&seen));
+    assert!(is_missing(&seen) && all.len() == 2 && all.iter().all(|it| it.contains("Number(0)")), "{all:?}");
+    seen.claims[0].labels.insert(CLUSTER_UID.into(), seen.origin.uid.clone());
+    assert!(!is_missing(&seen));
+}
+
+#[test]
+fn k0s_does_not_start_on_an_empty_volume() {
+    let mut seen = settled(ON_NODE);
+    let is_marked = |seen: &Observed| {
+        applied(seen, ("ConfigMap", "kmc-one-telemetry-config"))["data"]["has-data"].is_string()
+    };
+    assert!(is_marked(&seen));
+    let template = seen.control_plane.as_ref().unwrap().fact.template();
+    let guard = template["spec"]["containers"][0]["args"][2].as_str().unwrap().lines().next().unwrap();
+    let marker = "manifests/k0s-telemetry/has-data";
+    for (files, code) in [("other".to_owned(), 0), (marker.to_owned(), 66), (format!("{marker} db"), 0)] {
+        let script = format!(
+            "d=$(mktemp -d); trap 'rm -r $d' EXIT; cd $d; mkdir -p {files}; {}",
+            guard.replace("/var/lib/k0s", ".")
+        );
+        let output = std::process::Command::new("sh").args(["-ec", &script]).output().unwrap();
+        assert_eq!(output.status.code(), Some(code), "{files}");
+    }
+    (seen.pods[0].fact.ready_since, seen.pods[0].fact.problem) = (None, Some("Error (exit code 66)".into()));
+    assert!(is_missing(&seen) && is_marked(&seen));
+    let seen = reconciled(confirmed(seen));
+    assert!(!is_missing(&seen) && !is_marked(&seen));
+}
+
+#[test]
+fn sqlite_on_an_empty_dir_restarts_empty_and_says_so_once() {
+    let says = |seen: &Observed| plan(seen).events.iter().any(|event| event.reason == "RestartedEmpty");
+    let mut seen = settled(SQLITE);
+    assert!(!says(&seen));
+    seen.pods[0].uid = "new".into();
+    assert!(says(&seen) && !is_missing(&seen) && !says(&reconciled(seen)));
+}
