@@ -405,17 +405,22 @@ reasons! {
         WAITING_FOR_FORMER_CLUSTER "WaitingForFormerCluster" {
             meaning: "Objects of a deleted cluster of the same name still exist.",
             next: "The controller waits until Kubernetes has deleted them.",
-            remedy: "If that takes long, delete the object that the message names.",
+            remedy: "If that takes long, check the finalizers of the object that the message names.",
         }
         DATA_MISSING "DataMissing" {
             meaning: "The cluster has served, and the volumes with its data are gone or empty.",
             next: "It stays down, because its workers would drop their pods if it started empty.",
             remedy: "Restore the volumes, or start empty with the annotation that the message names.",
         }
+        WAITING_FOR_RESTORE "WaitingForRestore" {
+            meaning: "The Cluster comes from a backup, and some of its objects have not arrived.",
+            next: "The controller waits for CAs without a limit, and for other objects for 30 seconds.",
+            remedy: "Restore the object that the message names.",
+        }
         VOLUMES_OF_FORMER_CLUSTER "VolumesOfFormerCluster" {
             meaning: "PVCs of a deleted cluster of the same name exist, and their data may still be needed.",
             next: "The controller creates nothing until it is decided what happens to them.",
-            remedy: "Delete the PVCs, or use their data again with the annotation \
+            remedy: "Choose another name, or use their data again with the annotation \
                      k0smotron.io/reuse-volumes: \"true\".",
         }
         EXPANSION_NOT_ALLOWED "ExpansionNotAllowed" {
@@ -548,7 +553,7 @@ reasons! {
         HOSTING_CLUSTER_ABANDONED "HostingClusterAbandoned" {
             meaning: "The cluster is deleted, but its pods, keys and PVCs may remain in the hosting cluster.",
             next: "Nothing else happens.",
-            remedy: "Delete the ConfigMap that the message names there, and then the PVCs.",
+            remedy: "When nobody needs the data, delete the ConfigMap that the message names, and the PVCs.",
         }
         STARTED_EMPTY "StartedEmpty" {
             meaning: "A user has confirmed that the cluster starts without its lost data.",
@@ -559,6 +564,11 @@ reasons! {
             meaning: "The database was on an emptyDir, and has been deleted with its pod.",
             next: "The cluster serves an empty database.",
             remedy: "Use a PVC or another storage for a cluster whose data matters.",
+        }
+        TAKEN_BACK "TakenBack" {
+            meaning: "Generated objects had lost their owner, as after a restore from a backup.",
+            next: "They belong to the cluster again.",
+            remedy: "Nothing.",
         }
         VOLUMES_KEPT "VolumesKept" {
             meaning: "The cluster is deleted, but its PVCs stay, as the spec asks for.",

@@ -13,6 +13,7 @@
 //!    objects before it may exist by then.
 //! 4. The data is gone: stay down until it is back, or a user gives it up (H-73).
 //!    There are PVCs of a deleted cluster of this name: write nothing (H-36).
+//!    Objects come back from a backup: wait for the others, and then take them back (H-75).
 //! 5. The Service has no address yet: write the finalizer, the Service and the CAs, because the rest needs the address.
 //!    A StatefulSet is being deleted or replaced: declare all objects, because nobody would create a pod again.
 //!    The cluster is hibernated, or waits for etcd to wake up: declare all objects, with no pods (H-69).
@@ -47,6 +48,7 @@ use super::model::observed::{Observed, count};
 use super::objects::config::dynamic_part;
 use super::rules::address::exposure::Exposure;
 use super::rules::address::routing;
+use super::rules::adoption::restore;
 use super::rules::etcd::defragment::{self, Defragment};
 use super::rules::etcd::membership::{MemberStep, Membership};
 use super::rules::pods::rollout::{RESTART_AT_LATEST, Restart, Rollout};
@@ -64,6 +66,8 @@ use super::situation::Situation;
 pub enum Step {
     /// Write nothing until the user has acted: reason and message of condition `Reconciled`.
     Refuse(Reason, String),
+    /// Take back objects that have lost their owner.
+    TakeBack,
     /// Stop the pods, because the PVCs with the data are gone.
     StayDown,
     /// Give up the lost data, as a user has asked.
@@ -143,6 +147,11 @@ pub fn decide(situation: &Situation<'_>) -> Step {
     if let Some(step) = refuse(situation) {
         return step;
     }
+    if situation.rebound_record().is_some()
+        || !restore::patches::<()>(situation.seen, &situation.wanted).is_empty()
+    {
+        return Step::TakeBack;
+    }
     if situation.service.is_none() {
         return Step::Open;
     }
@@ -212,7 +221,7 @@ fn refuse(situation: &Situation<'_>) -> Option<Step> {
     let seen = situation.seen;
     if let Some(left) = seen.former.first() {
         let message = format!(
-            "{left} of a deleted cluster of this name still exists; garbage collection should delete it soon, otherwise delete it"
+            "{left} of a deleted cluster of this name still exists; garbage collection should delete it soon, otherwise check its finalizers"
         );
         return Some(Step::Refuse(reconciled::WAITING_FOR_FORMER_CLUSTER, message));
     }
@@ -221,10 +230,8 @@ fn refuse(situation: &Situation<'_>) -> Option<Step> {
             Some(owner) => format!("belongs to {owner}"),
             None => "was created by somebody else".to_owned(),
         };
-        let message = format!(
-            "{} exists already and {owner}; rename this cluster or delete that object",
-            foreign.object
-        );
+        let message =
+            format!("{} exists already and {owner}; give this cluster another name", foreign.object);
         return Some(Step::Refuse(reconciled::APPLY_FAILED, message));
     }
     match situation.loss {
@@ -232,17 +239,20 @@ fn refuse(situation: &Situation<'_>) -> Option<Step> {
         Some(Loss::Claims) => return Some(Step::StayDown),
         Some(Loss::Database | Loss::Members) | None => {}
     }
+    if let Some(message) = restore::awaited(seen, &situation.wanted, situation.record()) {
+        return Some(Step::Refuse(reconciled::WAITING_FOR_RESTORE, message));
+    }
     let former = former_claims(seen, &situation.wanted);
     if !former.is_empty() {
         let message = format!(
-            "PVCs of a deleted cluster of this name exist: {}; delete them, or reuse them with the annotation k0smotron.io/reuse-volumes: \"true\"",
+            "PVCs of a deleted cluster of this name exist: {}; they may hold the only copy of its data; give this cluster another name, or reuse them with the annotation k0smotron.io/reuse-volumes: \"true\"",
             former.join(", ")
         );
         return Some(Step::Refuse(reconciled::VOLUMES_OF_FORMER_CLUSTER, message));
     }
     let replicas = other_size_of_nats(seen, &situation.wanted)?;
     let message = format!(
-        "the PVCs of NATS can be reused only with spec.replicas: {replicas}; create the cluster again with that, or delete them"
+        "the PVCs of NATS can be reused only with spec.replicas: {replicas}; create the cluster again with that"
     );
     Some(Step::Refuse(reconciled::VOLUMES_OF_FORMER_CLUSTER, message))
 }

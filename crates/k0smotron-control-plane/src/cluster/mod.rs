@@ -149,11 +149,13 @@ impl Controller for Clusters {
         act::act(hosted, &reconcile.in_cluster(&hosted.context), observed, action).await
     }
 
-    fn place<'a>((_, hosted): &'a Self::Observed, effect: &Effect<Action>) -> Option<&'a Context> {
+    fn place<'a>((seen, hosted): &'a Self::Observed, effect: &Effect<Action>) -> Option<&'a Context> {
         match effect {
             Effect::AddFinalizer | Effect::RemoveFinalizer => None,
             Effect::Delete { what, .. } | Effect::Patch { what, .. }
-                if what.resource.group == "k0smotron.io" =>
+                if what.resource.group == "k0smotron.io"
+                    || (what.resource.kind == "Secret"
+                        && seen.names().is_in_management_cluster(&what.name)) =>
             {
                 None
             }

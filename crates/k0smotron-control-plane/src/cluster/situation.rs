@@ -19,6 +19,7 @@ use super::objects::config::Discovered;
 use super::objects::template::{self, Candidate, INPUTS, TRUSTED_CAS, Template};
 use super::objects::{self, customise, inputs, script};
 use super::rules::address::exposure::{Exposure, exposure, kubeconfig_server, other_addresses};
+use super::rules::adoption::restore;
 use super::rules::certificates::{self, Certificates};
 use super::rules::etcd::defragment;
 use super::rules::etcd::membership::Membership;
@@ -125,6 +126,7 @@ impl<'a> Situation<'a> {
             situation.keep_templates();
         }
         situation.check_kubeconfig();
+        situation.sooner(restore::quiet_at(seen));
         situation.sooner(loss::members_overdue_at(seen).filter(|at| *at > seen.now));
         situation.derive_membership();
         situation.derive_replicas();
@@ -164,6 +166,11 @@ impl<'a> Situation<'a> {
     /// The record of etcd's members.
     pub fn record(&self) -> Option<&Record> {
         self.membership.as_ref()?.record.as_ref()
+    }
+
+    /// The same for restored PVCs, if it differs.
+    pub fn rebound_record(&self) -> Option<Record> {
+        restore::rebound(self.seen, self.record()?)
     }
 
     fn sooner(&mut self, timer: Option<Timestamp>) {

@@ -157,12 +157,13 @@ fn kind<K: kube::Resource<DynamicType = ()>>() -> ApiResource {
     ApiResource::erase::<K>(&())
 }
 
-/// The cluster that controls a changed object, or whose root owner that is.
+/// The cluster that controls a changed object, whose root owner that is, or whose label it has.
 fn owner<F>(change: &Change<F>) -> Vec<Key> {
     let mut owners = change.entry().into_iter().flat_map(Entry::owners);
     let name = match owners.find(|owner| owner.controller == Some(true)) {
         Some(controller) => facts::hosted_cluster(controller),
-        None => names::of_root_owner(&change.key.name),
+        None => names::of_root_owner(&change.key.name)
+            .or_else(|| Some(change.entry()?.label("cluster")?.to_owned())),
     };
     name.map(|name| Key::new(&*change.key.namespace, name)).into_iter().collect()
 }
@@ -170,7 +171,13 @@ fn owner<F>(change: &Change<F>) -> Vec<Key> {
 /// The cluster that a label of a changed object names. A change of what no decision uses does not count.
 fn labelled<F: PartialEq + Clone>(change: &Change<F>, label: &str) -> Vec<Key> {
     let facts = |entry: &Entry<F>| {
-        (entry.fact.clone(), entry.labels().clone(), entry.annotations().clone(), entry.deleting())
+        (
+            entry.fact.clone(),
+            entry.labels().clone(),
+            entry.annotations().clone(),
+            entry.deleting(),
+            entry.owners().to_vec(),
+        )
     };
     if !change.differs(facts) {
         return Vec::new();
@@ -182,7 +189,8 @@ fn labelled<F: PartialEq + Clone>(change: &Change<F>, label: &str) -> Vec<Key> {
 /// The clusters to reconcile when a budget changes otherwise than in its status.
 fn of_budget(clusters: Cache<HostedCluster>) -> impl Fn(&Change<BudgetFact>) -> Vec<Key> {
     move |change| {
-        let changed = change.differs(|budget| (budget.generation(), budget.labels().clone()));
+        let changed =
+            change.differs(|budget| (budget.generation(), budget.labels().clone(), budget.owners().to_vec()));
         let Some(budget) = change.entry().filter(|_| changed) else { return Vec::new() };
         if let Some(cluster) = budget.label(CLUSTER_UID).and(budget.label("cluster")) {
             return vec![Key::new(budget.namespace(), cluster)];

@@ -153,7 +153,7 @@ impl Origin {
     }
 
     /// The owner reference that makes the cluster the controller of the object of this name (H-7).
-    fn owner(&self, object: &str) -> OwnerReference {
+    pub(crate) fn owner(&self, object: &str) -> OwnerReference {
         let names = Names::new(&self.name);
         let root = self.root_owner.as_ref().filter(|_| !names.is_in_management_cluster(object));
         let (api_version, kind, name) = match root {

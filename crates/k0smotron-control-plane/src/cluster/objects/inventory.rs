@@ -12,6 +12,7 @@ use super::config::{self, Discovered};
 use super::{etcd, konnectivity, manifests, monitoring, nats, policies, service};
 use crate::cluster::model::etcd_certificates::ETCD_CERTIFICATES;
 use crate::cluster::model::facts::Seen;
+use crate::cluster::model::labels::{COMPONENT, Component};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
 
@@ -107,6 +108,16 @@ pub fn needed(wanted: &Wanted<'_>) -> impl Iterator<Item = Item> + use<> {
     all(wanted).into_iter().filter(|item| item.is_needed)
 }
 
+impl Item {
+    /// Whether an object of its kind is this part.
+    pub fn is(&self, object: &AnyObject) -> bool {
+        if self.part == Part::ConfigRevision {
+            return object.labels.get(COMPONENT).is_some_and(|it| it == Component::ClusterConfig.as_str());
+        }
+        object.name == self.name
+    }
+}
+
 impl Part {
     /// The object, if it follows from the spec and the address of the API alone.
     pub fn build(self, wanted: &Wanted<'_>, discovered: Option<&Discovered<'_>>) -> Option<DynamicObject> {
@@ -135,6 +146,15 @@ impl Part {
 pub type AnyObject = Seen<dyn Sync>;
 
 impl Kind {
+    pub const ALL: [Self; 6] = [
+        Self::Service,
+        Self::Secret,
+        Self::ConfigMap,
+        Self::StatefulSet,
+        Self::NetworkPolicy,
+        Self::PodDisruptionBudget,
+    ];
+
     /// The observed objects of this kind, whoever owns them.
     pub fn observed(self, seen: &Observed) -> Vec<&AnyObject> {
         fn erased<'a, F: Sync + 'static>(all: impl IntoIterator<Item = &'a Seen<F>>) -> Vec<&'a AnyObject> {

@@ -1,4 +1,4 @@
-//! The writes that keep a cluster from starting empty, or let it (H-73).
+//! The writes that keep a cluster from starting empty, or let it (H-73), and those after a restore (H-75).
 
 use std::time::Duration;
 
@@ -16,6 +16,7 @@ use crate::cluster::model::record::Record;
 use crate::cluster::model::served::SERVED_AS;
 use crate::cluster::objects::inventory::Kind;
 use crate::cluster::objects::{etcd, manifests};
+use crate::cluster::rules::adoption::restore;
 use crate::cluster::rules::storage::claims;
 use crate::cluster::rules::storage::loss::{self, START_EMPTY};
 use crate::cluster::situation::Situation;
@@ -67,4 +68,15 @@ fn annotate(origin: &Origin, pod: &str) -> Effect<Action> {
         guard: Guard::Uid(origin.uid.clone()),
         patch: json!({"metadata": {"annotations": {SERVED_AS: origin.served_by(pod), START_EMPTY: null}}}),
     }
+}
+
+/// Live reads must confirm it, because a deletion with `--cascade=orphan` removes owners too.
+pub(super) fn take_back(plan: &mut ClusterPlan, situation: &Situation<'_>) {
+    let Situation { seen, wanted, .. } = situation;
+    plan.effects.push(Effect::AddFinalizer);
+    plan.effects.extend(restore::patches(seen, wanted));
+    plan.effects
+        .extend(situation.rebound_record().map(|record| Effect::apply(etcd::members(wanted, &record))));
+    plan.disruptive = true;
+    plan.events.push(Event::normal(event::TAKEN_BACK, "the generated objects belong to this cluster again"));
 }

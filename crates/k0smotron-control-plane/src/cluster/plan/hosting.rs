@@ -27,6 +27,7 @@ use crate::cluster::decide::Deletion;
 use crate::cluster::model::hosting::{Hosting, Problem};
 use crate::cluster::model::labels::{CLUSTER_UID, Component};
 use crate::cluster::model::observed::Observed;
+use crate::cluster::model::served::SERVED_AS;
 use crate::cluster::rules::adoption::handover;
 use crate::cluster::rules::adoption::root_owner::{HOSTED_AS, TAKE_OVER, root_owner};
 use crate::cluster::rules::spec::validation;
@@ -112,7 +113,7 @@ fn deletion(seen: &Observed) -> Option<ClusterPlan> {
 
 fn abandon(seen: &Observed, why: &str) -> ClusterPlan {
     let message = format!(
-        "pods, keys and PVCs may remain in the hosting cluster; delete ConfigMap {} there, and then the PVCs ({why})",
+        "pods, keys and PVCs may remain in the hosting cluster; ConfigMap {} there owns all but the PVCs, which may hold the only copy of the data ({why})",
         name(seen)
     );
     let mut plan = Plan::nothing("Delete", &message);
@@ -125,8 +126,8 @@ fn refusal(seen: &Observed) -> Option<ClusterPlan> {
     let name = name(seen);
     let Some(root) = root_owner(seen).filter(|root| !root.deleting) else {
         let message = format!(
-            "the hosting cluster has no ConfigMap {name}, which it had; restore the former kubeconfig, or for a new control \
-             plane, delete this Cluster and create it without the annotation {HOSTED_AS}"
+            "the hosting cluster has no ConfigMap {name}, which it had; restore it or the former kubeconfig, or for a new control \
+             plane, delete this Cluster and create it without the annotations {HOSTED_AS} and {SERVED_AS}"
         );
         let had_one = seen.origin.annotations.contains_key(HOSTED_AS) || seen.status.version.is_some();
         return had_one.then(|| report(seen, reconciled::ROOT_OWNER_LOST, &message));

@@ -137,9 +137,7 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
             let served = seen.ready() > 0 || seen.secret(&wanted.names.secret("kubeconfig")).is_some();
             // While a template is held back or lacks the address of the API, the API server may still refuse it later.
             let applied = !situation.templates_held_back && situation.endpoint().is_some();
-            let is_inherited = seen.secret(name).is_some_and(|it| it.controller.is_none())
-                && seen.origin.root_owner.is_some();
-            let differs = is_inherited || !accepted::is_recorded(seen);
+            let differs = !accepted::is_recorded(seen);
             act(served && applied && seen.followed.is_current() && differs, Action::RecordSpec)
         }
         _ => build().map(Effect::apply),

@@ -269,7 +269,7 @@ pub fn check_kubeconfig(
     now: Timestamp,
 ) -> KubeconfigState {
     let Some(found) = found else { return KubeconfigState::Due };
-    if !wanted.origin.ownership(found).is_own() {
+    if !wanted.origin.ownership(found).is_generated() {
         return KubeconfigState::NotOurs;
     }
     let metadata = wanted.spec.kubeconfig_secret_metadata.clone().unwrap_or_default();

@@ -12,6 +12,7 @@ pub mod address {
 pub mod adoption {
     pub mod former;
     pub mod handover;
+    pub mod restore;
     pub mod root_owner;
     pub mod traces;
 }

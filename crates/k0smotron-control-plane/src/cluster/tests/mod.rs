@@ -22,6 +22,7 @@ mod model;
 mod not_taken_over;
 mod plans;
 mod pruning;
+mod restored;
 mod retention;
 mod rollouts;
 mod routing;

@@ -5,6 +5,7 @@ use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::nats;
+use crate::cluster::rules::adoption::restore;
 
 /// The PVCs of one StatefulSet that come from the claim template of this name.
 pub fn claims_of<'a>(
@@ -47,7 +48,9 @@ pub fn former_claims<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a str
     if reuse {
         return Vec::new();
     }
-    let former = |claim: &&Seen<ClaimFact>| !seen.origin.has_labelled(claim) && !is_unused(claim);
+    let former = |claim: &&Seen<ClaimFact>| {
+        !seen.origin.has_labelled(claim) && !is_unused(claim) && !restore::is_restored(seen, claim)
+    };
     let mut names = Vec::new();
     if seen.control_plane.is_none() {
         names.extend(of_control_plane(seen, wanted).filter(former).map(|claim| claim.name.as_str()));

@@ -140,7 +140,7 @@ impl Membership {
             theirs.filter(|claim| !claim.deleting).map(|claim| format!("etcd-data-{}", claim.pod)).collect();
         (!left.is_empty()).then(|| {
             MemberStep::Unknown(format!(
-                "etcd no longer lists the members with these PVCs, which may have newer data: {}; delete them if you have restored etcd on purpose",
+                "etcd no longer lists the members with these PVCs, which may have newer data: {}; if you have restored etcd on purpose, back them up, and only then delete them",
                 left.join(", ")
             ))
         })

@@ -1,0 +1,113 @@
+//! Objects that come back from a backup, with new uids, without owners, and in any order (H-75).
+
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::PersistentVolumeClaim;
+use reconcile::{Effect, Guard, ObjectId, Tie};
+use serde_json::{Value, json};
+
+use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::model::labels::CLUSTER_UID;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::ownership::Ownership;
+use crate::cluster::model::record::Record;
+use crate::cluster::model::served::SERVED_AS;
+use crate::cluster::model::wanted::Wanted;
+use crate::cluster::objects::inventory::{self, AnyObject, Item, Kind, Part};
+use crate::cluster::rules::storage::claims;
+
+/// After this time without a new object, what can be generated again is no longer waited for.
+const QUIET: SignedDuration = SignedDuration::from_secs(30);
+
+/// The uids that this Cluster had before. Only what is deleted with a cluster shows that this is the same one: users keep
+/// PVCs, CAs and Services for a new one.
+pub fn predecessors(seen: &Observed) -> Vec<&str> {
+    let witnesses = seen.witnesses().map(|it| it as &AnyObject).chain(Kind::StatefulSet.observed(seen));
+    let inherited = witnesses.filter(|it| seen.origin.ownership(it) == Ownership::Inherited);
+    let uids = inherited.filter_map(|it| Some(it.labels.get(CLUSTER_UID)?.as_str()));
+    uids.chain(seen.origin.served().map(|it| it.uid)).filter(|uid| *uid != seen.origin.uid).collect()
+}
+
+/// Whether a PVC has the label of one of them.
+pub fn is_restored(seen: &Observed, claim: &Seen<ClaimFact>) -> bool {
+    !seen.origin.has_labelled(claim)
+        && claim.labels.get(CLUSTER_UID).is_some_and(|uid| predecessors(seen).contains(&&**uid))
+}
+
+/// Until when more objects are expected, if that is later.
+pub fn quiet_at(seen: &Observed) -> Option<Timestamp> {
+    predecessors(seen).first()?;
+    let all = Kind::ALL.into_iter().flat_map(|kind| kind.observed(seen));
+    let newest =
+        all.filter(|it| seen.origin.ownership(it) == Ownership::Inherited).filter_map(|it| it.created).max();
+    let latest = seen.claims.iter().filter_map(|it| it.created).chain(seen.created).fold(newest?, Ord::max);
+    latest.checked_add(QUIET).ok().filter(|at| *at > seen.now)
+}
+
+/// What has not arrived yet. A restore skips an object whose name is taken, so none may be generated in its place.
+pub fn awaited(seen: &Observed, wanted: &Wanted<'_>, record: Option<&Record>) -> Option<String> {
+    predecessors(seen).first().filter(|_| !seen.origin.starts_empty())?;
+    let is_absent = |item: &Item| item.kind.observed(seen).iter().all(|object| object.name != item.name);
+    let absent: Vec<_> = inventory::needed(wanted).filter(is_absent).collect();
+    if let Some(Item { name, .. }) = absent.iter().find(|item| item.part == Part::Ca) {
+        return Some(format!(
+            "this cluster has run before; restore Secret {name}, or if it is meant to be a new one, remove the annotation {SERVED_AS}"
+        ));
+    }
+    quiet_at(seen)?;
+    let has_state = |item: &&Item| {
+        item.kind == Kind::StatefulSet || matches!(item.part, Part::EtcdMembers | Part::Service)
+    };
+    if let Some(Item { kind, name, .. }) = absent.iter().find(has_state) {
+        return Some(format!("waiting for {kind:?} {name} to be restored"));
+    }
+    (claims::with_data(seen, wanted).count() < record?.members.len())
+        .then(|| "waiting for the other PVCs of etcd to be restored".to_owned())
+}
+
+/// The patches that make the objects its own again. Those that show the predecessor come after PVCs and CAs.
+pub fn patches<Action>(seen: &Observed, wanted: &Wanted<'_>) -> Vec<Effect<Action>> {
+    let (origin, is_successor) = (&seen.origin, !predecessors(seen).is_empty());
+    let labels = json!({CLUSTER_UID: origin.uid});
+    let patch = |what, version: &str, metadata: Value| Effect::Patch {
+        what,
+        guard: Guard::Version(version.to_owned()),
+        patch: json!({"metadata": metadata}),
+    };
+    let mut effects = Vec::new();
+    for claim in seen.claims.iter().filter(|claim| !claim.deleting && is_restored(seen, claim)) {
+        let what = ObjectId::of::<PersistentVolumeClaim>(&origin.namespace, &claim.name);
+        effects.push(patch(what, &claim.version, json!({"labels": labels})));
+    }
+    for item in inventory::all(wanted) {
+        for object in item.kind.observed(seen).into_iter().filter(|it| item.is(it) && !it.deleting) {
+            let owner = origin.owner(&object.name);
+            let is_due = match origin.ownership(object) {
+                Ownership::Ours => Tie::of(&object.owners, &owner) == Tie::Outdated,
+                Ownership::Orphaned => true,
+                Ownership::Inherited => is_successor,
+                _ => false,
+            };
+            if is_due {
+                let owners: Vec<_> =
+                    object.owners.iter().filter(|it| it.uid != owner.uid).chain([&owner]).collect();
+                let metadata = json!({"labels": labels, "ownerReferences": owners});
+                effects.push(patch(item.kind.id(&origin.namespace, &object.name), &object.version, metadata));
+            }
+        }
+    }
+    effects
+}
+
+/// The record with the uids of restored PVCs, if it knows none of the present ones. Otherwise each member would count
+/// as one that has lost its data.
+pub fn rebound(seen: &Observed, record: &Record) -> Option<Record> {
+    let mut new = record.clone();
+    for member in new.members.iter_mut().filter(|member| !member.claim.is_empty()) {
+        match seen.claims.iter().find(|claim| claim.name.strip_prefix("etcd-data-") == Some(&member.name)) {
+            Some(claim) if claim.uid == member.claim => return None,
+            Some(claim) if claim.labels.contains_key(CLUSTER_UID) => member.claim.clone_from(&claim.uid),
+            _ => {}
+        }
+    }
+    (new != *record).then_some(new)
+}
