@@ -20,7 +20,7 @@ use super::model::members::Member;
 use super::model::observed::Observed;
 use super::model::storage::Source;
 use super::model::wanted::Wanted;
-use super::objects::config::{config_secret, revision};
+use super::objects::config::config_secret;
 use super::objects::etcd::{domain, peers};
 use super::objects::{nats, secrets, worker_proxy};
 use super::observe::database::read_credentials;
@@ -157,8 +157,7 @@ impl Hosted {
         let wanted = &situation.wanted;
         let discovered = situation.discovered().context("the address of the API is not known")?;
         let invalid = |error| anyhow!("the spec is invalid: {}", ValidationError::join(&[error]));
-        let hash = revision(wanted, &discovered, situation.source()).map_err(invalid)?;
-        if wanted.names.config_revision(&hash) != *name {
+        if situation.config_name(&discovered).map_err(invalid)? != name {
             bail!(
                 "Secret {name} with the k0s configuration of the running pods is gone; set the annotation k0smotron.io/restart-at to restart them with a new one"
             );

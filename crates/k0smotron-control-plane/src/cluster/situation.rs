@@ -24,7 +24,7 @@ use super::rules::certificates::{self, Certificates};
 use super::rules::etcd::defragment;
 use super::rules::etcd::membership::Membership;
 use super::rules::pods::rollout::Rollout;
-use super::rules::pods::{hibernation, surge, upgrade, window};
+use super::rules::pods::{correction, hibernation, surge, upgrade, window};
 use super::rules::spec::validation;
 use super::rules::storage::database_in_pod;
 use super::rules::storage::growth::{self, Growth};
@@ -173,6 +173,18 @@ impl<'a> Situation<'a> {
         restore::rebound(self.seen, self.record()?)
     }
 
+    fn correction(&self) -> String {
+        correction::of(self.seen, &self.wanted).map(|digest| format!("+{digest}")).unwrap_or_default()
+    }
+
+    /// The name of the config Secret that follows from the spec.
+    pub fn config_name(&self, discovered: &Discovered<'_>) -> Result<String, ValidationError> {
+        let more = self.source().unwrap_or_default().to_owned() + &self.correction();
+        let hash =
+            objects::config::revision(&self.wanted, discovered, Some(&*more).filter(|it| !it.is_empty()))?;
+        Ok(self.wanted.names.config_revision(&hash))
+    }
+
     fn sooner(&mut self, timer: Option<Timestamp>) {
         self.timer = match (self.timer, timer) {
             (Some(a), Some(b)) => Some(a.min(b)),
@@ -193,11 +205,10 @@ impl<'a> Situation<'a> {
         let live = self.seen.control_plane.as_ref();
         let chosen = match self.discovered() {
             Some(discovered) => {
-                let hash = objects::config::revision(&self.wanted, &discovered, self.source())?;
-                let name = self.wanted.names.config_revision(&hash);
+                let name = self.config_name(&discovered)?;
                 let body = objects::control_plane::template(&self.wanted, &discovered, &name);
                 let candidate = Candidate {
-                    inputs: inputs::control_plane(&self.wanted, self.source()),
+                    inputs: inputs::control_plane(&self.wanted, self.source()) + &self.correction(),
                     endpoint: discovered.digest(),
                     has_both_families: self.has_both_families(),
                     trusted_cas: trusted_cas.clone(),

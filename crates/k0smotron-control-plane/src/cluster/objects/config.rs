@@ -1,7 +1,5 @@
 //! The k0s configuration: the user's, merged with generated values, and the objects that bring it to the pods.
 
-use std::collections::BTreeMap;
-
 use api::defaults::KINE_PLACEHOLDER;
 use api::hosted::ServiceType;
 use cluster_api::ValidationError;
@@ -41,6 +39,8 @@ impl Discovered<'_> {
     }
 }
 
+/// Annotation of a config Secret: the digest of the [`dynamic_part`] in it.
+pub const DYNAMIC_PART: &str = "k0smotron.io/dynamic-part";
 /// The key of the configuration in the ConfigMap.
 const KEY: &str = "K0SMOTRON_K0S_YAML";
 
@@ -247,7 +247,12 @@ pub fn config_secret(
             body["data"][format!("etcd-{file}")] = json!(content);
         }
     }
-    Ok(wanted.origin.secret(name, Component::ClusterConfig, BTreeMap::new(), body))
+    Ok(wanted.origin.secret(
+        name,
+        Component::ClusterConfig,
+        [(DYNAMIC_PART.to_owned(), dynamic_part(wanted).1)].into(),
+        body,
+    ))
 }
 
 /// Where the API server finds [`authentication`].

@@ -26,6 +26,7 @@ pub mod etcd {
 /// When pods start, stop and restart.
 pub mod pods {
     pub mod budgets;
+    pub mod correction;
     pub mod hibernation;
     pub mod rollout;
     pub mod surge;

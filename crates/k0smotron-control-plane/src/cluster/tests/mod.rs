@@ -7,6 +7,7 @@ mod back_ends;
 mod certificates;
 mod claims;
 mod configuration;
+mod corrections;
 mod customise;
 mod defragmentation;
 mod events;

@@ -29,6 +29,13 @@ pub struct PodFact {
     pub config: Option<String>,
 }
 
+impl PodFact {
+    /// Whether a container has run and failed.
+    pub fn has_exited(&self) -> bool {
+        self.problem.as_ref().is_some_and(|problem| problem.contains("(exit code "))
+    }
+}
+
 const ONE_SECOND: SignedDuration = SignedDuration::from_secs(1);
 
 /// Reads a pod.

@@ -1,0 +1,35 @@
+//! The dynamic part of the k0s configuration travels through the API (H-16). k0s reads it from its file too, so an error
+//! there can keep the API from starting. Then the correction needs a new file.
+
+use jiff::SignedDuration;
+
+use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::wanted::Wanted;
+use crate::cluster::objects::config::{self, DYNAMIC_PART};
+use crate::cluster::objects::template::INPUTS;
+
+/// The digest of the dynamic part that last needed one. It stays at the end of [`INPUTS`], because the pods would
+/// restart again without it.
+pub fn of(seen: &Observed, wanted: &Wanted<'_>) -> Option<String> {
+    let set = seen.control_plane.as_ref()?;
+    due(seen, wanted, set).or_else(|| Some(set.annotation(INPUTS)?.split_once('+')?.1.to_owned()))
+}
+
+fn due(seen: &Observed, wanted: &Wanted<'_>, set: &Seen<SetFact>) -> Option<String> {
+    let mut current = seen.pods.iter().filter(|pod| pod.fact.revision == set.fact.update_revision);
+    let loses_data = wanted.loses_data_with_its_pod()
+        && seen.has_served()
+        && current.clone().any(|pod| seen.origin.served().is_none_or(|served| served.pod == pod.uid));
+    if loses_data || current.clone().any(|pod| pod.fact.ready_since.is_some()) {
+        return None;
+    }
+    let deadline = SignedDuration::from_secs(wanted.spec.progress_deadline_seconds().into());
+    let is_late = |since| seen.now.duration_since(since) >= deadline;
+    let failing = current
+        .find(|pod| pod.fact.has_exited() || pod.fact.unready_since.or(pod.created).is_some_and(is_late))?;
+    let mounted = seen.secret(failing.fact.config.as_ref()?)?.annotation(DYNAMIC_PART).map(str::to_owned);
+    // Former releases have not recorded it.
+    let mounted = mounted.or_else(|| Some(seen.known_config()?.digest));
+    Some(config::dynamic_part(wanted).1).filter(|digest| mounted.as_ref() != Some(digest))
+}
