@@ -238,7 +238,8 @@ impl<'a> Situation<'a> {
                 )?,
                 held_back,
             };
-            self.etcd_template = template::choose(self.seen.etcd.as_ref(), candidate);
+            self.etcd_template = template::choose(self.seen.etcd.as_ref(), candidate)
+                .map(|template| upgrade::with_way_back(self.seen, template));
         }
         Ok(())
     }

@@ -10,6 +10,7 @@ mod configuration;
 mod corrections;
 mod customise;
 mod defragmentation;
+mod etcd_upgrade;
 mod events;
 mod former;
 mod golden;

@@ -11,10 +11,14 @@ use super::hibernation;
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::etcd::minor;
+use crate::cluster::objects::template::Template;
 
 /// How long an upgrade waits for the versions of the nodes if the workload cluster does not answer. Then it begins
 /// without them, because it may be what repairs the workload cluster.
 const NODES_TIMEOUT: SignedDuration = SignedDuration::from_mins(2);
+
+/// Annotation of the StatefulSet of etcd: its former image, until one of a newer minor version has started.
+const UNTRIED_FROM: &str = "k0smotron.io/etcd-upgrade-from";
 
 const WAKING: &str = "the cluster wakes up with its former version first, so that the versions of its nodes are known; \
     if it needs another change to start, set spec.version back until it runs";
@@ -82,8 +86,17 @@ pub fn blocked(
 /// The template may wait for the window, so it counts only for members that have no pod.
 fn blocked_etcd(seen: &Observed, wanted: &Wanted<'_>, template: Option<&str>) -> Option<String> {
     let lacks_pods = count(seen.etcd_pods.len()) < seen.etcd.as_ref()?.fact.replicas.max(1);
-    let images = seen.etcd_pods.iter().map(|pod| &*pod.fact.image).chain(template.filter(|_| lacks_pods));
     let to = minor(&wanted.etcd_image)?;
+    // An image that has never started has not touched the data. While a member still has the former one, so does etcd.
+    let former = untried_from(seen)
+        .into_iter()
+        .chain(template)
+        .chain(seen.etcd_pods.iter().map(|pod| &*pod.fact.image));
+    let is_known = !lacks_pods || untried_from(seen).is_some();
+    let is_revert =
+        is_known && former.filter_map(minor).any(|from| from == to) && !has_started_above(seen, to);
+    let images = seen.etcd_pods.iter().map(|pod| &*pod.fact.image).chain(template.filter(|_| lacks_pods));
+    let images = images.filter(|image| !(is_revert && minor(image) > Some(to)));
     if let Some(former) = images.clone().find_map(|image| other_etcd_version(image, &wanted.etcd_image)) {
         return Some(format!(
             "the digest in spec.storage.etcd.image is that of version {former}; set the digest of the new version, or \
@@ -101,6 +114,27 @@ fn blocked_etcd(seen: &Observed, wanted: &Wanted<'_>, template: Option<&str>) ->
         from,
         "all members must be Ready first; if they need another change for that, set the image back",
     ))
+}
+
+fn untried_from(seen: &Observed) -> Option<&str> {
+    seen.etcd.as_ref()?.annotation(UNTRIED_FROM)
+}
+
+fn has_started_above(seen: &Observed, version: (u32, u32)) -> bool {
+    let mut newer =
+        seen.etcd_pods.iter().map(|pod| &pod.fact).filter(|pod| minor(&pod.image) > Some(version));
+    newer.any(|pod| pod.running_since.or(pod.unready_since).is_some() || pod.has_exited())
+}
+
+/// Records the way back. A pod that cannot pull its image does not show whether an earlier one could.
+pub fn with_way_back(seen: &Observed, mut template: Template) -> Template {
+    let former = untried_from(seen).map(str::to_owned).or_else(|| seen.etcd.as_ref()?.fact.image());
+    let to = template.body["spec"]["containers"][0]["image"].as_str().and_then(minor);
+    let is_open =
+        |image: &String| minor(image).is_some_and(|from| Some(from) < to && !has_started_above(seen, from));
+    template.annotations.remove(UNTRIED_FROM);
+    template.annotations.extend(former.filter(is_open).map(|image| (UNTRIED_FROM.to_owned(), image)));
+    template
 }
 
 /// The version of a running image of etcd, if the wanted one has the same digest and claims another version.
