@@ -300,6 +300,11 @@ reasons! {
             next: "There is nothing to do.",
             remedy: "",
         }
+        TOO_MANY_OBJECTS "TooManyObjects" {
+            meaning: "The watched objects in the hosting cluster exceed what the manager keeps in memory.",
+            next: "Nothing is changed there. They are listed again every five minutes.",
+            remedy: "Remove our labels from unrelated objects, or host fewer control planes there.",
+        }
         KUBECONFIG_MISSING "KubeconfigMissing" {
             meaning: "The Secret with the kubeconfig of the hosting cluster does not exist.",
             next: "Running pods stay as they are.",

@@ -32,6 +32,8 @@ pub enum Problem {
     Refused,
     /// It does not answer.
     Unreachable,
+    /// Its objects exceed the memory limit (H-62).
+    TooLarge,
     /// A right is missing there.
     Forbidden,
 }
@@ -44,6 +46,7 @@ impl Problem {
             Self::NotGranted => reachable::KUBECONFIG_NOT_GRANTED,
             Self::Refused => reachable::KUBECONFIG_REFUSED,
             Self::Unreachable => reachable::UNREACHABLE,
+            Self::TooLarge => reachable::TOO_MANY_OBJECTS,
             Self::Forbidden => reachable::FORBIDDEN,
         }
     }

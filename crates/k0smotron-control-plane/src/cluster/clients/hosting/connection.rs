@@ -23,6 +23,8 @@ use crate::cluster::model::hosting::Problem;
 const RETRY: (Duration, Duration) = (Duration::from_secs(1), Duration::from_secs(15));
 /// The longest time if the user only lacks the right for all namespaces, which may well be intended.
 const RETRY_ALL_NAMESPACES: Duration = Duration::from_mins(5);
+/// Each attempt lists as much as the limit allows.
+const RETRY_TOO_LARGE: Duration = Duration::from_mins(5);
 /// Even the objects of a thousand clusters are listed within this time.
 const FIRST_LISTS: Duration = Duration::from_mins(1);
 
@@ -122,6 +124,9 @@ impl Shared {
                 }
                 Some(ProbeFailure::Forbidden(why)) => self.forbidden(&why),
                 Some(ProbeFailure::Unreachable(why)) => self.unreachable(&why),
+                None if matches!(*lock(&self.state), State::Failed(Problem::TooLarge, _)) => {
+                    clock::sleep(RETRY_TOO_LARGE).await;
+                }
                 None => {}
             }
             // The right for all namespaces may be granted later, and an API server that has just started may not know its
@@ -132,8 +137,8 @@ impl Shared {
         }
     }
 
-    /// Watches until a request has failed and a probe confirms that. `None` if only the right to watch a kind is missing,
-    /// which has been published then.
+    /// Watches until a request has failed and a probe confirms that. `None` if only the right to watch a kind is missing
+    /// or there are too many objects, which has been published then.
     async fn watch(&self, access: &HostingAccess) -> Option<ProbeFailure> {
         let (failed, lost) = (Arc::new(Notify::new()), CancellationToken::new());
         let client = access.client(failed.clone(), lost.clone());
@@ -159,16 +164,21 @@ impl Shared {
         let mut is_ready = false;
         loop {
             tokio::select! {
-                () = &mut listed, if !is_ready => {
-                    is_ready = true;
-                    self.publish(State::Ready(hosted.clone()));
-                }
-                Some(triggered) = woken.recv() => if is_ready { self.wake(triggered) },
-                failure = &mut outage => {
-                    lost.cancel();
-                    return failure;
-                }
+                            () = &mut listed, if !is_ready => {
+                                is_ready = true;
+                                self.publish(State::Ready(hosted.clone()));
+                            }
+                            Some(triggered) = woken.recv() => if is_ready { self.wake(triggered) },
+                            why = context.overflowed() => {
+            lost.cancel();
+            self.publish(State::Failed(Problem::TooLarge, why));
+            return None;
             }
+            failure = &mut outage => {
+                                lost.cancel();
+                                return failure;
+                            }
+                        }
         }
     }
 
