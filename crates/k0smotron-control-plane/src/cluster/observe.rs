@@ -20,11 +20,12 @@ use std::time::Duration;
 
 use api::{HostedCluster, JoinTokenRequest};
 use cluster_api::names::LABEL_CLUSTER_NAME;
-use kube::{Resource as _, ResourceExt as _};
+use kube::api::{DynamicObject, ListParams};
+use kube::{Api, Resource as _, ResourceExt as _};
 use reconcile::{Cache, Entry, Key, Reconcile};
 
 use super::clients::hosted::Hosted;
-use super::model::facts::{BudgetFact, Seen};
+use super::model::facts::{self, BudgetFact, Seen};
 use super::model::hosting::{Hosting, Problem};
 use super::model::labels::{CLUSTER_UID, FINALIZER, Origin};
 use super::model::names::Names;
@@ -211,8 +212,15 @@ async fn read_unwatched_claim(hosted: &Hosted, seen: &mut Observed) -> anyhow::R
     let Ok(wanted) = validation::wanted(seen) else { return Ok(()) };
     let name = claims::first_with_data(&wanted);
     if loss::of(seen, &wanted) == Some(Loss::Claims) && seen.claims.iter().all(|claim| claim.name != name) {
-        let found = hosted.claims.get_live(&Key::new(&*seen.origin.namespace, name)).await?;
-        seen.claims.extend(found.as_deref().map(Seen::of));
+        // Our roles allow no get of PVCs.
+        let api: Api<DynamicObject> = Api::namespaced_with(
+            hosted.context.client().clone(),
+            &seen.origin.namespace,
+            hosted.claims.resource(),
+        );
+        for found in api.list(&ListParams::default().fields(&format!("metadata.name={name}"))).await? {
+            seen.claims.push(Seen::uncached(&found, facts::claim(found.clone())?));
+        }
     }
     Ok(())
 }

@@ -206,9 +206,14 @@ impl<'a> Situation<'a> {
         let chosen = match self.discovered() {
             Some(discovered) => {
                 let name = self.config_name(&discovered)?;
-                let body = objects::control_plane::template(&self.wanted, &discovered, &name);
+                let mut body = objects::control_plane::template(&self.wanted, &discovered, &name);
+                let inputs = inputs::control_plane(&self.wanted, self.source()) + &self.correction();
+                if live.is_some_and(|set| set.annotation(INPUTS) == Some(&inputs) && !script::is_guarded(set))
+                {
+                    script::remove_guard(&mut body);
+                }
                 let candidate = Candidate {
-                    inputs: inputs::control_plane(&self.wanted, self.source()) + &self.correction(),
+                    inputs,
                     endpoint: discovered.digest(),
                     has_both_families: self.has_both_families(),
                     trusted_cas: trusted_cas.clone(),

@@ -16,6 +16,7 @@ mod members;
 mod names;
 mod not_taken_over;
 mod pruning;
+mod restored;
 mod routing;
 mod runs;
 mod snapshot;

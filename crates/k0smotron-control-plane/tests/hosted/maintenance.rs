@@ -180,20 +180,28 @@ async fn is_created_again_at_once(world: &World, spec: serde_json::Value) -> Res
     Ok(())
 }
 
-/// The last change of `autoDeletePVCs` counts, although the StatefulSet still has the former value, because the spec is
+/// The last change of `autoDeletePVCs` counts, although the StatefulSet still has the former value and the spec is
 /// invalid.
 async fn keeps_its_volume_after_a_last_change(world: &World) -> Result<()> {
     let pvcs = world.api::<PersistentVolumeClaim>();
+    let invalid = json!({"spec": {"netwrok": {}}});
+    // The policy of a former release, which stays while the cluster is paused.
+    let paused =
+        |value: Option<&str>| json!({"metadata": {"annotations": {"cluster.x-k8s.io/paused": value}}});
+    world.patch("one", paused(Some("true"))).await?;
+    world.kubectl(&["wait", "clusters.k0smotron.io/one", "--for=condition=Paused", "--timeout=2m"])?;
+    let policy = json!({"spec": {"persistentVolumeClaimRetentionPolicy": {"whenDeleted": "Delete"}}});
+    world.kubectl(&["patch", "statefulset", "kmc-one", "-p", &policy.to_string()])?;
     world
         .eventually("the volume would be deleted", || async {
             Ok(!pvcs.get("data-kmc-one-0").await?.owner_references().is_empty())
         })
         .await?;
-    let invalid = json!({"spec": {"netwrok": {}}});
     world
         .patch("one", json!({"spec": {"k0sConfig": invalid, "persistence": {"autoDeletePVCs": false}}}))
         .await?;
     world.delete("one").await?;
+    world.patch("one", paused(None)).await?;
     world
         .eventually("the cluster is deleted", || async {
             Ok(world.clusters().get_opt("one").await?.is_none())

@@ -329,6 +329,25 @@ pub fn hosted_cluster(owner: &OwnerReference) -> Option<String> {
 }
 
 impl<F> Seen<F> {
+    /// From an object that no cache has.
+    pub fn uncached(object: &impl kube::Resource, fact: F) -> Self {
+        let controller = object.owner_references().iter().find(|owner| owner.controller == Some(true));
+        Self {
+            name: object.name_any(),
+            uid: object.uid().unwrap_or_default(),
+            version: object.resource_version().unwrap_or_default(),
+            created: object.creation_timestamp().map(|time| time.0),
+            deleting: object.meta().deletion_timestamp.is_some(),
+            labels: object.labels().clone(),
+            annotations: object.annotations().clone(),
+            owners: object.owner_references().to_vec(),
+            controller: controller.map(|owner| owner.uid.clone()),
+            controller_name: controller.map(|owner| format!("{} {}", owner.kind, owner.name)),
+            cluster: controller.and_then(hosted_cluster),
+            fact,
+        }
+    }
+
     /// Its ordinal, if it is a pod or PVC of a StatefulSet.
     pub fn ordinal(&self) -> Option<i32> {
         ordinal(&self.name)

@@ -1,7 +1,7 @@
 //! The script that starts k0s.
 
 use cluster_api::ValidationError;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::{customise, nats, stacks};
 use crate::cluster::model::facts::{PodFact, Seen, SetFact};
@@ -29,6 +29,15 @@ const GUARD: &str = "if [ -e /var/lib/k0s/manifests/k0s-telemetry/has-data ] && 
 /// Whether the pods of a StatefulSet look for [`HAS_DATA`].
 pub fn is_guarded(set: &Seen<SetFact>) -> bool {
     set.fact.template.contains(GUARD.trim_end())
+}
+
+/// The template as former releases have built it. Their pods get the guard with the next change by a user (H-28).
+pub fn remove_guard(template: &mut Value) {
+    if let Some(script) = template.pointer_mut("/spec/containers/0/args/2")
+        && let Some(rest) = script.as_str().and_then(|text| text.strip_prefix(GUARD))
+    {
+        *script = rest.into();
+    }
 }
 
 /// Whether a pod has refused to start for that reason.

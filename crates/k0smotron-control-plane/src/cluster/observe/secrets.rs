@@ -2,12 +2,11 @@
 
 use api::HostedCluster;
 use k8s_openapi::api::core::v1::Secret;
-use kube::ResourceExt as _;
 use reconcile::Reconcile;
 
 use super::database;
 use crate::cluster::clients::hosted::Hosted;
-use crate::cluster::model::facts::{SecretFact, Seen, hosted_cluster};
+use crate::cluster::model::facts::Seen;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::inventory::{Item, Kind, Part};
 use crate::cluster::rules::certificates;
@@ -56,7 +55,7 @@ impl Hosted {
             };
             if let Some(found) = reconcile::read_secret(context.client(), &key.namespace, &name).await? {
                 followed.push(name.clone());
-                seen.secrets.push(seen_secret(name, &found));
+                seen.secrets.push(Seen::uncached(&found, (&found).into()));
             } else if !name.starts_with(&format!("{}-", key.name)) {
                 followed.push(name);
             }
@@ -68,23 +67,5 @@ impl Hosted {
         }
         self.management.references.follow(key, in_management);
         Ok(())
-    }
-}
-
-fn seen_secret(name: String, secret: &Secret) -> Seen<SecretFact> {
-    let controller = secret.owner_references().iter().find(|owner| owner.controller == Some(true));
-    Seen {
-        name,
-        uid: secret.uid().unwrap_or_default(),
-        version: secret.resource_version().unwrap_or_default(),
-        created: secret.creation_timestamp().map(|time| time.0),
-        deleting: secret.metadata.deletion_timestamp.is_some(),
-        labels: secret.labels().clone(),
-        annotations: secret.annotations().clone(),
-        owners: secret.owner_references().to_vec(),
-        controller: controller.map(|owner| owner.uid.clone()),
-        controller_name: controller.map(|owner| format!("{} {}", owner.kind, owner.name)),
-        cluster: controller.and_then(hosted_cluster),
-        fact: secret.into(),
     }
 }

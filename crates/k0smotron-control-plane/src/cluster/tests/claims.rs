@@ -5,6 +5,7 @@ use reconcile::ConditionStatus;
 use super::settled::{ETCD, condition, settled};
 use super::world::{after, effects, with_spec};
 use crate::cluster::model::observed::Observed;
+use crate::cluster::model::served::SERVED_AS;
 use crate::cluster::plan::plan;
 
 /// H-36.
@@ -21,6 +22,7 @@ fn volumes_of_a_former_cluster_are_not_used_unless_the_user_says_so() {
     // The CAs were deleted with the former cluster.
     let mut new = with_spec(ETCD);
     (new.claims, new.origin.annotations) = (seen.claims, seen.origin.annotations);
+    new.origin.annotations.remove(SERVED_AS);
     assert!(effects(&plan(&new)).iter().any(|effect| effect.starts_with("MakeKeys")));
     new.claims[0].labels.insert("k0smotron.io/cluster-uid".into(), new.origin.uid.clone());
     assert_eq!(condition(&plan(&new), "CertificatesAvailable").reason, "CALost");

@@ -15,6 +15,7 @@ const SQLITE: &str = "version: v1.36.3+k0s.2\nstorage: {type: kine}";
 fn created_again() -> Observed {
     let mut seen = settled(SQLITE);
     seen.origin.uid = "uid-2".into();
+    seen.origin.annotations.clear();
     seen.created = Some(seen.now);
     seen.control_plane = None;
     seen

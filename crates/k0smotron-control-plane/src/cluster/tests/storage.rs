@@ -134,6 +134,7 @@ fn a_lost_certificate_of_nats_is_replaced_only_when_no_replica_runs() {
     assert!(
         !is_written(&seen) && condition(&plan(&seen), "CertificatesAvailable").message.contains("one-nats")
     );
+    seen.claims.push(Seen { name: "nats-data-kmc-one-0".into(), ..Seen::default() });
     seen.pods.clear();
     assert!(is_written(&seen));
 }

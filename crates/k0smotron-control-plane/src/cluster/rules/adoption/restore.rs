@@ -78,7 +78,8 @@ pub fn patches<Action>(seen: &Observed, wanted: &Wanted<'_>) -> Vec<Effect<Actio
         let what = ObjectId::of::<PersistentVolumeClaim>(&origin.namespace, &claim.name);
         effects.push(patch(what, &claim.version, json!({"labels": labels})));
     }
-    for item in inventory::all(wanted) {
+    // Budgets are applied or deleted in each reconcile, whoever has left them.
+    for item in inventory::all(wanted).into_iter().filter(|item| item.kind != Kind::PodDisruptionBudget) {
         for object in item.kind.observed(seen).into_iter().filter(|it| item.is(it) && !it.deleting) {
             let owner = origin.owner(&object.name);
             let is_due = match origin.ownership(object) {
