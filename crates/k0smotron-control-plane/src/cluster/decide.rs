@@ -245,7 +245,7 @@ fn refuse(situation: &Situation<'_>) -> Option<Step> {
     let former = former_claims(seen, &situation.wanted);
     if !former.is_empty() {
         let message = format!(
-            "PVCs of a deleted cluster of this name exist: {}; they may hold the only copy of its data; give this cluster another name, or reuse them with the annotation k0smotron.io/reuse-volumes: \"true\"",
+            "PVCs of a deleted cluster of this name exist: {}; they may hold the only copy of its data; give this cluster another name, remove them once nobody needs that data, or reuse them with the annotation k0smotron.io/reuse-volumes: \"true\"",
             former.join(", ")
         );
         return Some(Step::Refuse(reconciled::VOLUMES_OF_FORMER_CLUSTER, message));

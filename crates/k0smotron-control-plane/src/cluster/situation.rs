@@ -173,13 +173,10 @@ impl<'a> Situation<'a> {
         restore::rebound(self.seen, self.record()?)
     }
 
-    fn correction(&self) -> String {
-        correction::of(self.seen, &self.wanted).map(|digest| format!("+{digest}")).unwrap_or_default()
-    }
-
     /// The name of the config Secret that follows from the spec.
     pub fn config_name(&self, discovered: &Discovered<'_>) -> Result<String, ValidationError> {
-        let more = self.source().unwrap_or_default().to_owned() + &self.correction();
+        let more = self.source().unwrap_or_default().to_owned()
+            + &correction::of(self.seen, &self.wanted).unwrap_or_default();
         let hash =
             objects::config::revision(&self.wanted, discovered, Some(&*more).filter(|it| !it.is_empty()))?;
         Ok(self.wanted.names.config_revision(&hash))
@@ -207,7 +204,7 @@ impl<'a> Situation<'a> {
             Some(discovered) => {
                 let name = self.config_name(&discovered)?;
                 let mut body = objects::control_plane::template(&self.wanted, &discovered, &name);
-                let inputs = inputs::control_plane(&self.wanted, self.source()) + &self.correction();
+                let inputs = inputs::control_plane(&self.wanted, self.source());
                 if live.is_some_and(|set| set.annotation(INPUTS) == Some(&inputs) && !script::is_guarded(set))
                 {
                     script::remove_guard(&mut body);
@@ -222,7 +219,8 @@ impl<'a> Situation<'a> {
                     body: customise::template(&self.wanted, customise::CONTROL_PLANE, body)?,
                     held_back,
                 };
-                template::choose(live, candidate).map(|template| template.still_moving(live, &self.seen.pods))
+                correction::choose(self.seen, &self.wanted, candidate)
+                    .map(|template| template.still_moving(live, &self.seen.pods))
             }
             None => live.map(Template::of),
         };

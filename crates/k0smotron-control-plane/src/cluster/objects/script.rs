@@ -21,20 +21,33 @@ const TIME_LIMIT: [&str; 2] = ["timeout", "26352000"];
 /// The key in the ConfigMap of the telemetry that tells pods to expect a database. k0s ignores files without `.yaml`.
 pub const HAS_DATA: &str = "has-data";
 
+const GUARD_START: &str = "if [ -e /var/lib/k0s/manifests/k0s-telemetry/has-data ]";
+
 /// Only the pod can see that its volume is empty, and it may start while no manager runs (H-73).
-const GUARD: &str = "if [ -e /var/lib/k0s/manifests/k0s-telemetry/has-data ] && [ ! -e /var/lib/k0s/db ] && \
-                     [ ! -e /var/lib/k0s/pki ]; then \
-                     echo 'the volume has lost its database' >&2; exit 66; fi\n";
+pub fn guard(wanted: &Wanted<'_>) -> Option<String> {
+    let is_empty = if wanted.storage.is_in_pod() && !wanted.loses_data_with_its_pod() {
+        "[ ! -e /var/lib/k0s/db ] && [ ! -e /var/lib/k0s/pki ]"
+    } else if wanted.runs_nats() && wanted.spec.effective_replicas() == 1 {
+        // One of several replicas must be able to join again without data.
+        &format!("! ls -A {} | grep -qv lost+found", nats::DATA)
+    } else {
+        return None;
+    };
+    Some(format!(
+        "{GUARD_START} && {is_empty}; then echo 'the volume has lost its database' >&2; exit 66; fi\n"
+    ))
+}
 
 /// Whether the pods of a StatefulSet look for [`HAS_DATA`].
 pub fn is_guarded(set: &Seen<SetFact>) -> bool {
-    set.fact.template.contains(GUARD.trim_end())
+    set.fact.template.contains(GUARD_START)
 }
 
 /// The template as former releases have built it. Their pods get the guard with the next change by a user (H-28).
 pub fn remove_guard(template: &mut Value) {
     if let Some(script) = template.pointer_mut("/spec/containers/0/args/2")
-        && let Some(rest) = script.as_str().and_then(|text| text.strip_prefix(GUARD))
+        && let Some((_, rest)) =
+            script.as_str().and_then(|text| text.strip_prefix(GUARD_START)?.split_once('\n'))
     {
         *script = rest.into();
     }
@@ -47,10 +60,7 @@ pub fn found_no_data(pod: &Seen<PodFact>) -> bool {
 
 /// The script.
 fn generated(wanted: &Wanted<'_>) -> String {
-    let mut parts = vec![COPY_CAS.to_owned(), stacks::hold(wanted)];
-    if wanted.storage.is_in_pod() && !wanted.loses_data_with_its_pod() {
-        parts.insert(0, GUARD.to_owned());
-    }
+    let mut parts = vec![guard(wanted).unwrap_or_default(), COPY_CAS.to_owned(), stacks::hold(wanted)];
     if wanted.runs_nats() {
         // k0s runs kine as this user, or as root if the image lacks it.
         parts.push(format!("chown -R kube-apiserver {} || true\n", nats::DATA));

@@ -105,10 +105,7 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
         Part::Policy | Part::EtcdPolicy => {
             build().filter(|it| seen.followed.is_current() || seen.lacks(it)).map(Effect::apply)
         }
-        Part::Telemetry
-            if seen.origin.served().is_some()
-                && seen.control_plane.as_ref().is_none_or(script::is_guarded) =>
-        {
+        Part::Telemetry if seen.origin.served().is_some() && script::guard(wanted).is_some() => {
             let mut map = build()?;
             map.data["data"][script::HAS_DATA] = json!("true");
             Some(Effect::apply(map))

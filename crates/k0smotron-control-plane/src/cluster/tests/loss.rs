@@ -4,7 +4,9 @@ use super::settled::{ETCD, SQLITE, condition, settled};
 use super::world::{applied, effects, reconciled, running, with_spec};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
+use crate::cluster::objects::script;
 use crate::cluster::plan::plan;
+use crate::cluster::rules::spec::validation;
 
 const ON_NODE: &str =
     "version: v1.36.3+k0s.2\nstorage: {type: kine}\npersistence: {type: hostPath, hostPath: /a}";
@@ -94,4 +96,19 @@ fn sqlite_on_an_empty_dir_restarts_empty_and_says_so_once() {
     assert!(!says(&seen));
     seen.pods[0].uid = "new".into();
     assert!(says(&seen) && !is_missing(&seen) && !says(&reconciled(seen)));
+}
+
+#[test]
+fn a_single_replica_of_nats_does_not_start_on_an_empty_volume() {
+    let seen = with_spec("storage: {type: nats}");
+    let guard = script::guard(&validation::wanted(&seen).unwrap()).unwrap();
+    let guard =
+        guard.replace("/var/lib/k0s/manifests/k0s-telemetry/has-data", ".").replace("/nats-data", ".");
+    for (files, code) in [("lost+found", 66), ("lost+found jetstream", 0)] {
+        let script = format!("d=$(mktemp -d); trap 'rm -r $d' EXIT; cd $d; mkdir {files}; {guard}");
+        assert_eq!(
+            std::process::Command::new("sh").args(["-ec", &script]).output().unwrap().status.code(),
+            Some(code)
+        );
+    }
 }

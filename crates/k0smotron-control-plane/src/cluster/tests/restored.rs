@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::settled::{ETCD, condition, settled};
 use super::world::{applied, effects, running};
-use crate::cluster::model::facts::Seen;
+use crate::cluster::model::facts::{self, Seen};
 use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
@@ -113,4 +113,21 @@ fn members_that_wait_on_empty_volumes_are_reported() {
     let mut seen = running(restored());
     seen.pods.iter_mut().chain(&mut seen.etcd_pods).for_each(|pod| pod.fact.ready_since = None);
     assert_eq!(condition(&plan(&seen), "Available").reason, "DataMissing");
+}
+
+#[test]
+fn a_ca_that_was_kept_from_another_cluster_gets_no_owner() {
+    let mut seen = restored();
+    seen.secrets[0].labels.insert(CLUSTER_UID.into(), "another".into());
+    assert!(patched(&seen, "one-ca").is_null() && !patched(&seen, "one-sa").is_null());
+}
+
+#[test]
+fn an_outdated_pod_stays_while_velero_fills_its_volume() {
+    for (container, stays) in [("restore-wait", true), ("other", false)] {
+        let pod = json!({"metadata": {}, "spec": {"initContainers": [{"name": container}]}, "status": {"phase": "Pending"}});
+        let mut seen = settled(ETCD);
+        seen.pods[0].fact = facts::pod(serde_json::from_value(pod).unwrap()).unwrap();
+        assert_eq!(effects(&plan(&seen)) != ["delete Pod kmc-one-0"], stays);
+    }
 }

@@ -25,6 +25,8 @@ pub struct PodFact {
     pub running_since: Option<Timestamp>,
     /// Why it does not run, as the scheduler or the kubelet reports it.
     pub problem: Option<String>,
+    /// Velero is still copying files into its volumes.
+    pub restoring: bool,
     /// The config Secret that it mounts.
     pub config: Option<String>,
 }
@@ -66,6 +68,7 @@ pub fn pod(object: DynamicObject) -> anyhow::Result<PodFact> {
             .or_else(|| container.and_then(container_problem))
             .or_else(|| problem_of_another_container(status)),
         config: config_secret(spec),
+        restoring: status["phase"] == "Pending" && spec["initContainers"][0]["name"] == "restore-wait",
     })
 }
 

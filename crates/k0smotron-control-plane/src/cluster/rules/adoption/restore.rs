@@ -1,5 +1,6 @@
 //! Objects that come back from a backup, with new uids, without owners, and in any order (H-75).
 
+use api::reasons::cluster::reconciled;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use reconcile::{Effect, Guard, ObjectId, Tie};
@@ -7,10 +8,9 @@ use serde_json::{Value, json};
 
 use crate::cluster::model::facts::{ClaimFact, Seen};
 use crate::cluster::model::labels::CLUSTER_UID;
-use crate::cluster::model::observed::Observed;
+use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::ownership::Ownership;
 use crate::cluster::model::record::Record;
-use crate::cluster::model::served::SERVED_AS;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::inventory::{self, AnyObject, Item, Kind, Part};
 use crate::cluster::rules::storage::claims;
@@ -45,28 +45,39 @@ pub fn quiet_at(seen: &Observed) -> Option<Timestamp> {
 
 /// What has not arrived yet. A restore skips an object whose name is taken, so none may be generated in its place.
 pub fn awaited(seen: &Observed, wanted: &Wanted<'_>, record: Option<&Record>) -> Option<String> {
+    let labelled: Vec<_> =
+        claims::with_data(seen, wanted).filter(|it| it.labels.contains_key(CLUSTER_UID)).collect();
+    let replicas = record.map_or(wanted.spec.effective_replicas(), |record| count(record.members.len()));
+    let is_back =
+        labelled.iter().any(|it| is_restored(seen, it))
+            || seen.status.conditions.iter().any(|it| {
+                it.reason == reconciled::DATA_MISSING || it.reason == reconciled::WAITING_FOR_RESTORE
+            });
+    let is_recent = labelled.iter().filter_map(|it| it.created).any(|at| seen.now.duration_since(at) < QUIET);
+    if is_back && is_recent && count(labelled.len()) < replicas {
+        return Some("waiting for the other PVCs to be restored".to_owned());
+    }
     predecessors(seen).first().filter(|_| !seen.origin.starts_empty())?;
     let is_absent = |item: &Item| item.kind.observed(seen).iter().all(|object| object.name != item.name);
     let absent: Vec<_> = inventory::needed(wanted).filter(is_absent).collect();
     if let Some(Item { name, .. }) = absent.iter().find(|item| item.part == Part::Ca) {
         return Some(format!(
-            "this cluster has run before; restore Secret {name}, or if it is meant to be a new one, remove the annotation {SERVED_AS}"
+            "this cluster has run before; restore Secret {name}, or if it is meant to be a new one, give it another name"
         ));
     }
     quiet_at(seen)?;
     let has_state = |item: &&Item| {
         item.kind == Kind::StatefulSet || matches!(item.part, Part::EtcdMembers | Part::Service)
     };
-    if let Some(Item { kind, name, .. }) = absent.iter().find(has_state) {
-        return Some(format!("waiting for {kind:?} {name} to be restored"));
-    }
-    (claims::with_data(seen, wanted).count() < record?.members.len())
-        .then(|| "waiting for the other PVCs of etcd to be restored".to_owned())
+    absent
+        .iter()
+        .find(has_state)
+        .map(|Item { kind, name, .. }| format!("waiting for {kind:?} {name} to be restored"))
 }
 
 /// The patches that make the objects its own again. Those that show the predecessor come after PVCs and CAs.
 pub fn patches<Action>(seen: &Observed, wanted: &Wanted<'_>) -> Vec<Effect<Action>> {
-    let (origin, is_successor) = (&seen.origin, !predecessors(seen).is_empty());
+    let (origin, predecessors) = (&seen.origin, predecessors(seen));
     let labels = json!({CLUSTER_UID: origin.uid});
     let patch = |what, version: &str, metadata: Value| Effect::Patch {
         what,
@@ -85,7 +96,11 @@ pub fn patches<Action>(seen: &Observed, wanted: &Wanted<'_>) -> Vec<Effect<Actio
             let is_due = match origin.ownership(object) {
                 Ownership::Ours => Tie::of(&object.owners, &owner) == Tie::Outdated,
                 Ownership::Orphaned => true,
-                Ownership::Inherited => is_successor,
+                // A user may have kept it from another cluster, and it must outlive this one too.
+                Ownership::Inherited if item.part == Part::Ca => {
+                    object.labels.get(CLUSTER_UID).is_some_and(|uid| predecessors.contains(&&**uid))
+                }
+                Ownership::Inherited => !predecessors.is_empty(),
                 _ => false,
             };
             if is_due {

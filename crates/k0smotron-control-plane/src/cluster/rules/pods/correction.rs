@@ -7,20 +7,25 @@ use crate::cluster::model::facts::{Seen, SetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::config::{self, DYNAMIC_PART};
-use crate::cluster::objects::template::INPUTS;
+use crate::cluster::objects::template::{self, Candidate, INPUTS, Template};
 
-/// The digest of the dynamic part that last needed one. It stays at the end of [`INPUTS`], because the pods would
-/// restart again without it.
+/// Annotation of the StatefulSet: the digest of the dynamic part that last needed one.
+pub const ANNOTATION: &str = "k0smotron.io/config-correction";
+
+/// Its value.
 pub fn of(seen: &Observed, wanted: &Wanted<'_>) -> Option<String> {
     let set = seen.control_plane.as_ref()?;
-    due(seen, wanted, set).or_else(|| Some(set.annotation(INPUTS)?.split_once('+')?.1.to_owned()))
+    due(seen, wanted, set).or_else(|| set.annotation(ANNOTATION).map(str::to_owned))
 }
 
 fn due(seen: &Observed, wanted: &Wanted<'_>, set: &Seen<SetFact>) -> Option<String> {
     let mut current = seen.pods.iter().filter(|pod| pod.fact.revision == set.fact.update_revision);
     let loses_data = wanted.loses_data_with_its_pod()
         && seen.has_served()
-        && current.clone().any(|pod| seen.origin.served().is_none_or(|served| served.pod == pod.uid));
+        && current.clone().any(|pod| {
+            pod.fact.unready_since.is_some()
+                || seen.origin.served().is_none_or(|served| served.pod == pod.uid)
+        });
     if loses_data || current.clone().any(|pod| pod.fact.ready_since.is_some()) {
         return None;
     }
@@ -32,4 +37,19 @@ fn due(seen: &Observed, wanted: &Wanted<'_>, set: &Seen<SetFact>) -> Option<Stri
     // Former releases have not recorded it.
     let mounted = mounted.or_else(|| Some(seen.known_config()?.digest));
     Some(config::dynamic_part(wanted).1).filter(|digest| mounted.as_ref() != Some(digest))
+}
+
+/// Chooses the template as if the correction were one of its inputs. If it were, a rollback of the manager would
+/// restart the pods.
+pub fn choose(seen: &Observed, wanted: &Wanted<'_>, candidate: Candidate) -> Option<Template> {
+    let Some(digest) = of(seen, wanted).filter(|_| !candidate.held_back) else {
+        return template::choose(seen.control_plane.as_ref(), candidate);
+    };
+    let mut live = seen.control_plane.clone()?;
+    if live.annotation(ANNOTATION) != Some(&digest) {
+        live.annotations.remove(INPUTS);
+    }
+    let mut chosen = template::choose(Some(&live), candidate)?;
+    chosen.annotations.insert(ANNOTATION.to_owned(), digest);
+    Some(chosen)
 }

@@ -202,7 +202,8 @@ impl Rollout<'_> {
     /// node has restarted. If it were replaced meanwhile and the current revision did not start, etcd could lose its
     /// quorum. If none is Ready for long, the current revision may be the repair, unless its image cannot be pulled.
     fn is_broken(&self, pod: &Seen<PodFact>) -> bool {
-        if pod.fact.ready_since.is_some() {
+        // The successor of a pod that is being restored would start on a part of the files.
+        if pod.fact.ready_since.is_some() || pod.fact.restoring {
             return false;
         }
         let Some(unready_since) = pod.fact.unready_since else { return true };

@@ -42,9 +42,11 @@ pub fn of(seen: &Observed, wanted: &Wanted<'_>) -> Option<Loss> {
     let has_data = |claim: &Seen<ClaimFact>| {
         claim.fact.phase != "Lost" && (!were_labelled || claim.labels.contains_key(CLUSTER_UID))
     };
-    // A pod keeps its PVC, so then that only lacks the labels by which it is watched.
-    let is_mounted =
-        seen.ready() > 0 && !wanted.runs_etcd() && claims::with_data(seen, wanted).next().is_none();
+    // A pod keeps its PVC, so then that only lacks labels.
+    let has_served = |pod: &Seen<PodFact>| origin.served().is_some_and(|served| served.pod == pod.uid);
+    let is_mounted = seen.ready() > 0
+        && !wanted.runs_etcd()
+        && (seen.pods.iter().any(has_served) || claims::with_data(seen, wanted).next().is_none());
     if seen.storage().location() == Location::Claims
         && !is_mounted
         && !claims::with_data(seen, wanted).any(has_data)
@@ -82,9 +84,11 @@ impl Loss {
     /// What is missing, and the ways out.
     pub fn message(self, wanted: &Wanted<'_>) -> String {
         let Origin { name, namespace, uid, .. } = &wanted.origin;
+        let component = if wanted.runs_etcd() { "etcd" } else { "cluster" };
         let cause = match self {
             Self::Claims => &format!(
-                "PVC {} is gone or is a new one; restore the PVCs, with the label {CLUSTER_UID}={uid}",
+                "PVC {} is gone or is a new one; restore the PVCs, with the labels app=k0smotron cluster={name} \
+                 component={component} {CLUSTER_UID}={uid}",
                 claims::first_with_data(wanted)
             ),
             Self::Database => {
@@ -116,5 +120,6 @@ pub fn new_mark<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Option<&'a str> 
         .origin
         .served()
         .is_some_and(|it| it.uid == seen.origin.uid && (location != Location::Pod || it.pod == pod.uid));
-    (is_labelled && !is_marked).then_some(&pod.uid)
+    // The same write removes a consent that came after the data was back, and would fit the next loss.
+    (is_labelled && (!is_marked || is_accepted(&seen.origin))).then_some(&pod.uid)
 }
