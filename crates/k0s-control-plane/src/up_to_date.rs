@@ -87,7 +87,7 @@ pub fn compare(observed: &Observed) -> Vec<Comparison> {
         for (at, why) in rollout_times(observed, machine).into_iter().filter(|(at, _)| *at <= observed.now) {
             found.repeats |= why == EXPIRING
                 && !machine.has(ANNOTATION_CERTIFICATES_EXPIRY)
-                && at.duration_since(machine.installed()) < DAY;
+                && at.duration_since(machine.created()) < DAY;
             found.others.push(why.to_owned());
         }
         found.arrived_outdated = found.repeats && is_of_present_spec;
@@ -159,7 +159,7 @@ fn certificates_expiry(machine: &OwnMachine) -> Option<Timestamp> {
     let lifetime =
         machine.k0s_config().and_then(|it| it.text("api.ca.certificatesExpireAfter")?.parse().ok());
     annotations::time(machine.object.annotations(), ANNOTATION_CERTIFICATES_EXPIRY)
-        .or_else(|| machine.installed().checked_add(lifetime.unwrap_or(CERTIFICATE_LIFETIME)).ok())
+        .or_else(|| machine.created().checked_add(lifetime.unwrap_or(CERTIFICATE_LIFETIME)).ok())
 }
 
 /// Whether the file on a host differs from the spec in a part that k0s does not take from the running cluster.

@@ -90,12 +90,6 @@ impl OwnMachine {
         self.object.spec.provider_id.is_some() && seen != Some(true) && !self.object.is_deleting()
     }
 
-    /// When its host got its first certificates. A restored Machine is younger than those.
-    pub fn installed(&self) -> Timestamp {
-        let joined = annotations::time(self.object.annotations(), api::records::JOINED_AT);
-        joined.map_or(self.created(), |joined| joined.min(self.created()))
-    }
-
     /// A MachineHealthCheck that has its own template for remediation leaves `OwnerRemediated` unset.
     pub fn mark(&self) -> Option<Mark> {
         if self.has(ANNOTATION_REMEDIATE_MACHINE) {

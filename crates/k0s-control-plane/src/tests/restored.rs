@@ -42,12 +42,3 @@ fn an_infrastructure_machine_that_is_not_back_yet_is_not_gone() {
         from_value(json!({"initialization": {"infrastructureProvisioned": true}})).unwrap();
     assert!(observed.facts().machines[0].host_gone);
 }
-
-#[test]
-fn certificates_do_not_become_younger() {
-    let mut observed = with_spec(1, json!({"rollout": {"before": {"certificatesExpiryDays": 30}}}));
-    let due = |observed: &Observed| crate::up_to_date::rollout_times(observed, &observed.machines[0])[0];
-    let before = due(&observed);
-    machine(&mut observed, 0).metadata.creation_timestamp = Some(Time(observed.now));
-    assert_eq!(due(&observed), before);
-}
