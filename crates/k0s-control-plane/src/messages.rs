@@ -60,7 +60,8 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
         Cause::AllLost => (
             reasons::ALL_CONTROLLERS_LOST,
             "no controller of this cluster is left, and no second cluster is founded; restore its Machines if their \
-             hosts still exist, and keep the Secrets with its CAs, which a new Cluster needs to use its data"
+             hosts still exist, and keep the Secrets with its CAs, which a new Cluster needs to use its data; \
+             if nobody needs that data, replace the Cluster with a new one"
                 .to_owned(),
         ),
         Cause::Joining(name) => {

@@ -106,7 +106,7 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
         Step::EndCreation => vec![record(observed, &json!({ CREATING: null, REMEDIATION: null }))],
         Step::EndRemediation => vec![record(observed, &json!({ REMEDIATION: null }))],
         Step::AbandonCreation(_) => {
-            let parts = observed.parts.iter().filter(|part| part.ours && !part.deleting);
+            let parts = observed.parts.iter().filter(|part| part.ours && !part.deleting && !part.is_restored);
             let deletions = parts.map(|part| Effect::Delete { what: part.id.clone(), uid: part.uid.clone() });
             deletions.chain([record(observed, &json!({ CREATING: null }))]).collect()
         }

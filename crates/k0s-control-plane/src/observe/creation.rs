@@ -34,6 +34,8 @@ pub struct Part {
     pub uid: String,
     /// The control plane owns it, and no Machine has taken it over.
     pub ours: bool,
+    /// It comes from a backup, and its Machine may still arrive.
+    pub is_restored: bool,
     pub deleting: bool,
 }
 
@@ -86,6 +88,7 @@ fn part<F>(owner: &K0sControlPlane, lookup: Lookup<F>) -> anyhow::Result<Option<
         id: ObjectId { resource, namespace: owner.namespace(), name: entry.name().to_owned() },
         uid: entry.uid().to_owned(),
         ours: owners.map(|one| &one.uid).eq(&owner.metadata.uid) || is_restored,
+        is_restored,
         deleting: entry.deleting(),
     }))
 }

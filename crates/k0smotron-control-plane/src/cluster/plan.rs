@@ -24,7 +24,7 @@ use super::model::facts::{Seen, SetFact};
 use super::model::hosting::Hosting;
 use super::model::members::Database;
 use super::model::observed::{FollowedSpec, Observed, Request};
-use super::objects::customise;
+use super::objects::{customise, service};
 use super::rules::etcd::defragment::Defragment;
 use super::rules::etcd::membership::{DATA_LOST, MemberStep};
 use super::rules::pods::rollout::Rollout;
@@ -106,6 +106,9 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
         effects.retain_mut(|effect| {
             let Effect::Apply(object) = effect else { return true };
             let customised = customise::declared(&situation.wanted, object);
+            if let Some(live) = situation.service.filter(|_| situation.wanted.node_ports_are_chosen()) {
+                service::keep_node_ports(object, live);
+            }
             if seen.lacks(object) {
                 // Somebody else may have an object of this name that the caches lack (H-7).
                 reconcile::if_absent(object);

@@ -69,10 +69,8 @@ pub fn decide(observed: &Observed) -> Step {
     let has_served = observed.cluster.as_ref().is_some_and(|cluster| cluster.id.is_some());
     // A user's own Cluster may have our label too, but then this control plane has never got that far.
     let has_declared = observed.has_finalizer || has_served;
-    let remembers =
-        observed.status.initialization.as_ref().and_then(|it| it.control_plane_initialized) == Some(true);
     match &observed.hosted {
-        None if has_served && observed.has_finalizer && !remembers => Step::WaitForRestore,
+        None if has_served && observed.has_finalizer => Step::WaitForRestore,
         Some(hosted) if hosted.former => Step::WaitForFormerHosted,
         Some(hosted) if !(hosted.ours || (hosted.ownerless && has_declared)) => Step::RejectForeign,
         Some(hosted) if hosted.deleting => Step::WaitForFormerHosted,

@@ -72,7 +72,10 @@ fn k38_a_restored_control_plane_waits_for_its_hosted_cluster_and_keeps_the_id() 
     observed.hosted = serving().hosted;
     assert_eq!(applied(&observed)[1]["metadata"]["annotations"][api::records::CLUSTER_ID], "kube-system:1");
     observed.status = plan(&observed).status.unwrap();
-    assert_eq!(decide(&Observed { hosted: None, ..observed }), Step::Declare);
+    observed.hosted = None;
+    assert_eq!(decide(&observed), Step::WaitForRestore, "a new one would be empty");
+    observed.cluster.as_mut().unwrap().id = None;
+    assert_eq!(decide(&observed), Step::Declare);
 }
 
 #[test]

@@ -6,6 +6,7 @@ use api::hosted::ServiceType;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
+use crate::cluster::model::facts::{Seen, ServiceFact};
 use crate::cluster::model::labels::Component;
 use crate::cluster::model::wanted::Wanted;
 
@@ -39,6 +40,20 @@ pub fn service(wanted: &Wanted<'_>) -> DynamicObject {
     let mut annotations = wanted.origin.service_annotations();
     annotations.extend(spec.annotations);
     wanted.origin.object_with(("v1", "Service"), &wanted.service_name(), labels, annotations, body)
+}
+
+/// Adds the node ports that the API server has chosen, if this is that Service. Velero restores only those that a field
+/// manager owns, and kubeconfigs and workers need the same ones.
+pub fn keep_node_ports(object: &mut DynamicObject, live: &Seen<ServiceFact>) {
+    let ports =
+        object.data.pointer_mut("/spec/ports").filter(|_| object.metadata.name.as_ref() == Some(&live.name));
+    for port in ports.and_then(Value::as_array_mut).into_iter().flatten() {
+        if port["nodePort"].is_null()
+            && let Some(number) = port["name"].as_str().and_then(|name| live.fact.node_ports.get(name))
+        {
+            port["nodePort"] = json!(number);
+        }
+    }
 }
 
 /// A list, unless it is empty.

@@ -11,6 +11,7 @@ use serde_json::json;
 use super::action::Action;
 use super::{ClusterPlan, remove};
 use crate::cluster::model::labels::Origin;
+use crate::cluster::model::names::SQLITE_DATA;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::record::Record;
 use crate::cluster::model::served::SERVED_AS;
@@ -25,7 +26,12 @@ use crate::cluster::situation::Situation;
 pub(super) fn mark(plan: &mut ClusterPlan, Situation { seen, wanted, .. }: &Situation<'_>) {
     let Some(pod) = loss::new_mark(seen, wanted) else { return };
     plan.independent.push(annotate(&seen.origin, pod));
-    if wanted.loses_data_with_its_pod() && seen.origin.served().is_some_and(|served| served.pod != pod) {
+    let has_own_volume =
+        wanted.volumes.iter().any(|it| it.path.starts_with(SQLITE_DATA) && it.volume["emptyDir"].is_null());
+    if wanted.loses_data_with_its_pod()
+        && !has_own_volume
+        && seen.origin.served().is_some_and(|served| served.pod != pod)
+    {
         let message =
             "the cluster has restarted empty, because its database was on the emptyDir of the former pod";
         plan.events.push(Event::warning(event::RESTARTED_EMPTY, message));

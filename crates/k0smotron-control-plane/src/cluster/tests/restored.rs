@@ -6,7 +6,7 @@ use reconcile::Effect;
 use serde_json::{Value, json};
 
 use super::settled::{ETCD, condition, settled};
-use super::world::{applied, effects, running};
+use super::world::{applied, effects, exposed, running, with_spec};
 use crate::cluster::model::facts::{self, Seen};
 use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::labels::CLUSTER_UID;
@@ -130,4 +130,11 @@ fn an_outdated_pod_stays_while_velero_fills_its_volume() {
         seen.pods[0].fact = facts::pod(serde_json::from_value(pod).unwrap()).unwrap();
         assert_eq!(effects(&plan(&seen)) != ["delete Pod kmc-one-0"], stays);
     }
+}
+
+#[test]
+fn chosen_node_ports_are_applied_so_that_velero_keeps_them() {
+    let mut seen = exposed(with_spec("service: {type: NodePort, portAllocation: Auto}"));
+    seen.services[0].fact.node_ports.insert("api".into(), 31234);
+    assert_eq!(applied(&seen, ("Service", "kmc-one-nodeport"))["spec"]["ports"][0]["nodePort"], 31234);
 }

@@ -149,7 +149,7 @@ fn a_pod_template_cannot_replace_the_volume_of_the_database() {
 fn the_mount_of_the_database_can_be_corrected_until_a_pod_has_served() {
     let mut seen = settled(&with_database_on("hostPath: {path: /misspelt}"));
     seen.pods[0].fact.ready_since = None;
-    seen.secrets.retain(|secret| secret.name != "one-kubeconfig");
+    seen.secrets.retain(|secret| !["one-kubeconfig", "kmc-one-accepted-spec"].contains(&&*secret.name));
     seen.origin.annotations.clear();
     assert!(is_followed(seen, &with_database_on("hostPath: {path: /a}")));
 }
