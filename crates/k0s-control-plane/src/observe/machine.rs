@@ -78,7 +78,16 @@ impl OwnMachine {
 
     /// A RemoteMachine that is deleted stays until its controller has left.
     pub fn is_host_gone(&self) -> bool {
-        self.infrastructure.as_ref().map_or(self.infrastructure_read, |it| it.deleting())
+        self.infrastructure
+            .as_ref()
+            .map_or(self.infrastructure_read && !self.awaits_restore(), |it| it.deleting())
+    }
+
+    /// It has had a host, but in this management cluster Cluster API has never seen its infrastructure machine.
+    fn awaits_restore(&self) -> bool {
+        let seen =
+            self.object.status.as_ref().and_then(|it| it.initialization.as_ref()?.infrastructure_provisioned);
+        self.object.spec.provider_id.is_some() && seen != Some(true) && !self.object.is_deleting()
     }
 
     /// A MachineHealthCheck that has its own template for remediation leaves `OwnerRemediated` unset.

@@ -11,7 +11,9 @@
 //! 3. Objects of a deleted cluster of this name still exist, or an object of somebody else has a name that is needed
 //!    (H-7): write nothing. An object without our labels is found only when a new cluster tries to create it, so the
 //!    objects before it may exist by then.
-//! 4. There are PVCs of a deleted cluster of this name: write nothing (H-36).
+//! 4. The data is gone: stay down until it is back, or a user gives it up (H-73).
+//!    There are PVCs of a deleted cluster of this name: write nothing (H-36).
+//!    Objects come back from a backup: wait for the others, and then take them back (H-75).
 //! 5. The Service has no address yet: write the finalizer, the Service and the CAs, because the rest needs the address.
 //!    A StatefulSet is being deleted or replaced: declare all objects, because nobody would create a pod again.
 //!    The cluster is hibernated, or waits for etcd to wake up: declare all objects, with no pods (H-69).
@@ -41,25 +43,35 @@ use jiff::{SignedDuration, Timestamp};
 use k0s::quorum;
 use workload::keys::KubeconfigState;
 
-use super::claims::{former_claims, other_size_of_nats};
-use super::defragment::{self, Defragment};
-use super::exposure::Exposure;
-use super::facts::{Seen, SetFact, pod_problem};
-use super::growth::{Growth, Stage};
-use super::membership::{MemberStep, Membership};
+use super::model::facts::{Seen, SetFact, pod_problem};
+use super::model::observed::{Observed, count};
 use super::objects::config::dynamic_part;
-use super::observe::{Observed, Source, count};
-use super::replacement::{self, Replace};
-use super::retention::{self, Keep};
-use super::rollout::{RESTART_AT_LATEST, Restart, Rollout};
+use super::rules::address::exposure::Exposure;
+use super::rules::address::routing;
+use super::rules::adoption::restore;
+use super::rules::etcd::defragment::{self, Defragment};
+use super::rules::etcd::membership::{MemberStep, Membership};
+use super::rules::pods::rollout::{RESTART_AT_LATEST, Restart, Rollout};
+use super::rules::pods::{hibernation, surge};
+use super::rules::storage::claims::{former_claims, other_size_of_nats};
+use super::rules::storage::database_in_pod;
+use super::rules::storage::growth::{Growth, Stage};
+use super::rules::storage::loss::{self, Loss};
+use super::rules::storage::replacement::{self, Replace};
+use super::rules::storage::retention::{self, Keep};
 use super::situation::Situation;
-use super::{database_in_pod, hibernation, routing, surge};
 
 /// The next step for a cluster that is not being deleted and has a valid spec.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {
     /// Write nothing until the user has acted: reason and message of condition `Reconciled`.
     Refuse(Reason, String),
+    /// Take back objects that have lost their owner.
+    TakeBack,
+    /// Stop the pods, because the PVCs with the data are gone.
+    StayDown,
+    /// Give up the lost data, as a user has asked.
+    StartEmpty,
     /// Write the finalizer, the Service and the CAs.
     Open,
     /// Change the members of etcd.
@@ -135,6 +147,11 @@ pub fn decide(situation: &Situation<'_>) -> Step {
     if let Some(step) = refuse(situation) {
         return step;
     }
+    if situation.rebound_record().is_some()
+        || !restore::patches::<()>(situation.seen, &situation.wanted).is_empty()
+    {
+        return Step::TakeBack;
+    }
     if situation.service.is_none() {
         return Step::Open;
     }
@@ -191,7 +208,9 @@ pub fn decide(situation: &Situation<'_>) -> Step {
         return step;
     }
     let etcd_restarts = !matches!(etcd_next, Restart::Nothing | Restart::OutsideWindow(_));
-    if let Some(step) = defragment::next(situation, &members).filter(|_| !etcd_restarts) {
+    if let Some(step) =
+        defragment::step(seen, situation.membership.as_ref().filter(|_| !etcd_restarts), &members)
+    {
         return Step::Defragment(step);
     }
     wait(situation, &members, &[etcd_next, next])
@@ -202,7 +221,7 @@ fn refuse(situation: &Situation<'_>) -> Option<Step> {
     let seen = situation.seen;
     if let Some(left) = seen.former.first() {
         let message = format!(
-            "{left} of a deleted cluster of this name still exists; garbage collection should delete it soon, otherwise delete it"
+            "{left} of a deleted cluster of this name still exists; garbage collection should delete it soon, otherwise check its finalizers"
         );
         return Some(Step::Refuse(reconciled::WAITING_FOR_FORMER_CLUSTER, message));
     }
@@ -211,23 +230,29 @@ fn refuse(situation: &Situation<'_>) -> Option<Step> {
             Some(owner) => format!("belongs to {owner}"),
             None => "was created by somebody else".to_owned(),
         };
-        let message = format!(
-            "{} exists already and {owner}; rename this cluster or delete that object",
-            foreign.object
-        );
+        let message =
+            format!("{} exists already and {owner}; give this cluster another name", foreign.object);
         return Some(Step::Refuse(reconciled::APPLY_FAILED, message));
+    }
+    match situation.loss {
+        Some(_) if loss::is_accepted(&seen.origin) => return Some(Step::StartEmpty),
+        Some(Loss::Claims) => return Some(Step::StayDown),
+        Some(Loss::Database | Loss::Members) | None => {}
+    }
+    if let Some(message) = restore::awaited(seen, &situation.wanted, situation.record()) {
+        return Some(Step::Refuse(reconciled::WAITING_FOR_RESTORE, message));
     }
     let former = former_claims(seen, &situation.wanted);
     if !former.is_empty() {
         let message = format!(
-            "PVCs of a deleted cluster of this name exist: {}; delete them, or reuse them with the annotation k0smotron.io/reuse-volumes: \"true\"",
+            "PVCs of a deleted cluster of this name exist: {}; they may hold the only copy of its data; give this cluster another name, remove them once nobody needs that data, or reuse them with the annotation k0smotron.io/reuse-volumes: \"true\"",
             former.join(", ")
         );
         return Some(Step::Refuse(reconciled::VOLUMES_OF_FORMER_CLUSTER, message));
     }
     let replicas = other_size_of_nats(seen, &situation.wanted)?;
     let message = format!(
-        "the PVCs of NATS can be reused only with spec.replicas: {replicas}; create the cluster again with that, or delete them"
+        "the PVCs of NATS can be reused only with spec.replicas: {replicas}; create the cluster again with that"
     );
     Some(Step::Refuse(reconciled::VOLUMES_OF_FORMER_CLUSTER, message))
 }
@@ -282,7 +307,7 @@ fn restart_control_plane(
             all || (urgent && ready >= quorum(size))
         }
     };
-    if surge::must_begin(situation) {
+    if surge::is_possible(situation.seen) && situation.replicas == 1 {
         return (etcd_is_healthy && !database_in_pod::forbids_second_pod(situation.seen))
             .then_some(Step::Surge);
     }
@@ -305,7 +330,7 @@ fn changed_config(situation: &Situation<'_>) -> Option<DynamicConfigStatus> {
     let known = seen.known_config();
     // The last valid spec may be older than the configuration in the workload cluster. k0s would uninstall the Helm
     // charts that it does not contain.
-    if !seen.refused.is_empty()
+    if !seen.followed.is_current()
         && known.as_ref().is_some_and(|known| known.workload_uid == wanted.workload_uid)
     {
         return None;
@@ -344,7 +369,7 @@ fn wait(situation: &Situation<'_>, members: &MemberStep, restarts: &[Restart]) -
         let again = seen.now.checked_add(SignedDuration::from_mins(1)).ok();
         return Step::Wait(problem.reason.name, problem.message.clone(), again);
     }
-    if let Source::Missing(message) = &seen.source {
+    if let Some(message) = seen.source.missing() {
         return wait(reconciled::DATA_SOURCE_MISSING.name, message);
     }
     match members {

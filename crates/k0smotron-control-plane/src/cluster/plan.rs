@@ -1,6 +1,9 @@
 //! What follows from the decided step: effects, status, events, and when to look again.
 
+pub(super) mod action;
+mod data;
 mod hosting;
+mod not_taken_over;
 mod objects;
 mod prune;
 mod prune_routes;
@@ -8,7 +11,6 @@ mod prune_routes;
 use std::time::Duration;
 
 use api::JoinTokenRequest;
-use api::defaults::Backend;
 use api::hosted::HostedClusterStatus;
 use api::reasons::cluster::events as event;
 use cluster_api::ValidationError;
@@ -17,24 +19,25 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Secret};
 use reconcile::{Effect, Event, Next, ObjectId, Plan, PublishWhen};
 
-use super::act::Action;
 use super::decide::{self, Deletion, PodRestart, Step};
-use super::defragment::Defragment;
-use super::etcd::Database;
-use super::facts::{Seen, SetFact};
-use super::hosting::Hosting;
-use super::membership::{DATA_LOST, MemberStep};
-use super::observe::{Observed, Request};
-use super::replacement::{self, Replace};
-use super::retention::{self, Keep};
-use super::rollout::Rollout;
-use super::routing::former;
-use super::situation::Situation;
-use super::upgrade::needs_kubelets;
-use super::{customise, events, not_taken_over, status, validation};
+use super::model::facts::{Seen, SetFact};
+use super::model::hosting::Hosting;
+use super::model::members::Database;
+use super::model::observed::{FollowedSpec, Observed, Request};
+use super::objects::{customise, service};
+use super::rules::etcd::defragment::Defragment;
+use super::rules::etcd::membership::{DATA_LOST, MemberStep};
+use super::rules::pods::rollout::Rollout;
+use super::rules::pods::upgrade::needs_kubelets;
+use super::rules::spec::validation;
+use super::rules::storage::replacement::{self, Replace};
+use super::rules::storage::retention::{self, Keep};
+use super::situation::{Situation, former_routes};
+use super::status::{self, events};
+use action::Action;
 use objects::{declare, open};
 
-pub use prune::FORMER_SERVICE;
+pub use super::rules::address::exposure::FORMER_SERVICE;
 
 /// A plan of this controller.
 pub type ClusterPlan = Plan<HostedClusterStatus, Action>;
@@ -51,7 +54,7 @@ pub fn plan(seen: &Observed) -> ClusterPlan {
         return delete(seen, &decide::deletion(seen));
     }
     // The last valid spec is followed although this release may find an error in it.
-    let errors = if seen.refused.is_empty() { validation::errors(seen) } else { Vec::new() };
+    let errors = if seen.followed.is_current() { validation::errors(seen) } else { Vec::new() };
     match Situation::of(seen) {
         Ok(situation) if errors.is_empty() => maintain(&situation),
         Err(errors_of_situation) if errors.is_empty() => reject(seen, &errors_of_situation),
@@ -70,6 +73,9 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
     match &step {
         // An object of somebody else may have none of the labels by which objects are watched.
         Step::Refuse(..) => plan.next = plan.next.or_sooner(Next::In(std::time::Duration::from_mins(1))),
+        Step::StayDown => data::stay_down(&mut plan, seen),
+        Step::StartEmpty => data::start_empty(&mut plan, situation),
+        Step::TakeBack => data::take_back(&mut plan, situation),
         Step::Open => plan.effects = open(situation),
         Step::RestartControlPlane(pod) | Step::RestartEtcd(pod) => restart(&mut plan, seen, pod),
         Step::Membership(step) => change_members(&mut plan, situation, step),
@@ -100,6 +106,9 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
         effects.retain_mut(|effect| {
             let Effect::Apply(object) = effect else { return true };
             let customised = customise::declared(&situation.wanted, object);
+            if let Some(live) = situation.service.filter(|_| situation.wanted.node_ports_are_chosen()) {
+                service::keep_node_ports(object, live);
+            }
             if seen.lacks(object) {
                 // Somebody else may have an object of this name that the caches lack (H-7).
                 reconcile::if_absent(object);
@@ -113,7 +122,7 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
         });
     }
     // Any other object that a patch of the last valid spec no longer fits stays as it is, and the rest is maintained.
-    if let Some(error) = unfit.filter(|_| seen.refused.is_empty()) {
+    if let Some(error) = unfit.filter(|_| seen.followed.is_current()) {
         return reject(seen, &[error]);
     }
     // A record is deleted only if live reads confirm that its StatefulSet exists.
@@ -135,8 +144,8 @@ fn next_timer(situation: &Situation<'_>) -> Next {
         .filter_map(Rollout::timer)
         .chain(situation.timer)
         .chain(prune::former_service_timer(situation))
-        .chain(former::until(situation).filter(|until| *until > seen.now))
-        .chain(seen.retry)
+        .chain(former_routes::until(situation).filter(|until| *until > seen.now))
+        .chain(retry(seen))
         .chain(seen.routes.retry)
         .chain(seen.push_failed.as_ref().map(|failure| failure.again).filter(|again| *again > seen.now));
     let mut next = timers.fold(Next::OnChange, |next, at| next.or_sooner(until(seen, at)));
@@ -166,6 +175,10 @@ fn workload_retry(seen: &Observed) -> Next {
     Next::In(Duration::from_secs(seconds))
 }
 
+fn retry(seen: &Observed) -> Option<Timestamp> {
+    if let FollowedSpec::LastValid { retry, .. } = seen.followed { retry } else { seen.retry }
+}
+
 fn until(seen: &Observed, at: Timestamp) -> Next {
     let left = Duration::try_from(at.duration_since(seen.now)).unwrap_or_default();
     Next::In(left.max(Duration::from_millis(100)))
@@ -181,8 +194,8 @@ fn restart(plan: &mut ClusterPlan, seen: &Observed, pod: &PodRestart) {
 /// Everything else is still declared, because a policy may refuse these steps for a long time.
 fn replace(plan: &mut ClusterPlan, situation: &Situation<'_>, name: &str, step: &Replace) {
     let seen = situation.seen;
-    let Some(set) = seen.etcd.iter().chain(&seen.control_plane).find(|set| set.name == name) else { return };
-    declare(plan, situation, &Step::Settled);
+    let Some(set) = seen.sets().find(|set| set.name == name) else { return };
+    declare(plan, situation, &Step::Replace(name.to_owned(), step.clone()));
     objects::leave_out(plan, name);
     plan.effects.extend(replacement::effects(seen, &situation.wanted, set, step));
     plan.disruptive = *step == Replace::Delete;
@@ -290,16 +303,16 @@ fn reject(seen: &Observed, errors: &[ValidationError]) -> ClusterPlan {
     (plan.status, plan.conditions) = status::of_rejected(seen, errors);
     plan.events = events::of_conditions(&plan.conditions);
     plan.effects = prune_routes::give_way(seen);
-    plan.next = seen.routes.retry.or(seen.retry).map_or(Next::OnChange, |at| until(seen, at));
+    plan.next = seen.routes.retry.or(retry(seen)).map_or(Next::OnChange, |at| until(seen, at));
     plan
 }
 
 fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
     let set = |set: &Option<Seen<SetFact>>| -> Vec<Effect<Action>> {
-        set.iter()
-            .filter(|set| !set.deleting)
-            .map(|set| remove::<StatefulSet>(seen, &set.name, &set.uid))
-            .collect()
+        let Some(set) = set else { return Vec::new() };
+        let labels =
+            retention::unlabelled(seen, set).into_iter().map(|it| Effect::apply(objects::label(seen, it)));
+        labels.chain((!set.deleting).then(|| remove::<StatefulSet>(seen, &set.name, &set.uid))).collect()
     };
     let (mut message, last) = match deletion {
         Deletion::Keep(keep) => ("making sure that the PVCs stay".to_owned(), retention::effects(seen, keep)),
@@ -349,7 +362,7 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
             let message = format!("these PVCs stay: {}", kept.join(", "));
             plan.events.push(Event::normal(event::VOLUMES_KEPT, message));
         }
-        if let Backend::ExternalEtcd(external) = seen.spec.backend() {
+        if let Some(external) = seen.storage().external_etcd() {
             let prefix = external.prefix_of(&seen.origin.namespace, &seen.origin.name);
             let message = format!("the keys below /{}/ stay in the external etcd", prefix.trim_matches('/'));
             plan.events.push(Event::normal(event::DATA_KEPT, message));
@@ -373,6 +386,9 @@ fn name(step: &Step) -> &'static str {
         Step::Refuse(reason, _) => reason.name,
         Step::Wait(name, ..) => name,
         Step::Open => "Open",
+        Step::TakeBack => "TakeBack",
+        Step::StayDown => "DataMissing",
+        Step::StartEmpty => "StartEmpty",
         Step::Membership(_) => "ChangeMembers",
         Step::MoveLeader(_) => "MoveLeader",
         Step::RestartEtcd(_) => "RestartEtcd",
@@ -389,6 +405,9 @@ fn name(step: &Step) -> &'static str {
 fn message(step: &Step) -> String {
     match step {
         Step::Refuse(_, message) | Step::Wait(_, message, _) => message.clone(),
+        Step::StayDown => "the data is missing".to_owned(),
+        Step::StartEmpty => "starting without the lost data".to_owned(),
+        Step::TakeBack => "taking back its objects".to_owned(),
         Step::Open => "creating the Service and the CAs".to_owned(),
         Step::Membership(step) => step.to_string(),
         Step::MoveLeader(pod) => format!("moving the leadership of etcd away from {pod}"),

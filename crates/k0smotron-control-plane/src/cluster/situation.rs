@@ -1,5 +1,7 @@
 //! What the observation of a cluster means: everything that the rules in [`super::decide`] speak of, derived once.
 
+pub mod former_routes;
+
 use std::collections::BTreeMap;
 
 use api::hosted::CertificateType;
@@ -8,18 +10,25 @@ use cluster_api::ValidationError;
 use jiff::{SignedDuration, Timestamp};
 use workload::keys::KubeconfigState;
 
-use super::certificates::{self, Certificates};
-use super::exposure::{Endpoint, Exposure, exposure, kubeconfig_server, other_addresses};
-use super::facts::{PodFact, Seen, ServiceFact, config_secret};
-use super::growth::{self, Growth};
-use super::inputs;
-use super::membership::Membership;
-use super::objects::{self, config::Discovered, script};
-use super::observe::{Observed, Source, count};
-use super::rollout::Rollout;
-use super::template::{self, Candidate, INPUTS, TRUSTED_CAS, Template};
-use super::wanted::Wanted;
-use super::{customise, database_in_pod, defragment, hibernation, surge, upgrade, validation, window};
+use super::model::endpoint::Endpoint;
+use super::model::facts::{PodFact, Seen, ServiceFact, config_secret};
+use super::model::observed::{Observed, count};
+use super::model::record::Record;
+use super::model::wanted::Wanted;
+use super::objects::config::Discovered;
+use super::objects::template::{self, Candidate, INPUTS, TRUSTED_CAS, Template};
+use super::objects::{self, customise, inputs, script};
+use super::rules::address::exposure::{Exposure, exposure, kubeconfig_server, other_addresses};
+use super::rules::adoption::restore;
+use super::rules::certificates::{self, Certificates};
+use super::rules::etcd::defragment;
+use super::rules::etcd::membership::Membership;
+use super::rules::pods::rollout::Rollout;
+use super::rules::pods::{correction, hibernation, surge, upgrade, window};
+use super::rules::spec::validation;
+use super::rules::storage::database_in_pod;
+use super::rules::storage::growth::{self, Growth};
+use super::rules::storage::loss::{self, Loss};
 
 /// What the observation of a cluster means that is not being deleted.
 pub struct Situation<'a> {
@@ -37,6 +46,8 @@ pub struct Situation<'a> {
     pub certificates: Certificates,
     /// The kubeconfig, once a replica was Ready and the address of the API is known.
     pub kubeconfig: Option<KubeconfigState>,
+    /// The data is gone.
+    pub loss: Option<Loss>,
     /// Why the version of the spec is not followed.
     pub blocked: Option<String>,
     /// The pod template of the control plane, once it can be built.
@@ -75,7 +86,9 @@ impl<'a> Situation<'a> {
         let former_addresses = former_addresses(seen, &exposure);
         let trusted = seen.control_plane.as_ref().and_then(|set| set.annotation(TRUSTED_CAS));
         let secret = |name: &str| seen.secret(name).cloned();
-        let mut certificates = certificates::check(&wanted, &secret, seen.has_run(), trusted, seen.now);
+        let needs_former_cas =
+            seen.has_run() && (!seen.origin.starts_empty() || seen.sets().next().is_some());
+        let mut certificates = certificates::check(&wanted, &secret, needs_former_cas, trusted, seen.now);
         certificates.check_nats(seen);
         let blocked = upgrade::blocked(seen, &wanted, image.as_deref(), etcd_image.as_deref());
         let mut growths = growth::of(seen, &wanted);
@@ -84,6 +97,7 @@ impl<'a> Situation<'a> {
         growths.retain(|growth| !seen.refused_expansions.iter().any(|refused| growth.is_held_up_by(refused)));
         let mut situation = Self {
             seen,
+            loss: loss::of(seen, &wanted),
             wanted,
             service,
             exposure,
@@ -106,12 +120,14 @@ impl<'a> Situation<'a> {
         let attempt = seen.routes.attempt.as_ref().filter(|_| seen.ready() > 0);
         situation.sooner(attempt.and_then(|attempt| attempt.again).filter(|again| *again > seen.now));
         if let Err(error) = situation.choose_templates() {
-            if seen.refused.is_empty() {
+            if seen.followed.is_current() {
                 return Err(vec![error]);
             }
             situation.keep_templates();
         }
         situation.check_kubeconfig();
+        situation.sooner(restore::quiet_at(seen));
+        situation.sooner(loss::members_overdue_at(seen).filter(|at| *at > seen.now));
         situation.derive_membership();
         situation.derive_replicas();
         situation.sooner(defragment::start(seen).filter(|start| *start > seen.now));
@@ -144,10 +160,26 @@ impl<'a> Situation<'a> {
 
     /// Digest of the credentials for a database of the user.
     pub fn source(&self) -> Option<&str> {
-        match &self.seen.source {
-            Source::Known(digest) | Source::InPod(digest) => Some(digest),
-            Source::None | Source::Missing(_) => None,
-        }
+        self.seen.source.digest()
+    }
+
+    /// The record of etcd's members.
+    pub fn record(&self) -> Option<&Record> {
+        self.membership.as_ref()?.record.as_ref()
+    }
+
+    /// The same for restored PVCs, if it differs.
+    pub fn rebound_record(&self) -> Option<Record> {
+        restore::rebound(self.seen, self.record()?)
+    }
+
+    /// The name of the config Secret that follows from the spec.
+    pub fn config_name(&self, discovered: &Discovered<'_>) -> Result<String, ValidationError> {
+        let more = self.source().unwrap_or_default().to_owned()
+            + &correction::of(self.seen, &self.wanted).unwrap_or_default();
+        let hash =
+            objects::config::revision(&self.wanted, discovered, Some(&*more).filter(|it| !it.is_empty()))?;
+        Ok(self.wanted.names.config_revision(&hash))
     }
 
     fn sooner(&mut self, timer: Option<Timestamp>) {
@@ -158,10 +190,9 @@ impl<'a> Situation<'a> {
     }
 
     fn choose_templates(&mut self) -> Result<(), ValidationError> {
-        let source_missing = matches!(self.seen.source, Source::Missing(_));
         let held_back = self.blocked.is_some()
             || self.certificates.problem.is_some()
-            || source_missing
+            || self.seen.source.missing().is_some()
             // Otherwise one version could follow another that has never run.
             || hibernation::applies(self.seen)
             // The pods mount the Secrets of all CAs, so none can start before those exist.
@@ -171,11 +202,15 @@ impl<'a> Situation<'a> {
         let live = self.seen.control_plane.as_ref();
         let chosen = match self.discovered() {
             Some(discovered) => {
-                let hash = objects::config::revision(&self.wanted, &discovered, self.source())?;
-                let name = self.wanted.names.config_revision(&hash);
-                let body = objects::control_plane::template(&self.wanted, &discovered, &name);
+                let name = self.config_name(&discovered)?;
+                let mut body = objects::control_plane::template(&self.wanted, &discovered, &name);
+                let inputs = inputs::control_plane(&self.wanted, self.source());
+                if live.is_some_and(|set| set.annotation(INPUTS) == Some(&inputs) && !script::is_guarded(set))
+                {
+                    script::remove_guard(&mut body);
+                }
                 let candidate = Candidate {
-                    inputs: inputs::control_plane(&self.wanted, self.source()),
+                    inputs,
                     endpoint: discovered.digest(),
                     has_both_families: self.has_both_families(),
                     trusted_cas: trusted_cas.clone(),
@@ -184,7 +219,8 @@ impl<'a> Situation<'a> {
                     body: customise::template(&self.wanted, customise::CONTROL_PLANE, body)?,
                     held_back,
                 };
-                template::choose(live, candidate).map(|template| template.still_moving(live, &self.seen.pods))
+                correction::choose(self.seen, &self.wanted, candidate)
+                    .map(|template| template.still_moving(live, &self.seen.pods))
             }
             None => live.map(Template::of),
         };
@@ -205,7 +241,8 @@ impl<'a> Situation<'a> {
                 )?,
                 held_back,
             };
-            self.etcd_template = template::choose(self.seen.etcd.as_ref(), candidate);
+            self.etcd_template = template::choose(self.seen.etcd.as_ref(), candidate)
+                .map(|template| upgrade::with_way_back(self.seen, template));
         }
         Ok(())
     }
@@ -254,11 +291,18 @@ impl<'a> Situation<'a> {
             || self.membership.as_ref().is_some_and(|etcd| hibernation::waits_for_etcd(seen, etcd))
         {
             self.replicas = 0;
-        } else if surge::goes_on(self) {
+        } else if surge::grown(seen).is_some() && self.first_pod_restarts() {
             self.replicas = 2;
         } else if database_in_pod::forbids_second_pod(seen) {
             self.replicas = 1;
         }
+    }
+
+    /// Whether it is about to restart or not back yet.
+    fn first_pod_restarts(&self) -> bool {
+        let first: Vec<_> = self.seen.pods.iter().filter(|pod| pod.ordinal() == Some(0)).collect();
+        !self.control_plane_applied()
+            || self.control_plane_rollout(&first).is_some_and(|rollout| !rollout.is_at_rest())
     }
 
     /// The rollout of the control plane pods.
@@ -278,7 +322,7 @@ impl<'a> Situation<'a> {
             parallel: self.wanted.runs_nats(),
             deadline: self.deadline(),
             closed_until: window::closed_until(self.wanted.spec, self.seen.now)
-                .filter(|_| !surge::has_begun(self)),
+                .filter(|_| !surge::has_begun(self.seen)),
             now: self.seen.now,
         })
     }

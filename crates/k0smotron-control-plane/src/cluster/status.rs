@@ -1,6 +1,7 @@
 //! What users read in the status: it tells what is observed, also when a reconcile fails (H-42).
 
 mod conditions;
+pub mod events;
 
 use api::Image;
 use api::hosted::{
@@ -12,16 +13,15 @@ use cluster_api::ValidationError;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use reconcile::{Condition, ConditionStatus};
 
-use super::certificates::{ETCD_CERTIFICATES, cas};
 use super::decide::Step;
-use super::defragment::Defragment;
-use super::growth::Growth;
-use super::objects::nats;
-use super::observe::{Observed, count};
-use super::replacement::{self, Replace};
-use super::routing;
-use super::situation::Situation;
-use super::template::{INPUTS, LAYOUT};
+use super::model::observed::{Observed, count};
+use super::objects::inventory::{self, Kind, Part};
+use super::objects::template::{INPUTS, LAYOUT};
+use super::rules::address::routing;
+use super::rules::etcd::defragment::Defragment;
+use super::rules::storage::growth::Growth;
+use super::rules::storage::replacement::{self, Replace};
+use super::situation::{Situation, former_routes};
 
 pub use conditions::invalid_spec;
 
@@ -45,7 +45,7 @@ pub fn of(situation: &Situation<'_>, step: &Step) -> StatusAndConditions {
             node: endpoint.node.clone(),
         });
     }
-    status.routing = routing::status(seen, routing::former::unused_since(situation));
+    status.routing = routing::status(seen, former_routes::unused_since(situation));
     status.etcd = situation.membership.as_ref().map(|_| etcd(situation, step));
     status.certificates = certificates(situation);
     status.dynamic_config = dynamic_config(situation);
@@ -147,16 +147,9 @@ fn volume_resize(situation: &Situation<'_>, step: &Step) -> Option<VolumeResizeS
 }
 
 fn certificates(situation: &Situation<'_>) -> Vec<CertificateStatus> {
-    let (seen, wanted) = (situation.seen, &situation.wanted);
-    let mut names: Vec<(String, bool)> =
-        cas(wanted).into_iter().map(|purpose| (wanted.certificate_secret(purpose), true)).collect();
-    if wanted.runs_etcd() {
-        names.extend(ETCD_CERTIFICATES.iter().map(|certificate| (certificate.secret(wanted), false)));
-    }
-    names.extend(wanted.spec.routing().map(|_| (wanted.names.worker_proxy(), false)));
-    names.extend(wanted.spec.is_monitored().then(|| (wanted.names.metrics_client(), false)));
-    names.extend(nats::secret_name(wanted.spec, &seen.origin.name).map(|name| (name, false)));
-    names.push((wanted.names.secret("kubeconfig"), false));
+    let seen = situation.seen;
+    let secrets = inventory::needed(&situation.wanted).filter(|item| item.kind == Kind::Secret);
+    let mut names: Vec<_> = secrets.map(|item| (item.name, item.part == Part::Ca)).collect();
     names.sort();
     let status = |(secret, is_ca): (String, bool)| {
         let (_, not_after) = seen.secret(&secret)?.fact.validity?;

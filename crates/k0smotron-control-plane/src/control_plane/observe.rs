@@ -16,6 +16,8 @@ use reconcile::{Controller, Key, Lookup, Reconcile};
 use serde::{Deserialize, Serialize};
 
 use super::{ControlPlanes, KIND};
+use crate::cluster::Storage;
+use crate::cluster::observe::{Source, database::read_source};
 
 /// On a K0smotronControlPlane: delete it although its Cluster still has workers (H-57).
 const DELETE_WITHOUT_WORKERS: &str = "k0smotron.io/delete-without-workers";
@@ -46,6 +48,8 @@ pub struct Observed {
     pub delete_without_workers: bool,
     /// Its spec.
     pub spec: HostedControlPlaneSpec,
+    /// Its data source, which decides whether it can be moved.
+    pub source: Source,
     /// Its annotations with settings of the Service.
     pub former_service: BTreeMap<String, String>,
     /// Its status as written before: once initialized, it stays so.
@@ -74,6 +78,8 @@ pub struct ClusterFacts {
     pub name: String,
     /// Its uid.
     pub uid: String,
+    /// The id of its workload cluster, once that has answered.
+    pub id: Option<String>,
     /// It exists. An owner reference may name an object that is gone.
     pub exists: bool,
     /// It is being deleted.
@@ -128,6 +134,8 @@ pub struct HostedFacts {
     pub ours: bool,
     /// Its owner is a deleted K0smotronControlPlane of the same name, so garbage collection will delete it.
     pub former: bool,
+    /// It has the label of the Cluster, and neither a control plane nor a controller among its owners.
+    pub ownerless: bool,
     /// It has the annotation of the Go implementation.
     pub annotated_by_go: bool,
     /// Whether it deletes the PVC with its data, and the PVCs of its etcd, when it is deleted.
@@ -167,6 +175,8 @@ pub(super) async fn observe(
                 deleting: entry.deleting(),
                 ours,
                 former: !ours && owners.next().is_some(),
+                ownerless: entry.label(LABEL_CLUSTER_NAME) == Some(&cluster.name)
+                    && entry.owners().iter().all(|it| it.kind != KIND && it.controller != Some(true)),
                 annotated_by_go: entry.fact.annotations().contains_key(GO_SPEC_HASH),
                 auto_delete: auto_delete(&entry.fact.spec),
                 other_replicas: Some(entry.fact.spec.effective_replicas())
@@ -175,6 +185,14 @@ pub(super) async fn observe(
             }
         });
     }
+    // A change of its Secret reaches this controller through the status of the `k0smotron.io` Cluster.
+    let source = if !Storage::of(&object.spec, &Source::None).has_data_source() {
+        Source::None
+    } else if reconcile.errors.is_empty() && object.metadata.deletion_timestamp.is_none() {
+        read_source(&controller.client, &reconcile.key.namespace, &object.spec).await?
+    } else {
+        Source::Missing("it has not been read".to_owned())
+    };
     let finalizer = <ControlPlanes as Controller>::FINALIZER.unwrap_or_default();
     Ok(Observed {
         namespace: reconcile.key.namespace.clone(),
@@ -190,6 +208,7 @@ pub(super) async fn observe(
             .get(DELETE_WITHOUT_WORKERS)
             .is_some_and(|value| value == "true"),
         spec: object.spec.clone(),
+        source,
         former_service: former_service_annotations(object.annotations()),
         status: object.status.clone().unwrap_or_default(),
         cluster,
@@ -227,6 +246,7 @@ async fn cluster(
     Ok(Some(ClusterFacts {
         name: entry.name().to_owned(),
         uid: entry.uid().to_owned(),
+        id: entry.annotation(api::records::CLUSTER_ID).map(str::to_owned),
         exists: true,
         deleting: entry.deleting(),
         network: spec.cluster_network.clone(),

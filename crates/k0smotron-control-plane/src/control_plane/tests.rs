@@ -54,6 +54,31 @@ fn applied(observed: &Observed) -> Vec<serde_json::Value> {
 }
 
 #[test]
+fn k38_a_hosted_cluster_without_an_owner_is_taken_back_unless_it_is_the_users_or_was_orphaned() {
+    let hosted = HostedFacts { ownerless: true, ..HostedFacts::default() };
+    let restored = Observed { hosted: Some(hosted), ..owned() };
+    assert_eq!(applied(&restored)[0]["metadata"]["ownerReferences"][0]["uid"], "u-cp");
+    assert!(plan(&restored).disruptive);
+    assert_eq!(decide(&Observed { has_finalizer: false, ..restored.clone() }), Step::RejectForeign);
+    assert_eq!(decide(&Observed { deleting: true, ..restored }), Step::RemoveFinalizer);
+}
+
+#[test]
+fn k38_a_restored_control_plane_waits_for_its_hosted_cluster_and_keeps_the_id() {
+    let mut observed = owned();
+    observed.cluster.as_mut().unwrap().id = Some("kube-system:1".into());
+    observed.status = plan(&observed).status.unwrap();
+    assert_eq!((decide(&observed), applied(&observed).len()), (Step::WaitForRestore, 0));
+    observed.hosted = serving().hosted;
+    assert_eq!(applied(&observed)[1]["metadata"]["annotations"][api::records::CLUSTER_ID], "kube-system:1");
+    observed.status = plan(&observed).status.unwrap();
+    observed.hosted = None;
+    assert_eq!(decide(&observed), Step::WaitForRestore, "a new one would be empty");
+    observed.cluster.as_mut().unwrap().id = None;
+    assert_eq!(decide(&observed), Step::Declare);
+}
+
+#[test]
 fn without_an_owning_cluster_nothing_is_written() {
     let observed = Observed { cluster: None, has_finalizer: false, ..owned() };
     assert_eq!(decide(&observed), Step::WaitForCluster);
@@ -351,4 +376,20 @@ fn h_56_a_deletion_with_cascade_orphan_leaves_the_hosted_cluster() {
     assert!(plan(&observed).disruptive, "the cache may still show an owner that was removed");
     observed.orphans = true;
     assert_eq!(plan(&observed).effects, vec![Effect::RemoveFinalizer]);
+}
+
+#[test]
+fn k_28_a_move_is_blocked_unless_the_data_source_is_known_to_name_a_server() {
+    for (source, is_blocked) in
+        [(json!({"inPod": ""}), true), (json!({"missing": ""}), true), (json!({"known": ""}), false)]
+    {
+        let mut observed = json!(owned());
+        observed["spec"] = json!({"storage": {"type": "kine", "kine": {"dataSourceSecretName": "db"}}});
+        observed["source"] = source;
+        let object = &applied(&serde_json::from_value(observed).unwrap())[0];
+        assert_eq!(
+            object["metadata"]["annotations"][cluster_api::names::ANNOTATION_BLOCK_MOVE].is_string(),
+            is_blocked
+        );
+    }
 }

@@ -3,11 +3,13 @@
 use api::defaults::{Backend, KineSource};
 use api::{HostedCluster, HostedControlPlaneSpec};
 use jiff::SignedDuration;
+use kube::Client;
 
-use super::{Observed, Source};
-use crate::cluster::facts::data_digest;
+use crate::cluster::clients::hosted::Hosted;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::storage::Source;
 use crate::cluster::objects::config::{Credentials, ETCD_FILES};
-use crate::cluster::{Hosted, prefixes};
+use crate::cluster::rules::storage::prefixes;
 
 /// The key with the data source in the Secret of the user.
 const SOURCE_KEY: &str = "K0SMOTRON_KINE_DATASOURCE_URL";
@@ -24,7 +26,7 @@ pub(super) fn secret_of(spec: &HostedControlPlaneSpec) -> Option<(&str, &[&str])
 impl Hosted {
     /// Refuses a new cluster whose prefix in an external etcd is taken. The deletion of the other one does not trigger it.
     pub(super) fn check_prefix(&self, cluster: &HostedCluster, seen: &mut Observed) {
-        if !matches!(seen.spec.backend(), Backend::ExternalEtcd(_)) || seen.has_run() {
+        if seen.storage().external_etcd().is_none() || seen.has_run() {
             return;
         }
         if let Some(error) =
@@ -34,55 +36,43 @@ impl Hosted {
             seen.retry = seen.now.checked_add(SignedDuration::from_mins(1)).ok();
         }
     }
-
-    /// The credentials if the spec needs any, or what is missing.
-    pub(in crate::cluster) async fn read_credentials(
-        &self,
-        namespace: &str,
-        spec: &HostedControlPlaneSpec,
-    ) -> anyhow::Result<Result<Option<Credentials>, String>> {
-        if let (Backend::DataSource, KineSource::Inline(text)) = (spec.backend(), spec.kine_source()) {
-            return Ok(Ok(Some(Credentials::DataSource(text.0.clone()))));
-        }
-        let Some((name, keys)) = secret_of(spec) else { return Ok(Ok(None)) };
-        let secret = reconcile::read_secret(self.management.context.client(), namespace, name).await?;
-        let mut data = secret.and_then(|secret| secret.data).unwrap_or_default();
-        let mut values = Vec::new();
-        for key in keys {
-            let Some(value) = data.remove(*key).filter(|value| !value.0.is_empty()) else {
-                return Ok(Err(format!(
-                    "Secret {name} with key {key} does not exist; create it in namespace {namespace}"
-                )));
-            };
-            values.push(value);
-        }
-        if spec.backend() != Backend::DataSource {
-            return Ok(Ok(Some(Credentials::Etcd(values))));
-        }
-        let text = String::from_utf8(values.remove(0).0)
-            .map_err(|_| format!("the address in Secret {name} is not valid UTF-8"));
-        Ok(text.map(|text| Some(Credentials::DataSource(text))))
-    }
 }
 
-impl Source {
-    /// What is kept of credentials.
-    pub(in crate::cluster) fn of(credentials: Option<&Credentials>) -> Self {
-        match credentials {
-            None => Self::None,
-            Some(Credentials::DataSource(text)) if is_in_the_pod(text) => {
-                Self::InPod(workload::digest(text.as_bytes()))
-            }
-            Some(Credentials::DataSource(text)) => Self::Known(workload::digest(text.as_bytes())),
-            Some(Credentials::Etcd(contents)) => Self::Known(data_digest(
-                ETCD_FILES.into_iter().zip(contents.iter().map(|content| &*content.0)),
-            )),
-        }
-    }
+/// What is known of the data source of a spec.
+pub(crate) async fn read_source(
+    client: &Client,
+    namespace: &str,
+    spec: &HostedControlPlaneSpec,
+) -> anyhow::Result<Source> {
+    let credentials = read_credentials(client, namespace, spec).await?;
+    Ok(credentials.map_or_else(Source::Missing, |credentials| Source::of(credentials.as_ref())))
 }
 
-/// kine starts a server of its own for NATS, unless the first address says `noEmbed`.
-fn is_in_the_pod(source: &str) -> bool {
-    let first = source.split(',').next().unwrap_or_default();
-    first.starts_with("sqlite:") || (first.starts_with("nats:") && !first.contains("noEmbed"))
+/// The credentials if the spec needs any, or what is missing.
+pub(in crate::cluster) async fn read_credentials(
+    client: &Client,
+    namespace: &str,
+    spec: &HostedControlPlaneSpec,
+) -> anyhow::Result<Result<Option<Credentials>, String>> {
+    if let (Backend::DataSource, KineSource::Inline(text)) = (spec.backend(), spec.kine_source()) {
+        return Ok(Ok(Some(Credentials::DataSource(text.0.clone()))));
+    }
+    let Some((name, keys)) = secret_of(spec) else { return Ok(Ok(None)) };
+    let secret = reconcile::read_secret(client, namespace, name).await?;
+    let mut data = secret.and_then(|secret| secret.data).unwrap_or_default();
+    let mut values = Vec::new();
+    for key in keys {
+        let Some(value) = data.remove(*key).filter(|value| !value.0.is_empty()) else {
+            return Ok(Err(format!(
+                "Secret {name} with key {key} does not exist; create it in namespace {namespace}"
+            )));
+        };
+        values.push(value);
+    }
+    if spec.backend() != Backend::DataSource {
+        return Ok(Ok(Some(Credentials::Etcd(values))));
+    }
+    let text = String::from_utf8(values.remove(0).0)
+        .map_err(|_| format!("the address in Secret {name} is not valid UTF-8"));
+    Ok(text.map(|text| Some(Credentials::DataSource(text))))
 }

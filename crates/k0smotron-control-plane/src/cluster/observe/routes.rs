@@ -7,10 +7,14 @@ use cluster_api::ValidationError;
 use jiff::SignedDuration;
 use reconcile::{Key, Reconcile, Served};
 
-use super::{Observed, all};
-use crate::cluster::names::Names;
-use crate::cluster::routing::{self, Attempt, Obstacle, Port};
-use crate::cluster::{Hosted, accepted};
+use super::all;
+use crate::cluster::clients::hosted::Hosted;
+use crate::cluster::model::attempt::Attempt;
+use crate::cluster::model::names::Names;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::routes::{Obstacle, Port};
+use crate::cluster::rules::address::routing;
+use crate::cluster::rules::spec::accepted;
 
 /// A host name may be held by the route of a deleted cluster, whose removal triggers no other cluster.
 const ROUTE_MAY_BE_GONE: SignedDuration = SignedDuration::from_secs(10);
@@ -108,10 +112,7 @@ impl Hosted {
             self.remember(&reconcile.key, |memory| memory.attempt = None);
             return Ok(());
         }
-        let may_move = seen.control_plane.is_some()
-            && seen.refused.is_empty()
-            && accepted::record_of(seen).is_some()
-            && !accepted::is_recorded(seen);
+        let may_move = accepted::is_changing(seen);
         let recorded = if may_move { self.recorded_spec(reconcile).await? } else { None };
         let former = recorded.filter(|recorded| address(recorded) != address(&seen.spec));
         seen.routes.attempt = self.shake_hands(&reconcile.key, seen, former.is_some()).await?;

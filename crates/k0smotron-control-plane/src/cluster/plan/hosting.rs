@@ -21,14 +21,17 @@ use kube::api::{ApiResource, DynamicObject};
 use reconcile::{Condition, ConditionStatus, Effect, Event, Guard, Next, ObjectId, Plan};
 use serde_json::json;
 
+use super::action::Action;
 use super::{ClusterPlan, delete, reject, remove, remove_request, until};
-use crate::cluster::act::Action;
 use crate::cluster::decide::Deletion;
-use crate::cluster::hosting::{HOSTED_AS, Hosting, Problem, TAKE_OVER, handover, root_owner};
-use crate::cluster::labels::{CLUSTER_UID, Component};
-use crate::cluster::names::Names;
-use crate::cluster::observe::Observed;
-use crate::cluster::{events, status, validation};
+use crate::cluster::model::hosting::{Hosting, Problem};
+use crate::cluster::model::labels::{CLUSTER_UID, Component};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::served::SERVED_AS;
+use crate::cluster::rules::adoption::handover;
+use crate::cluster::rules::adoption::root_owner::{HOSTED_AS, TAKE_OVER, root_owner};
+use crate::cluster::rules::spec::validation;
+use crate::cluster::status::{self, events};
 
 /// Annotation: a deletion does not wait for the hosting cluster.
 pub(super) const ABANDON: &str = "k0smotron.io/abandon-hosting-cluster";
@@ -64,7 +67,7 @@ pub(super) fn remove_root_owner(seen: &Observed) -> Option<Effect<Action>> {
 }
 
 fn name(seen: &Observed) -> String {
-    Names::new(&seen.origin.name).root_owner()
+    seen.names().root_owner()
 }
 
 fn deletion(seen: &Observed) -> Option<ClusterPlan> {
@@ -110,7 +113,7 @@ fn deletion(seen: &Observed) -> Option<ClusterPlan> {
 
 fn abandon(seen: &Observed, why: &str) -> ClusterPlan {
     let message = format!(
-        "pods, keys and PVCs may remain in the hosting cluster; delete ConfigMap {} there, and then the PVCs ({why})",
+        "pods, keys and PVCs may remain in the hosting cluster; ConfigMap {} there owns all but the PVCs, which may hold the only copy of the data ({why})",
         name(seen)
     );
     let mut plan = Plan::nothing("Delete", &message);
@@ -123,8 +126,8 @@ fn refusal(seen: &Observed) -> Option<ClusterPlan> {
     let name = name(seen);
     let Some(root) = root_owner(seen).filter(|root| !root.deleting) else {
         let message = format!(
-            "the hosting cluster has no ConfigMap {name}, which it had; restore the former kubeconfig, or for a new control \
-             plane, delete this Cluster and create it without the annotation {HOSTED_AS}"
+            "the hosting cluster has no ConfigMap {name}, which it had; restore it or the former kubeconfig, or for a new control \
+             plane, delete this Cluster and create it without the annotations {HOSTED_AS} and {SERVED_AS}"
         );
         let had_one = seen.origin.annotations.contains_key(HOSTED_AS) || seen.status.version.is_some();
         return had_one.then(|| report(seen, reconciled::ROOT_OWNER_LOST, &message));
@@ -157,7 +160,7 @@ fn refusal(seen: &Observed) -> Option<ClusterPlan> {
 
 fn claim(seen: &Observed) -> Option<ClusterPlan> {
     let (origin, root) = (&seen.origin, root_owner(seen));
-    let is_claimed = root.is_some_and(|root| root.labels.get(CLUSTER_UID) == Some(&origin.uid));
+    let is_claimed = root.is_some_and(|root| origin.has_labelled(root));
     if is_claimed
         && origin.annotations.get(HOSTED_AS) == Some(&origin.uid)
         && !origin.annotations.contains_key(TAKE_OVER)

@@ -2,7 +2,6 @@
 
 use std::cmp::Ordering;
 
-use api::defaults::Backend;
 use api::reasons::cluster::{
     available, certificates_available as certificates, config_applied, control_plane_exposed as exposed,
     control_plane_functional as functional, control_plane_scaling as scaling,
@@ -15,29 +14,39 @@ use reconcile::{Condition, ConditionStatus};
 use workload::keys::KubeconfigState;
 
 use crate::cluster::decide::Step;
-use crate::cluster::exposure::Exposure;
-use crate::cluster::facts::pod_problem;
-use crate::cluster::hosting::Hosting;
-use crate::cluster::membership::{MemberStep, Membership, Pod};
-use crate::cluster::objects::{config::dynamic_part, script};
-use crate::cluster::observe::{Observed, Source, count};
-use crate::cluster::record::{Phase, Record};
-use crate::cluster::rollout::{Restart, Rollout};
+use crate::cluster::model::facts::pod_problem;
+use crate::cluster::model::hosting::Hosting;
+use crate::cluster::model::observed::{FollowedSpec, Observed, count};
+use crate::cluster::model::record::{Phase, Record};
+use crate::cluster::model::routes::Obstacle;
+use crate::cluster::objects::config::dynamic_part;
+use crate::cluster::objects::script;
+use crate::cluster::rules::address::exposure::Exposure;
+use crate::cluster::rules::address::routing;
+use crate::cluster::rules::etcd::membership::{MemberStep, Membership, Pod};
+use crate::cluster::rules::pods::hibernation;
+use crate::cluster::rules::pods::rollout::{Restart, Rollout};
+use crate::cluster::rules::spec::{accepted, preview};
+use crate::cluster::rules::storage::{database_in_pod, volumes};
 use crate::cluster::situation::Situation;
-use crate::cluster::{accepted, database_in_pod, hibernation, preview, routing, volumes};
 
 /// The conditions of a cluster with a valid spec.
 pub(super) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
     let functional = kept_asleep(situation).unwrap_or_else(|| functional(situation.seen));
     let mut conditions = vec![functional, kubeconfig(situation), exposed(situation)];
-    conditions.insert(0, available(&conditions));
+    let loss = situation.loss.map(|loss| {
+        Condition::new(reconciled::TYPE, false, reconciled::DATA_MISSING, loss.message(&situation.wanted))
+    });
+    conditions.insert(0, available(if loss.is_some() { loss.as_slice() } else { &conditions }));
     conditions.push(certificates(situation));
     conditions.extend(config_applied(situation));
     conditions.push(scaling(situation));
     conditions.push(up_to_date(situation));
     conditions.extend(situation.membership.as_ref().map(|membership| etcd_healthy(situation, membership)));
     conditions.push(Condition::new(deleting::TYPE, false, deleting::NOT_DELETING, ""));
-    conditions.push(reconciled(situation, step));
+    conditions.push(
+        loss.filter(|_| !matches!(step, Step::Refuse(..))).unwrap_or_else(|| reconciled(situation, step)),
+    );
     conditions.extend(hosting(situation.seen));
     conditions
 }
@@ -109,7 +118,7 @@ fn reason_for(seen: &Observed, errors: &[ValidationError]) -> Reason {
         error.path.starts_with("spec.patches")
             || error.path.split(',').any(|path| path.ends_with(".podTemplate"))
     };
-    match seen.routes.obstacle.as_ref().map(routing::Obstacle::explained) {
+    match seen.routes.obstacle.as_ref().map(Obstacle::explained) {
         Some((reason, error)) if errors.iter().all(|one| one == error) => reason,
         _ if errors.iter().all(is_of_patch) => reconciled::INVALID_PATCH,
         _ => reconciled::INVALID_SPEC,
@@ -371,11 +380,11 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
     if let Step::Refuse(reason, message) = step {
         return Condition::new(type_, false, *reason, message.clone());
     }
-    if !situation.seen.refused.is_empty() {
-        return invalid_spec(situation.seen, &situation.seen.refused);
+    if let FollowedSpec::LastValid { errors, .. } = &situation.seen.followed {
+        return invalid_spec(situation.seen, errors);
     }
-    if let Source::Missing(message) = &situation.seen.source {
-        return Condition::new(type_, false, reconciled::DATA_SOURCE_MISSING, message.clone());
+    if let Some(message) = situation.seen.source.missing() {
+        return Condition::new(type_, false, reconciled::DATA_SOURCE_MISSING, message);
     }
     if let Some(why) = hibernation::obstacle(situation.seen) {
         return Condition::new(
@@ -414,7 +423,7 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
 /// What is valid, but rarely what users want.
 fn cautions(situation: &Situation<'_>) -> impl Iterator<Item = &'static str> {
     let seen = situation.seen;
-    let (spec, in_pod) = (&seen.spec, matches!(seen.source, Source::InPod(_)));
+    let (spec, in_pod) = (&seen.spec, seen.storage().is_in_pod() && seen.storage().has_data_source());
     let all = [
         (
             in_pod,
@@ -431,7 +440,7 @@ fn cautions(situation: &Situation<'_>) -> impl Iterator<Item = &'static str> {
             "spec.rollout.surge has no effect, because a second pod would have another database",
         ),
         (
-            spec.backend() == Backend::Nats && spec.effective_replicas() == 2,
+            seen.storage().runs_nats() && spec.effective_replicas() == 2,
             "NATS needs both of two replicas, so each restart stops the API",
         ),
         (

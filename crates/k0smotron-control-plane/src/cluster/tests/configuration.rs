@@ -5,15 +5,15 @@ use std::time::Duration;
 use cluster_api::ValidationError;
 use jiff::SignedDuration;
 use reconcile::{Effect, Next};
-use workload::PushFailure;
-use workload::Reach;
+use workload::{PushFailure, Reach};
 
 use super::settled::{SQLITE, condition, settled};
 use super::world::{after, effects, exposed, with_keys, with_spec};
-use crate::cluster::act::Action;
-use crate::cluster::observe::{Observed, Source, WorkloadFacts};
+use crate::cluster::model::observed::{Observed, WorkloadFacts};
+use crate::cluster::model::storage::Source;
+use crate::cluster::objects::template::NETWORK;
+use crate::cluster::plan::action::Action;
 use crate::cluster::plan::plan;
-use crate::cluster::template::NETWORK;
 
 #[test]
 fn a_version_may_be_written_without_v() {
@@ -45,7 +45,10 @@ fn a_dynamic_change_is_applied_in_the_workload_cluster_and_restarts_nothing() {
     let next = plan(&seen);
     assert!(matches!(next.effects.last(), Some(Effect::Act(Action::PushConfig(_)))), "{:?}", effects(&next));
     // The last valid spec, which is followed instead, may be older than what the workload cluster has.
-    let refused = Observed { refused: vec![ValidationError::new("spec", "", "refused")], ..seen.clone() };
+    let refused = Observed {
+        followed: super::settled::last_valid(vec![ValidationError::new("spec", "", "refused")]),
+        ..seen.clone()
+    };
     assert!(!effects(&plan(&refused)).iter().any(|effect| effect.starts_with("PushConfig")));
     assert_eq!(after(seen, &next).control_plane.unwrap().fact.template, template);
 }

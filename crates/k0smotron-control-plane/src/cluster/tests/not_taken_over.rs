@@ -2,12 +2,13 @@
 
 use super::settled::{SQLITE, condition, settled};
 use super::world::{effects, serving, with_spec};
-use crate::cluster::facts::{Seen, SetFact};
-use crate::cluster::hosting::{Hosting, TAKE_OVER};
-use crate::cluster::labels::CLUSTER_UID;
-use crate::cluster::not_taken_over::unknown_set;
-use crate::cluster::observe::Observed;
+use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::hosting::Hosting;
+use crate::cluster::model::labels::CLUSTER_UID;
+use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::plan;
+use crate::cluster::rules::adoption::root_owner::TAKE_OVER;
+use crate::cluster::rules::adoption::traces;
 
 fn unmark(set: &mut Seen<SetFact>) {
     set.annotations.clear();
@@ -50,6 +51,6 @@ fn statefulsets_of_others_and_damaged_ones_of_ours_are_left_to_the_other_rules()
     without_annotations.control_plane.as_mut().unwrap().annotations.clear();
     without_labels.control_plane.as_mut().unwrap().labels.clear();
     for seen in [&without_annotations, &without_labels, &of_go(Some("another"))] {
-        assert_eq!(unknown_set(seen), None);
+        assert_eq!(traces::made_by_go(seen), None);
     }
 }

@@ -7,13 +7,14 @@ use serde_json::json;
 use super::settled::{condition, settled};
 use super::world::{applied, changed, effects, running, with_spec};
 use crate::cluster::decide::{Step, decide};
-use crate::cluster::facts::{ClaimFact, Seen};
+use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::model::observed::{Observed, RefusedExpansion};
+use crate::cluster::model::storage::Source;
 use crate::cluster::objects::config::{Credentials, config_secret};
 use crate::cluster::objects::nats;
-use crate::cluster::observe::{Observed, RefusedExpansion, Source};
 use crate::cluster::plan::plan;
+use crate::cluster::rules::spec::validation;
 use crate::cluster::situation::Situation;
-use crate::cluster::validation;
 
 const NATS: &str = "version: v1.36.3+k0s.2\nreplicas: 3\nstorage: {type: nats}\n\
     persistence: {type: pvc, persistentVolumeClaim: {spec: {resources: {requests: {storage: 1Gi}}}}}";
@@ -133,6 +134,7 @@ fn a_lost_certificate_of_nats_is_replaced_only_when_no_replica_runs() {
     assert!(
         !is_written(&seen) && condition(&plan(&seen), "CertificatesAvailable").message.contains("one-nats")
     );
+    seen.claims.push(Seen { name: "nats-data-kmc-one-0".into(), ..Seen::default() });
     seen.pods.clear();
     assert!(is_written(&seen));
 }
@@ -186,8 +188,8 @@ fn huge_numbers_of_replicas_are_refused_and_cost_no_memory() {
 
     let mut seen = settled(EXTERNAL);
     seen.spec.replicas = Some(100_000);
-    seen.refused = seen.spec.errors();
-    assert!(seen.refused[0].to_string().contains("at most 100"));
+    seen.followed = super::settled::last_valid(seen.spec.errors());
+    assert!(seen.spec.errors()[0].to_string().contains("at most 100"));
     assert_eq!(applied(&seen, ("StatefulSet", "kmc-one"))["spec"]["replicas"], 100);
 }
 

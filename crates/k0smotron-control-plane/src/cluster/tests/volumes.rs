@@ -5,7 +5,7 @@ use serde_json::Value;
 
 use super::settled::{condition, settled};
 use super::world::{effects, kind, with_spec};
-use crate::cluster::observe::Observed;
+use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::{ClusterPlan, plan};
 
 const ON_A_PVC: &str = "version: v1.36.3+k0s.2\nstorage: {type: kine}\npersistence: {type: pvc, persistentVolumeClaim: {metadata: {name: data}, spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}}}";
@@ -149,7 +149,8 @@ fn a_pod_template_cannot_replace_the_volume_of_the_database() {
 fn the_mount_of_the_database_can_be_corrected_until_a_pod_has_served() {
     let mut seen = settled(&with_database_on("hostPath: {path: /misspelt}"));
     seen.pods[0].fact.ready_since = None;
-    seen.secrets.retain(|secret| secret.name != "one-kubeconfig");
+    seen.secrets.retain(|secret| !["one-kubeconfig", "kmc-one-accepted-spec"].contains(&&*secret.name));
+    seen.origin.annotations.clear();
     assert!(is_followed(seen, &with_database_on("hostPath: {path: /a}")));
 }
 

@@ -1,0 +1,72 @@
+//! What its objects tell about the past of a cluster.
+
+use cluster_api::names::FINALIZER_ORPHAN;
+
+use super::root_owner::root_owner;
+use crate::cluster::model::facts::{SecretFact, Seen, SetFact};
+use crate::cluster::model::hosting::Hosting;
+use crate::cluster::model::labels::CLUSTER_UID;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::ownership::Ownership;
+use crate::cluster::objects::template::LAYOUT;
+use crate::cluster::rules::spec::accepted;
+use crate::cluster::rules::storage::{claims, replacement};
+
+impl Observed {
+    /// Whether the objects of the cluster stay when it is deleted (`--cascade=orphan`). Garbage collection does not
+    /// wait for the manager, so it may have removed the owner references and then its finalizer.
+    pub fn orphans(&self) -> bool {
+        let is_orphaned = |secret| self.origin.ownership(secret) == Ownership::Orphaned;
+        // Garbage collection does not reach into a hosting cluster, so only the Secrets in the management cluster show it.
+        // After a move their label has the former uid.
+        let elsewhere = match accepted::record_of(self) {
+            Some(record) => record.controller.is_none(),
+            None => self.secret(&self.names().secret("kubeconfig")).is_some_and(is_orphaned),
+        };
+        self.other_finalizers.iter().any(|one| one == FINALIZER_ORPHAN)
+            || self.sets().any(|set| self.origin.ownership(set) == Ownership::Orphaned)
+            || replacement::confirmed_record(self).is_some_and(is_orphaned)
+            || (self.hosting != Hosting::Here && elsewhere)
+    }
+
+    /// Whether pods may have run. None can have before there was a StatefulSet. That may be missing too, for example
+    /// after a restore of only the custom resources, so the other traces count as well.
+    pub fn has_run(&self) -> bool {
+        self.has_served() || claims::any_used(self) || self.control_plane.is_some()
+    }
+
+    /// The Secrets that are generated only after a pod has been Ready.
+    pub fn witnesses(&self) -> impl Iterator<Item = &Seen<SecretFact>> {
+        let names = [self.names().secret("kubeconfig"), self.names().accepted_spec()];
+        names
+            .into_iter()
+            .filter_map(|name| self.secret(&name))
+            .filter(|it| self.origin.ownership(it).is_generated())
+    }
+
+    /// Whether a pod is or has been Ready.
+    pub fn has_served(&self) -> bool {
+        self.ready() > 0
+            || self.origin.served().is_some()
+            || self.status.version.is_some()
+            || self.secret(&self.names().secret("kubeconfig")).is_some()
+    }
+
+    /// Whether nothing shows that a cluster of this name has run. Only then are objects created without looking for
+    /// them first.
+    pub fn is_new(&self) -> bool {
+        !self.has_run() && self.claims.is_empty()
+    }
+}
+
+/// A StatefulSet of this cluster that we have not written, unless the cluster is being deleted.
+pub fn made_by_go(seen: &Observed) -> Option<&Seen<SetFact>> {
+    let belongs = |set: &Seen<SetFact>| {
+        seen.origin.ownership(set).is_writable()
+            || root_owner(seen).is_some_and(|root| set.controller.as_ref() == Some(&root.uid))
+    };
+    // Either mark is enough, so that one of ours is still repaired after somebody has removed the other.
+    let is_marked =
+        |set: &Seen<SetFact>| set.annotation(LAYOUT).is_some() || set.labels.contains_key(CLUSTER_UID);
+    seen.control_plane.iter().chain(&seen.etcd).find(|set| !seen.deleting && belongs(set) && !is_marked(set))
+}

@@ -1,0 +1,73 @@
+//! The objects that follow from a spec, before any of them is written.
+
+use cluster_api::ValidationError;
+use kube::api::DynamicObject;
+use serde_json::{Value, json};
+
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::wanted::Wanted;
+use crate::cluster::objects::customise::{self, Customised};
+use crate::cluster::objects::inventory::{self, Item, Part};
+use crate::cluster::objects::sample::{as_new, template, with_address};
+use crate::cluster::objects::{config, routes};
+use crate::cluster::rules::storage::volumes;
+
+/// The objects with fields that come from the spec, after the changes of the user.
+pub fn objects(seen: &Observed, wanted: &Wanted<'_>) -> Result<Vec<Customised>, ValidationError> {
+    with_address(wanted, |discovered| config::config(wanted, discovered, None))?;
+    let set = |part, target, replicas| {
+        Some(volumes::stateful_set(seen, wanted, part, replicas, &as_new(template(wanted, target))))
+    };
+    let build = |part: Part| with_address(wanted, |discovered| part.build(wanted, Some(discovered)));
+    let parts = inventory::needed(wanted).filter_map(|Item { part, .. }| match part {
+        Part::ControlPlane => set(part, customise::CONTROL_PLANE, wanted.spec.effective_replicas()),
+        Part::Etcd => set(part, customise::ETCD, seen.etcd.as_ref().map_or(1, |set| set.fact.replicas)),
+        Part::Service | Part::Policy => build(part),
+        // Of the others only patches can be wrong.
+        _ => build(part).filter(|object| customise::sources(wanted, object).is_some()),
+    });
+    let routes = routes::wanted_routes(wanted, &seen.routes, true);
+    let all = parts.chain(routes.iter().map(|route| route.object(wanted)));
+    all.map(|object| customise::apply(wanted, object)).collect()
+}
+
+/// A pod of a StatefulSet. Much is checked only when one is created, such as its priority class and Pod Security.
+pub fn pod_of(set: &DynamicObject) -> Option<DynamicObject> {
+    let mut pod = set.data.pointer("/spec/template")?.clone();
+    let claims = set.data["spec"]["volumeClaimTemplates"].as_array().into_iter().flatten();
+    let volume = |name: &Value| json!({"name": name, "persistentVolumeClaim": {"claimName": name}});
+    pod.pointer_mut("/spec/volumes")?
+        .as_array_mut()?
+        .extend(claims.map(|claim| volume(&claim["metadata"]["name"])));
+    let metadata = pod.get_mut("metadata")?.as_object_mut()?;
+    metadata.insert("name".to_owned(), json!(format!("{}-0", set.metadata.name.as_ref()?)));
+    metadata.insert("namespace".to_owned(), json!(set.metadata.namespace));
+    (pod["apiVersion"], pod["kind"]) = (json!("v1"), json!("Pod"));
+    serde_json::from_value(pod).ok()
+}
+
+/// What users should know about changes that are applied without an error: that they have no effect.
+pub fn remarks(seen: &Observed, wanted: &Wanted<'_>) -> Vec<String> {
+    if !wanted.spec.is_customised() {
+        return Vec::new();
+    }
+    let all = objects(seen, wanted).unwrap_or_default();
+    let mut remarks = Vec::new();
+    for (index, patch) in wanted.spec.patches.iter().enumerate() {
+        let target = (&*patch.target.kind, &*patch.target.component);
+        if target != customise::ENTRYPOINT
+            && all.iter().all(|one| customise::target(&one.object) != Some(target))
+        {
+            let (kind, component) = target;
+            remarks.push(format!(
+                "spec.patches[{index}] has no effect: there is no {kind} of component {component} to patch"
+            ));
+        }
+    }
+    for Customised { object, restored } in all.iter().filter(|one| !one.restored.is_empty()) {
+        let sources = customise::sources(wanted, object).unwrap_or_default();
+        remarks.push(format!("{sources} cannot change {}", restored.join(", ")));
+    }
+    remarks.dedup();
+    remarks
+}
