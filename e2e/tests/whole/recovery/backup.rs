@@ -2,7 +2,7 @@
 
 use anyhow::{Context, Result, ensure};
 use kube::api::{Api, ApiResource, DynamicObject, Patch, PatchParams, PostParams};
-use kube::core::GroupVersionKind;
+use kube::core::{GroupVersionKind, Request};
 use serde_json::{Value, json};
 use tempfile::TempDir;
 
@@ -105,7 +105,10 @@ pub async fn restore(run: &TestRun, mut object: Value, field_manager: &str) -> R
     if api.get_opt(name(&object)).await?.is_some() {
         return Ok(());
     }
-    match api.create(&how, &serde_json::from_value(object.clone())?).await {
+    // Escaped as by Go, because Kubernetes compares the data of ControllerRevisions byte by byte.
+    let body = object.to_string().replace('<', "\\u003c").replace('>', "\\u003e").replace('&', "\\u0026");
+    let request = Request::new(api.resource_url()).create(&how, body.into_bytes())?;
+    match run.client.request_text(request).await {
         Err(kube::Error::Api(status)) if status.code == 409 => return Ok(()),
         other => other.with_context(|| format!("cannot restore {} {}", object["kind"], name(&object)))?,
     };

@@ -1,5 +1,5 @@
-//! The management cluster is lost, and a namespace is restored into a new one as by `velero restore create
-//! --preserve-nodeports`. The scenario removes the test bed that it is given, so it runs alone.
+//! The management cluster is lost, and a namespace is restored into a new one by Velero's default rules. The scenario
+//! removes the test bed that it is given, so it runs alone.
 
 use anyhow::{Result, ensure};
 use e2e::pool::{JOIN_PORT, Pool};
@@ -168,6 +168,12 @@ fn as_velero_sends(mut object: Value) -> Value {
         "volume.beta.kubernetes.io/storage-provisioner",
     ];
     remove(&mut object, "/metadata/annotations", &binding);
+    // Node ports stay only if somebody has asked for them.
+    if !object["metadata"]["managedFields"].to_string().contains("f:nodePort") {
+        for port in object.pointer_mut("/spec/ports").and_then(Value::as_array_mut).into_iter().flatten() {
+            remove(port, "", &["nodePort"]);
+        }
+    }
     object
 }
 
