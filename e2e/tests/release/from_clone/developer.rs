@@ -70,7 +70,9 @@ impl Developer {
         self.runs("kubectl config rename-context \"$(kubectl config current-context)\" kind-bed")?;
 
         // kind finds a node by its labels, and runs ctr in it. This one has the socket of the test bed's containerd.
-        let node = ImageBuilder::new("testbed.local/kind-node:1");
+        let node = ImageBuilder::new("testbed.local/kind-node:1")
+            .text("/etc/containerd/config.toml", "version = 2", 0o644)
+            .directory("/tmp", 0o1777);
         let programs = ["/usr/bin/ctr", "/usr/bin/containerd", "/usr/bin/sleep"];
         let node = programs.iter().fold(node, |image, path| image.program(Path::new(path), path));
         self.engine.docker(&["load", "--input", &node.build_cached()?.to_string_lossy()]).await?;
