@@ -289,9 +289,12 @@ fn a_creation_from_a_former_spec_is_given_up_and_objects_of_others_stay() {
         .annotations_mut()
         .insert(crate::annotations::CREATING.into(), "m@0".into());
     let id = reconcile::ObjectId::of::<api::K0sControllerConfig>("ns", "m");
-    observed.parts = vec![crate::observe::Part { id, uid: "p".into(), ours: true, deleting: false }];
+    observed.parts =
+        vec![crate::observe::Part { id, uid: "p".into(), ours: true, is_restored: false, deleting: false }];
     assert!(matches!(plan(&observed).effects[..], [Effect::Delete { .. }, Effect::Patch { .. }]));
-    observed.parts[0].ours = false;
+    observed.parts[0].is_restored = true;
+    assert!(matches!(plan(&observed).effects[..], [Effect::Patch { .. }]));
+    (observed.parts[0].ours, observed.parts[0].is_restored) = (false, false);
     assert!(matches!(plan(&observed).effects[..], [Effect::Patch { .. }]));
 }
 

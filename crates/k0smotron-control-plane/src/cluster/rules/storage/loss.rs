@@ -32,9 +32,9 @@ pub enum Loss {
 /// The loss, if there is one.
 pub fn of(seen: &Observed, wanted: &Wanted<'_>) -> Option<Loss> {
     let origin = &seen.origin;
-    let had_data =
+    let has_run =
         origin.served().is_some() || seen.status.version.is_some() || seen.witnesses().next().is_some();
-    if !had_data || origin.starts_empty() || seen.etcd_pods.iter().any(|pod| pod.fact.ready_since.is_some()) {
+    if !has_run || origin.starts_empty() || seen.etcd_pods.iter().any(|pod| pod.fact.ready_since.is_some()) {
         return None;
     }
     // A StatefulSet replaces a deleted PVC by an empty one, which lacks our label. Before the mark, so may the first one.
