@@ -439,8 +439,8 @@ reasons! {
             meaning: "An object could not be written, or somebody else has created one with a name that this \
                       cluster needs.",
             next: "The controller repeats writes that have failed, and leaves objects of others alone.",
-            remedy: "Remove the cause that the message names; if a name is taken, delete that object or \
-                     rename this cluster.",
+            remedy: "Remove the cause that the message names; if a name is taken, give this cluster another \
+                     name.",
         }
     }
 
