@@ -16,7 +16,7 @@ use super::model::observed::{Observed, count};
 use super::model::record::Record;
 use super::model::wanted::Wanted;
 use super::objects::config::Discovered;
-use super::objects::template::{self, Candidate, INPUTS, TRUSTED_CAS, Template};
+use super::objects::template::{self, Candidate, ENDPOINT, INPUTS, TRUSTED_CAS, Template};
 use super::objects::{self, customise, inputs, script};
 use super::rules::address::exposure::{Exposure, exposure, kubeconfig_server, other_addresses};
 use super::rules::adoption::restore;
@@ -205,13 +205,18 @@ impl<'a> Situation<'a> {
                 let name = self.config_name(&discovered)?;
                 let mut body = objects::control_plane::template(&self.wanted, &discovered, &name);
                 let inputs = inputs::control_plane(&self.wanted, self.source());
-                if live.is_some_and(|set| set.annotation(INPUTS) == Some(&inputs) && !script::is_guarded(set))
-                {
+                let endpoint = discovered.digest();
+                let staying = live.filter(|set| {
+                    set.fact.replicas > 0
+                        && set.annotation(INPUTS) == Some(&inputs)
+                        && set.annotation(ENDPOINT) == Some(&endpoint)
+                });
+                if staying.is_some_and(|set| !script::is_guarded(set)) {
                     script::remove_guard(&mut body);
                 }
                 let candidate = Candidate {
                     inputs,
-                    endpoint: discovered.digest(),
+                    endpoint,
                     has_both_families: self.has_both_families(),
                     trusted_cas: trusted_cas.clone(),
                     network: Some(self.wanted.config.network().to_string()),

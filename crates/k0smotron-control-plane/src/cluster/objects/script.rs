@@ -43,7 +43,7 @@ pub fn is_guarded(set: &Seen<SetFact>) -> bool {
     set.fact.template.contains(GUARD_START)
 }
 
-/// The template as former releases have built it. Their pods get the guard with the next change by a user (H-28).
+/// The template as former releases have built it. Their pods get the guard when they restart anyway (H-28).
 pub fn remove_guard(template: &mut Value) {
     if let Some(script) = template.pointer_mut("/spec/containers/0/args/2")
         && let Some((_, rest)) =

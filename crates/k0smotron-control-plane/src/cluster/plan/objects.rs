@@ -98,6 +98,9 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
         Step::Membership(MemberStep::Record(record)) => Some(record),
         _ => situation.record(),
     };
+    // Without its data source Secret, only the running template tells.
+    let is_guarded =
+        || script::guard(wanted).is_some() || seen.control_plane.as_ref().is_some_and(script::is_guarded);
     match part {
         // These come first, or hold up nothing else.
         Part::Service | Part::Endpoint | Part::Budget | Part::EtcdBudget => None,
@@ -105,7 +108,7 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
         Part::Policy | Part::EtcdPolicy => {
             build().filter(|it| seen.followed.is_current() || seen.lacks(it)).map(Effect::apply)
         }
-        Part::Telemetry if seen.origin.served().is_some() && script::guard(wanted).is_some() => {
+        Part::Telemetry if seen.origin.served().is_some() && is_guarded() => {
             let mut map = build()?;
             map.data["data"][script::HAS_DATA] = json!("true");
             Some(Effect::apply(map))

@@ -1,10 +1,11 @@
 //! A cluster whose data is gone (H-73).
 
 use super::settled::{ETCD, SQLITE, condition, settled};
-use super::world::{applied, effects, reconciled, running, with_spec};
+use super::world::{applied, effects, named, reconciled, running, with_spec};
+use crate::cluster::model::facts::ClaimFact;
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::objects::script;
+use crate::cluster::objects::{nats, script};
 use crate::cluster::plan::plan;
 use crate::cluster::rules::spec::validation;
 
@@ -110,5 +111,47 @@ fn a_single_replica_of_nats_does_not_start_on_an_empty_volume() {
             std::process::Command::new("sh").args(["-ec", &script]).output().unwrap().status.code(),
             Some(code)
         );
+    }
+}
+
+fn on_nats(replicas: usize) -> Observed {
+    let mut seen = settled(&format!("version: v1.36.3+k0s.2\nstorage: {{type: nats}}\nreplicas: {replicas}"));
+    let bound = ClaimFact { phase: "Bound".into(), ..ClaimFact::default() };
+    let claim = |n| named(&seen, &format!("{}-kmc-one-{n}", nats::CLAIM), bound.clone());
+    seen.claims = (0..replicas).map(claim).collect();
+    reconciled(seen)
+}
+
+#[test]
+fn nats_does_not_start_with_an_empty_majority() {
+    let mut seen = on_nats(3);
+    seen.pods.clear();
+    for (left, missing) in [(3, false), (2, false), (1, true)] {
+        seen.claims.truncate(left);
+        assert_eq!(is_missing(&seen), missing, "with {left} PVCs");
+    }
+}
+
+#[test]
+fn a_serving_pod_stays_when_its_pvc_loses_the_label_also_after_a_restart() {
+    let mut seen = on_nats(1);
+    seen.pods[0].uid = "second".into();
+    seen = reconciled(seen);
+    seen.claims[0].labels.remove(CLUSTER_UID);
+    assert!(!is_missing(&seen));
+    seen.pods[0].uid = "third".into();
+    assert!(is_missing(&seen));
+}
+
+#[test]
+fn pods_of_a_former_release_get_the_guard_when_they_start_anyway() {
+    for (replicas, guarded) in [(1, false), (0, true)] {
+        let mut seen = settled(ON_NODE);
+        let set = &mut seen.control_plane.as_mut().unwrap().fact;
+        let mut template = set.template();
+        script::remove_guard(&mut template);
+        (set.template, set.replicas) = (template.to_string().into(), replicas);
+        let next = applied(&seen, ("StatefulSet", "kmc-one")).to_string();
+        assert_eq!(next.contains(script::HAS_DATA), guarded, "with {replicas} replicas");
     }
 }

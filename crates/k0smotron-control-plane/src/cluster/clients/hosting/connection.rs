@@ -164,21 +164,21 @@ impl Shared {
         let mut is_ready = false;
         loop {
             tokio::select! {
-                            () = &mut listed, if !is_ready => {
-                                is_ready = true;
-                                self.publish(State::Ready(hosted.clone()));
-                            }
-                            Some(triggered) = woken.recv() => if is_ready { self.wake(triggered) },
-                            why = context.overflowed() => {
-            lost.cancel();
-            self.publish(State::Failed(Problem::TooLarge, why));
-            return None;
+                () = &mut listed, if !is_ready => {
+                    is_ready = true;
+                    self.publish(State::Ready(hosted.clone()));
+                }
+                Some(triggered) = woken.recv() => if is_ready { self.wake(triggered) },
+                why = context.overflowed() => {
+                    lost.cancel();
+                    self.publish(State::Failed(Problem::TooLarge, why));
+                    return None;
+                }
+                failure = &mut outage => {
+                    lost.cancel();
+                    return failure;
+                }
             }
-            failure = &mut outage => {
-                                lost.cancel();
-                                return failure;
-                            }
-                        }
         }
     }
 

@@ -7,7 +7,7 @@ use sha2::{Digest as _, Sha256};
 use super::claims;
 use crate::cluster::model::facts::{ClaimFact, PodFact, Seen};
 use crate::cluster::model::labels::{CLUSTER_UID, Origin};
-use crate::cluster::model::observed::Observed;
+use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::served::SERVED_AS;
 use crate::cluster::model::storage::Location;
 use crate::cluster::model::wanted::Wanted;
@@ -21,7 +21,7 @@ const ETCD_START: SignedDuration = SignedDuration::from_mins(1);
 /// How the loss of the data shows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Loss {
-    /// No PVC is one that had the data, so the pods must be stopped.
+    /// Too few PVCs are ones that had the data, so the pods must be stopped.
     Claims,
     /// The pod finds no database and does not start k0s.
     Database,
@@ -47,9 +47,12 @@ pub fn of(seen: &Observed, wanted: &Wanted<'_>) -> Option<Loss> {
     let is_mounted = seen.ready() > 0
         && !wanted.runs_etcd()
         && (seen.pods.iter().any(has_served) || claims::with_data(seen, wanted).next().is_none());
+    // An empty majority of NATS would delete the streams that it does not know.
+    let needed =
+        if wanted.runs_nats() && seen.ready() == 0 { wanted.spec.effective_replicas() / 2 + 1 } else { 1 };
     if seen.storage().location() == Location::Claims
         && !is_mounted
-        && !claims::with_data(seen, wanted).any(has_data)
+        && count(claims::with_data(seen, wanted).filter(|it| has_data(it)).count()) < needed
     {
         return Some(Loss::Claims);
     }
@@ -87,7 +90,7 @@ impl Loss {
         let component = if wanted.runs_etcd() { "etcd" } else { "cluster" };
         let cause = match self {
             Self::Claims => &format!(
-                "PVC {} is gone or is a new one; restore the PVCs, with the labels app=k0smotron cluster={name} \
+                "its PVCs, such as {}, are gone or new; restore all of them, with the labels app=k0smotron cluster={name} \
                  component={component} {CLUSTER_UID}={uid}",
                 claims::first_with_data(wanted)
             ),
@@ -106,7 +109,8 @@ impl Loss {
     }
 }
 
-/// The uid of the pod for a new mark, if one is due. On an emptyDir each pod has other data.
+/// The uid of the pod for a new mark, if one is due. On an emptyDir each pod has other data, and on a PVC the pod
+/// vouches for a claim that has lost its labels.
 pub fn new_mark<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Option<&'a str> {
     let pod = seen
         .pods
@@ -116,10 +120,11 @@ pub fn new_mark<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Option<&'a str> 
     let location = seen.storage().location();
     let is_labelled = location != Location::Claims
         || claims::with_data(seen, wanted).any(|it| seen.origin.has_labelled(it));
+    let follows_pod = location == Location::Pod || (location == Location::Claims && !wanted.runs_etcd());
     let is_marked = seen
         .origin
         .served()
-        .is_some_and(|it| it.uid == seen.origin.uid && (location != Location::Pod || it.pod == pod.uid));
+        .is_some_and(|it| it.uid == seen.origin.uid && (!follows_pod || it.pod == pod.uid));
     // The same write removes a consent that came after the data was back, and would fit the next loss.
     (is_labelled && (!is_marked || is_accepted(&seen.origin))).then_some(&pod.uid)
 }
