@@ -150,7 +150,7 @@ fn pods_of_a_former_release_get_the_guard_when_they_start_anyway() {
         let set = &mut seen.control_plane.as_mut().unwrap().fact;
         let mut template = set.template();
         script::remove_guard(&mut template);
-        (set.template, set.replicas) = (template.to_string().into(), replicas);
+        (set.template, set.replicas) = (template.to_string(), replicas);
         let next = applied(&seen, ("StatefulSet", "kmc-one")).to_string();
         assert_eq!(next.contains(script::HAS_DATA), guarded, "with {replicas} replicas");
     }

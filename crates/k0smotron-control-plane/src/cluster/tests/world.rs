@@ -63,7 +63,7 @@ fn wanted(seen: &Observed) -> Wanted<'_> {
     Wanted::of(seen.origin.clone(), &seen.spec, &Running::default(), &seen.operator).unwrap()
 }
 
-fn named<F: Default>(seen: &Observed, name: &str, fact: F) -> Seen<F> {
+pub fn named<F: Default>(seen: &Observed, name: &str, fact: F) -> Seen<F> {
     Seen {
         name: name.to_owned(),
         uid: format!("uid-of-{name}"),
