@@ -47,8 +47,10 @@ async fn hack_install_gives_a_manager_that_makes_clusters() -> Result<()> {
     developer.runs("hack/install")?;
     ensure!(developer.runs(generation)? == "1", "a second run has changed the manager");
     leaves_other_installations_alone(developer)?;
-    developer
-        .runs("kubectl apply --server-side --field-manager hack-install -k install/all; hack/install")?;
+    developer.runs(
+        "kubectl delete deployment k0smotron-controller-manager --namespace k0smotron
+         kubectl apply --server-side --field-manager hack-install -k install/all; hack/install",
+    )?;
     developer.runs("! kubectl get deployments -n k0smotron -o yaml | grep enable-controller=standalone")?;
     refuses(developer, "hack/install --clusterctl", "leave out --clusterctl")?;
     developer
