@@ -23,6 +23,8 @@ const ALLOWED: &[(&str, &str)] = &[
     // With autoDeletePVCs a StatefulSet no longer owns its PVCs. The policy is no part of the pod template.
     ("statefulsets", "/spec/persistentVolumeClaimRetentionPolicy"),
     ("persistentvolumeclaims", "/metadata/ownerReferences"),
+    // Allocated node ports keep their numbers, and get a field owner so that Velero restores them.
+    ("services", "/nodePortsHaveAnOwner"),
     // Only the start script of a later template looks for this file, and k0s ignores it.
     ("configmaps", "/data/has-data"),
     // The mark of a cluster that has served. Annotations of k0smotron reach no generated object.

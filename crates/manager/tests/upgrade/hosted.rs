@@ -29,7 +29,7 @@ fn specs(namespace: &str) -> Value {
         "defaults": {"storage": sqlite},
         WITH_ETCD: {
             "version": VERSION, "externalAddress": address, "monitoring": {"enabled": true},
-            "storage": {"etcd": {"persistence": {"storageClass": StorageClass::GrowsInUse.name()}}},
+            "storage": {"etcd": {"autoDeletePVCs": true, "persistence": {"storageClass": StorageClass::GrowsInUse.name()}}},
         },
         WITH_VOLUME: {"version": VERSION, "externalAddress": address, "storage": sqlite, "persistence": data_volume("1Gi")},
         "sql": {
@@ -41,6 +41,7 @@ fn specs(namespace: &str) -> Value {
         "nats": {"version": VERSION, "externalAddress": address, "replicas": 3, "storage": {"type": "nats"}},
         "external": {
             "version": VERSION, "externalAddress": address,
+            "service": {"type": "NodePort", "portAllocation": "Auto"},
             "storage": {"etcd": {"external": {"endpoints": ["http://etcd.example:2379"]}}},
         },
         "ingress": {

@@ -64,6 +64,9 @@ pub async fn events(client: &Client) -> Result<Snapshot> {
 
 /// Without what changes with each write, and with conditions by their types.
 fn comparable(mut object: Value) -> Value {
+    // A write can change nothing but this.
+    object["nodePortsHaveAnOwner"] =
+        object["metadata"]["managedFields"].to_string().contains("f:nodePort").into();
     for key in ["resourceVersion", "managedFields"] {
         object["metadata"][key].take();
     }
