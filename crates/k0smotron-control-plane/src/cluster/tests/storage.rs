@@ -79,7 +79,7 @@ fn h35_the_volumes_of_nats_grow_apart_from_the_data_volumes() {
 #[test]
 fn h36_volumes_that_a_former_cluster_with_nats_has_left_are_not_used() {
     let mut seen = with_spec(NATS);
-    seen.claims.push(Seen { name: "nats-data-kmc-one-0".into(), ..Seen::default() });
+    seen.claims.extend((0..3).map(|n| Seen { name: format!("nats-data-kmc-one-{n}"), ..Seen::default() }));
     assert_eq!(condition(&plan(&seen), "Reconciled").reason, "VolumesOfFormerCluster");
 }
 
@@ -134,7 +134,7 @@ fn a_lost_certificate_of_nats_is_replaced_only_when_no_replica_runs() {
     assert!(
         !is_written(&seen) && condition(&plan(&seen), "CertificatesAvailable").message.contains("one-nats")
     );
-    seen.claims.push(Seen { name: "nats-data-kmc-one-0".into(), ..Seen::default() });
+    seen.claims.extend((0..3).map(|n| Seen { name: format!("nats-data-kmc-one-{n}"), ..Seen::default() }));
     seen.pods.clear();
     assert!(is_written(&seen));
 }
