@@ -54,7 +54,7 @@ async fn hack_install_gives_a_manager_that_makes_clusters() -> Result<()> {
     developer.runs("! kubectl get deployments -n k0smotron -o yaml | grep enable-controller=standalone")?;
     refuses(developer, "hack/install --clusterctl", "leave out --clusterctl")?;
     developer
-        .runs("kubectl delete deployment --all -n k0smotron; kubectl apply --server-side -k install/all")?;
+        .runs("kubectl delete deployment --all -n k0smotron; kubectl apply --server-side --force-conflicts -k install/all")?;
     refuses(developer, "hack/install", "would drop its settings")?;
     developer.runs(
         "kubectl delete deployment --all -n k0smotron --cascade=foreground
