@@ -33,10 +33,25 @@ const ALLOWED: &[(&str, &str)] = &[
     ("events", "/EndpointPortMismatch"),
 ];
 
+/// What the retention policy entails for the one cluster with `autoDeletePVCs`: its StatefulSet gets a new generation, and
+/// both releases take the moment until that is observed for a rollout. Its template and its pods must stay like all others.
+const WITH_NEW_POLICY: &[(&str, &str, &str)] = &[
+    ("statefulsets", "kmc-members-etcd", "/metadata/generation"),
+    ("statefulsets", "kmc-members-etcd", "/status/observedGeneration"),
+    ("clusters", "members", "/status/conditions/ControlPlaneUpToDate/lastTransitionTime"),
+    ("events", "members", "/RolloutFinished"),
+];
+
 /// The writes and the changes that the list does not cover. Writes also show changes that were undone later.
 pub fn findings(writes: &[AuditEntry], changes: &[Change]) -> Vec<String> {
     let is_allowed = |change: &Change| {
-        ALLOWED.iter().any(|(plural, path)| change.object.0 == *plural && change.path.starts_with(path))
+        let (plural, _, name) = &change.object;
+        // An event is named after its object, with a suffix.
+        let name = name.split('.').next().unwrap_or_default();
+        WITH_NEW_POLICY.contains(&(plural, name, &change.path))
+            || ALLOWED
+                .iter()
+                .any(|(plural, path)| change.object.0 == *plural && change.path.starts_with(path))
     };
     let is_explained = |write: &AuditEntry| {
         changes.iter().any(|it| {
