@@ -24,7 +24,8 @@ pub struct JoinTokenRequestSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = "0s"))]
     pub expiry: Option<String>,
-    /// What joins with the token: a `worker` (default) or a `controller`, which is not supported yet.
+    /// What joins with the token: a `worker` (default) or a `controller`. A controller token gives access to the
+    /// private key of the CA, and must be requested in the namespace of the Cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = "worker"))]
     pub role: Option<JoinRole>,

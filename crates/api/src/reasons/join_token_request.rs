@@ -28,6 +28,13 @@ reasons! {
             remedy: "Ask the owner of the Cluster to add the namespace to \
                      spec.joinTokenRequests.allowedNamespaces.",
         }
+        ROLE_NOT_ALLOWED "RoleNotAllowed" {
+            meaning: "A controller token is requested from another namespace, or for storage that no other \
+                      controller can reach.",
+            next: "The controller issues no token; one that was issued before stays valid until it expires.",
+            remedy: "Create the request in the namespace of a Cluster with etcd or an external database, or \
+                     request a worker token.",
+        }
         CLUSTER_CHANGED "ClusterChanged" {
             meaning: "The request names another Cluster than the one for which its token was issued.",
             next: "The token stays valid until it expires, and the controller issues no other one.",
@@ -89,6 +96,11 @@ reasons! {
             meaning: "The token is valid, and its Secret exists.",
             next: "The controller deletes both when the token expires.",
             remedy: "",
+        }
+        JOIN_PORT_CLOSED "JoinPortClosed" {
+            meaning: "A controller token names the port of the k0s join API, which the Service does not expose.",
+            next: "The port stays closed.",
+            remedy: "Forward that port to the control plane pods, only for the hosts that join.",
         }
         TOKEN_EXPIRED "TokenExpired" {
             meaning: "The token has expired.",

@@ -4,8 +4,6 @@ use cluster_api::{Validate, ValidationError};
 
 use crate::join_token_request::JoinTokenRequestSpec;
 
-use super::not_yet;
-
 impl Validate for JoinTokenRequestSpec {
     fn errors(&self) -> Vec<ValidationError> {
         let mut errors = Vec::new();
@@ -23,7 +21,6 @@ impl Validate for JoinTokenRequestSpec {
                 "must be a duration such as 90m or 1h30m; 0s means never",
             ));
         }
-        errors.extend(not_yet::token(self));
         errors
     }
 

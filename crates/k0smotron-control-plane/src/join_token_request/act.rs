@@ -54,7 +54,7 @@ async fn issue(
     let ca = ca_certificate(controller, observed).await?;
     let workload = controller.workloads.of(&observed.cluster_key(), true).await?.required()?;
     let token = ensure_token(controller, &workload, observed, id).await?;
-    let text = JoinToken { role: Role::Worker, server, ca, token }.encode()?;
+    let text = JoinToken { role: observed.request.role(), server, ca, token }.encode()?;
     let mut object = secret(observed, id, text.expose())?;
     if let Some(known) = &observed.secret {
         object.metadata.uid = Some(known.uid.clone());
@@ -115,8 +115,8 @@ async fn ensure_token(
         observed.holds_token() && observed.cluster.as_ref().is_some_and(|it| it.restores.is_some());
     let known = if was_restored { controller.token_in_secret(&observed.request).await? } else { None };
     let token = known.filter(|token| token.id() == id).map_or_else(|| new_token(id), Ok)?;
-    let description = description(&observed.request.namespace, &observed.request.name);
-    let object = bootstrap_secret(&token, Role::Worker, &description, observed.expires());
+    let description = description(&observed.request);
+    let object = bootstrap_secret(&token, observed.request.role(), &description, observed.expires());
     let object: Secret = serde_json::from_value(object)?;
     match workload.create_token(&object).await.required()? {
         Made::New => Ok(token),
@@ -132,7 +132,7 @@ fn secret(observed: &Observed, id: &str, text: &[u8]) -> anyhow::Result<DynamicO
     labels.extend([
         (LABEL_CLUSTER_NAME, &*cluster),
         ("k0smotron.io/cluster", &*cluster),
-        ("k0smotron.io/role", "worker"),
+        ("k0smotron.io/role", if request.role() == Role::Controller { "controller" } else { "worker" }),
         COMPONENT,
     ]);
     if request.name.len() <= LABEL_LENGTH {

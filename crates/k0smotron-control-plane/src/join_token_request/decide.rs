@@ -63,6 +63,10 @@ pub enum Refusal {
     /// The Cluster does not allow requests from this namespace, or does not exist. The message does not tell which,
     /// because users of this namespace need not know what exists in others.
     NotAllowed,
+    /// A controller token would give another namespace the key of the CA (H-81).
+    ControllerOfOtherNamespace,
+    /// No other controller can reach the storage (H-81).
+    NotJoinable,
     /// The token was issued for another Cluster than the request names now.
     ClusterChanged,
 }
@@ -98,7 +102,8 @@ pub const GIVE_UP_AFTER: SignedDuration = SignedDuration::from_mins(10);
 ///    The time in which the Cluster is hibernated does not count.
 /// 2. Add the finalizer before anything is created.
 /// 3. No token is recorded: refuse an invalid spec, and a Cluster that does not allow requests from this namespace
-///    (H-47). This comes before the conditions that tell something about the Cluster.
+///    (H-47). This comes before the conditions that tell something about the Cluster. Refuse a controller token
+///    across namespaces, and for storage in the pods (H-81).
 /// 4. The Cluster does not exist, is being deleted or is paused: wait.
 /// 5. The token has expired: delete what is left of it (H-46).
 /// 6. The request names another Cluster than before: refuse to issue a token for that one.
@@ -176,6 +181,15 @@ pub fn before_reads(observed: &Observed) -> Option<Step> {
 fn refusal(observed: &Observed) -> Option<Refusal> {
     if !observed.errors.is_empty() {
         return Some(Refusal::Spec(ValidationError::join(&observed.errors)));
+    }
+    let request = &observed.request;
+    if request.role() == k0s::Role::Controller {
+        if request.namespace != request.cluster_namespace {
+            return Some(Refusal::ControllerOfOtherNamespace);
+        }
+        if observed.cluster.as_ref().is_some_and(|cluster| cluster.join_port.is_none()) {
+            return Some(Refusal::NotJoinable);
+        }
     }
     (!observed.granted).then_some(Refusal::NotAllowed)
 }

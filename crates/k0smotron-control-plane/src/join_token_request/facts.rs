@@ -2,7 +2,9 @@
 
 use std::collections::BTreeMap;
 
+use api::defaults::{Backend, KineSource};
 use api::hosted::CertificateType;
+use api::join_token_request::JoinRole;
 use api::reasons::cluster::control_plane_functional as functional;
 use api::{HostedCluster, JoinTokenRequest, JoinTokenRequestSpec, JoinTokenRequestStatus};
 use jiff::Timestamp;
@@ -73,6 +75,9 @@ pub struct ClusterFacts {
     /// The port of its API.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub port: Option<u16>,
+    /// The port of the k0s join API; `None` if no other controller can reach its storage.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub join_port: Option<u16>,
 }
 
 impl ClusterFacts {
@@ -143,12 +148,26 @@ impl From<&Entry<HostedCluster>> for ClusterFacts {
             },
             restores: entry.annotation(crate::cluster::RESTORES).map(str::to_owned),
             remote,
+            join_port: join_port(&entry.fact),
             host: endpoint.map(|endpoint| endpoint.host.clone()).filter(|host| !host.is_empty()),
             port: endpoint.and_then(|endpoint| u16::try_from(endpoint.port).ok()).filter(|port| *port > 0),
             name,
             namespace,
         }
     }
+}
+
+fn join_port(cluster: &HostedCluster) -> Option<u16> {
+    let is_local = match (cluster.spec.backend(), cluster.spec.kine_source()) {
+        (Backend::DataSource, KineSource::Inline(source)) => k0s::is_local_source(source.trim()),
+        (backend, _) => matches!(backend, Backend::Sqlite | Backend::Nats),
+    };
+    if is_local {
+        return None;
+    }
+    let config = serde_json::json!(cluster.spec.k0s_config);
+    let port = config["spec"]["api"]["k0sApiPort"].as_u64().and_then(|port| u16::try_from(port).ok());
+    Some(port.filter(|port| *port > 0).unwrap_or(k0s::names::JOIN_PORT))
 }
 
 /// The Cluster that a request names.
@@ -186,6 +205,14 @@ impl RequestFacts {
             moved: annotated(cluster_api::names::ANNOTATION_DELETE_FOR_MOVE),
             spec: request.spec.clone(),
             cluster_namespace: cluster_key(request).namespace,
+        }
+    }
+
+    /// What joins with its token.
+    pub fn role(&self) -> k0s::Role {
+        match self.spec.role.unwrap_or_default() {
+            JoinRole::Worker => k0s::Role::Worker,
+            JoinRole::Controller => k0s::Role::Controller,
         }
     }
 

@@ -179,8 +179,7 @@ impl JoinTokens {
     /// implementation recorded it, or the Secret has its secret half. The id alone proves nothing, because ids are
     /// public and users can write the Secret.
     pub(super) async fn is_ours(&self, observed: &Observed, found: &TokenSecret) -> anyhow::Result<bool> {
-        let RequestFacts { namespace, name, .. } = &observed.request;
-        if found.description == description(namespace, name) || observed.adopted() {
+        if found.description == description(&observed.request) || observed.adopted() {
             return Ok(true);
         }
         let token = self.token_in_secret(&observed.request).await?;

@@ -94,7 +94,10 @@ pub fn plan(observed: &Observed) -> TokenPlan {
             let message = format!("token {id} is in Secret {}", observed.request.name);
             Plan {
                 effects: vec![attach_to_cluster(observed), Effect::Act(Action::Issue)],
-                events: vec![Event::normal(events::TOKEN_ISSUED, message)],
+                events: [Event::normal(events::TOKEN_ISSUED, message)]
+                    .into_iter()
+                    .chain(closed_port(observed))
+                    .collect(),
                 ..report(observed, "Issue", created(false, reasons::ISSUING, "the token is being issued"))
             }
         }
@@ -103,6 +106,16 @@ pub fn plan(observed: &Observed) -> TokenPlan {
             Plan { effects: owners(observed), next, ..plan }
         }
     }
+}
+
+/// The join API hands out the key of the CA, so only the user decides who reaches it (H-80).
+fn closed_port(observed: &Observed) -> Option<Event> {
+    let server = observed.server().filter(|_| observed.request.role() == k0s::Role::Controller)?;
+    let message = format!(
+        "the token names {server}, but the Service does not expose that port; forward it to the control plane pods, \
+         only for the hosts that join"
+    );
+    Some(Event::warning(events::JOIN_PORT_CLOSED, message))
 }
 
 /// When to look again if nothing that is watched changes.

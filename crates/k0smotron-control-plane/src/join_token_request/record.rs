@@ -62,10 +62,12 @@ impl Observed {
         left.map_or(Next::OnChange, Next::In)
     }
 
-    /// The URL of the API server that hosts join.
+    /// The URL of the API through which hosts join.
     pub fn server(&self) -> Option<String> {
         let cluster = self.cluster.as_ref()?;
-        let (host, port) = (cluster.host.as_ref()?, cluster.port?);
+        let port =
+            if self.request.role() == k0s::Role::Controller { cluster.join_port } else { cluster.port };
+        let (host, port) = (cluster.host.as_ref()?, port?);
         let host =
             if host.contains(':') && !host.starts_with('[') { format!("[{host}]") } else { host.clone() };
         Some(format!("https://{host}:{port}"))

@@ -45,6 +45,21 @@ fn refusal(observed: &Observed, why: Refusal) -> (Reason, String) {
                 request.namespace
             ),
         ),
+        Refusal::ControllerOfOtherNamespace => (
+            reasons::ROLE_NOT_ALLOWED,
+            format!(
+                "spec.role: a controller token gives access to the private key of the CA; create the request in \
+                 namespace {}, or use role worker",
+                named.namespace
+            ),
+        ),
+        Refusal::NotJoinable => (
+            reasons::ROLE_NOT_ALLOWED,
+            format!(
+                "spec.role: no controller can join Cluster {named}, whose data is in sqlite or embedded NATS; use \
+                 role worker, or a Cluster with etcd or an external database"
+            ),
+        ),
         Refusal::ClusterChanged => (
             reasons::CLUSTER_CHANGED,
             format!(

@@ -132,10 +132,7 @@ fn h45_after_a_move_the_token_in_the_secret_is_kept_if_the_workload_cluster_conf
 fn h45_an_invalid_spec_is_refused_with_field_and_value() {
     for (spec, message) in [
         (json!({"expiry": "1h; id"}), "spec.expiry: \"1h; id\""),
-        (
-            json!({"role": "controller"}),
-            "spec.role: has no effect in this release yet; only role worker is served",
-        ),
+        (json!({"clusterName": ""}), "spec.clusterName: is required"),
     ] {
         let observed = with(json!({"status": null, "request": {"spec": spec}}));
         assert_eq!(reason(&observed), (ConditionStatus::False, "InvalidSpec".to_owned()));
@@ -352,4 +349,25 @@ fn the_server_is_the_endpoint_with_brackets_around_ipv6() {
     let server = |changes: Value| with(changes).server().unwrap();
     assert_eq!(server(json!({"cluster": {"port": 6443}})), "https://10.0.0.1:6443");
     assert_eq!(server(json!({"cluster": {"port": 6443, "host": "fd00::1"}})), "https://[fd00::1]:6443");
+}
+
+#[test]
+fn h80_a_controller_token_names_the_join_port_and_warns_that_it_is_closed() {
+    let observed = with(json!({"request": {"spec": {"role": "controller"}}, "cluster": {"joinPort": 9443}}));
+    assert_eq!(decide(&observed), Step::Issue);
+    assert_eq!(observed.server().unwrap(), "https://10.0.0.1:9443");
+    let warns = |observed| format!("{:?}", plan(observed).events).contains("JoinPortClosed");
+    let worker = with(json!({"cluster": {"joinPort": 9443}}));
+    assert!(warns(&observed) && !warns(&worker));
+}
+
+#[test]
+fn h81_no_controller_token_for_local_storage_or_for_another_namespace_even_with_a_grant() {
+    let mut changes = json!({"status": null, "request": {"spec": {"role": "controller"}}});
+    assert_eq!(decide(&with(changes.clone())), Step::Refuse(Refusal::NotJoinable));
+    merge(&mut changes, foreign());
+    for granted in [true, false] {
+        changes["granted"] = json!(granted);
+        assert_eq!(decide(&with(changes.clone())), Step::Refuse(Refusal::ControllerOfOtherNamespace));
+    }
 }

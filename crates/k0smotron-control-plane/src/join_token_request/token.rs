@@ -15,15 +15,19 @@ pub const ID_ANNOTATION: &str = "k0smotron.io/join-token-id";
 pub const INPUTS_ANNOTATION: &str = "k0smotron.io/join-token-inputs";
 
 /// The description of the token in the workload cluster. It tells people, and this controller, whose token it is.
-pub fn description(namespace: &str, request: &str) -> String {
-    format!("{DESCRIPTION}{namespace}/{request}")
+pub fn description(request: &RequestFacts) -> String {
+    let start = if request.role() == k0s::Role::Controller { OF_CONTROLLER } else { OF_WORKER };
+    format!("{start}{}/{}", request.namespace, request.name)
 }
 
-const DESCRIPTION: &str = "Worker bootstrap token of JoinTokenRequest ";
+const OF_WORKER: &str = "Worker bootstrap token of JoinTokenRequest ";
+const OF_CONTROLLER: &str = "Controller bootstrap token of JoinTokenRequest ";
 
 /// Whether a token in this cluster was issued for a request that no longer stands for it.
 pub fn is_revoked(requests: &Cache<JoinTokenRequest>, cluster: &Key, token: &TokenSecret) -> bool {
-    let issued_for = token.description.strip_prefix(DESCRIPTION).and_then(|it| it.split_once('/'));
+    let issued_for = [OF_WORKER, OF_CONTROLLER]
+        .into_iter()
+        .find_map(|start| token.description.strip_prefix(start)?.split_once('/'));
     issued_for.is_some_and(|(namespace, name)| {
         requests.get(&Key::new(namespace, name)).is_none_or(|request| {
             let id = request.fact.status.as_ref().and_then(|status| status.token_id.as_ref());

@@ -180,11 +180,11 @@ async fn a_request_without_a_token_says_why_and_a_secret_of_the_user_is_left_alo
     let theirs = json!({"metadata": {"name": "taken"}, "stringData": {"password": "p"}});
     let theirs = secrets.create(&PostParams::default(), &serde_json::from_value(theirs)?).await?;
     let context = world.start(world.client.clone(), "a");
-    world.request("a", "controller", json!({"clusterName": "c1", "role": "controller"})).await?;
+    world.request("a", "lost", json!({"clusterName": "none", "role": "controller"})).await?;
     world.request("a", "taken", json!({"clusterName": "c1"})).await?;
     world.reason("a", "taken", "NotOurs").await?;
     assert_eq!(secrets.get("taken").await?, theirs);
-    world.reason("a", "controller", "InvalidSpec").await?;
+    world.reason("a", "lost", "ClusterNotFound").await?;
     assert!(world.tokens("a").await?.is_empty());
 
     // With the label of a Cluster it is watched, so its deletion triggers the request.
