@@ -1,6 +1,7 @@
 # An optional policy for management clusters whose tenants create hosted control planes themselves. It applies to
 # namespaces with the label k0smotron.io/tenant: "true". It checks the generated objects instead of the specs, so it also
 # covers what patches do. The refusal appears in the condition Reconciled, and running pods stay as they are.
+# It also covers the provisionJob of RemoteMachines, whose Jobs always have the label below. They report JobFailed.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:

@@ -16,6 +16,8 @@ const ROUTES: &str =
 
 const SNAPSHOTS: &str = "snapshots and restores; used in the long run, by the scenarios backups and restores";
 
+const JOBS: &str = "provisionJob; used in the long run, by the scenario jobs";
+
 /// Rights that this test does not use: mode and verb (`*` means any), group and resource, and what needs it.
 const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
     (
@@ -53,6 +55,16 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
         "create",
         "/pods",
         "the dry run for a changed pod template; tested in crates/k0smotron-control-plane",
+    ),
+    ("infrastructure", "*", "batch/jobs", JOBS),
+    ("infrastructure", "*", "/pods", JOBS),
+    ("infrastructure", "list", "/events", JOBS),
+    ("infrastructure", "delete", "/secrets", JOBS),
+    (
+        "infrastructure",
+        "patch",
+        "infrastructure.cluster.x-k8s.io/remotemachinetemplates/status",
+        "used in the long run, by the scenario domains",
     ),
     ("infrastructure", "get", "/namespaces", "used in the long run, by the scenario namespace-deletion"),
     ("*", "patch", "events.k8s.io/events", "an event that is repeated within minutes"),

@@ -43,7 +43,7 @@ pub struct Entry {
 }
 
 /// The other kinds have only the rules of their schema, and those of their controllers.
-pub const ENTRIES: [Entry; 8] = [
+pub const ENTRIES: [Entry; 10] = [
     entry::<K0sWorkerConfig>("K0sWorkerConfig", "validate-k0sworkerconfig-v1beta2.k0smotron.io"),
     entry::<K0sControlPlane>("K0sControlPlane", "validate-k0scontrolplane-v1beta2.k0smotron.io"),
     entry::<K0smotronControlPlane>(
@@ -67,6 +67,16 @@ pub const ENTRIES: [Entry; 8] = [
         "K0sWorkerConfigTemplate",
         "validate-k0sworkerconfigtemplate-v1beta2.k0smotron.io",
     ),
+    Entry {
+        kind: "RemoteMachine",
+        name: "validate-remotemachine-v1beta2.k0smotron.io",
+        judge: only_warn::<crate::RemoteMachine>,
+    },
+    Entry {
+        kind: "JoinTokenRequest",
+        name: "validate-jointokenrequest-v1beta2.k0smotron.io",
+        judge: only_warn::<crate::JoinTokenRequest>,
+    },
 ];
 
 const fn entry<K: Admitted>(kind: &'static str, name: &'static str) -> Entry {
@@ -149,6 +159,15 @@ fn judge<K: Admitted>(object: &str, former: Option<&str>) -> serde_json::Result<
     Ok(Verdict { refusals, warnings: held_back.chain(object.advice()).collect() })
 }
 
+/// For kinds that released versions admit with any error.
+fn only_warn<K: Admitted>(object: &str, former: Option<&str>) -> serde_json::Result<Verdict> {
+    let Verdict { refusals, warnings } = judge::<K>(object, former)?;
+    Ok(Verdict {
+        refusals: Vec::new(),
+        warnings: refusals.iter().map(ToString::to_string).chain(warnings).collect(),
+    })
+}
+
 #[cfg(test)]
 mod tests {
     use serde_json::json;
@@ -159,6 +178,24 @@ mod tests {
     fn review_of_cluster(object: &serde_json::Value) -> Verdict {
         let entry = ENTRIES.iter().find(|entry| entry.kind == "Cluster").unwrap();
         entry.review(&to_raw_value(object).unwrap(), None, Version::V1Beta2)
+    }
+
+    #[test]
+    fn a_job_without_an_image_and_a_controller_token_pass_with_a_warning() {
+        for (kind, spec, expected) in [
+            ("RemoteMachine", json!({"provisionJob": {"sshCommand": "ssh"}}), "image: is required"),
+            ("RemoteMachine", json!({"provisionJob": {"scpCommand": "scp -o 'A"}}), "scpCommand: quote"),
+            ("RemoteMachine", json!({"provisionJob": {}, "hostKeys": ["a b"]}), "spec.hostKeys"),
+            ("JoinTokenRequest", json!({"clusterName": "c", "role": "controller"}), "private key"),
+        ] {
+            let object = to_raw_value(&json!({"metadata": {"name": "c"}, "spec": spec})).unwrap();
+            let entry = ENTRIES.iter().find(|entry| entry.kind == kind).unwrap();
+            let verdict = entry.review(&object, None, Version::V1Beta2);
+            assert!(
+                verdict.refusals.is_empty() && verdict.warnings.concat().contains(expected),
+                "{verdict:?}"
+            );
+        }
     }
 
     #[test]

@@ -86,6 +86,9 @@ pub(super) struct Undo<'a> {
 
 /// Cleans the host.
 pub async fn clean_up(access: &Access, job: &CleanUp) -> Result<CleanedUp, Failure> {
+    if job.facts.windows {
+        return Box::pin(crate::windows::clean_up(access, job)).await;
+    }
     // This has a time limit of its own, and may wait until work on other hosts has ended.
     let connection = Connection::open(&access.target, &access.trust, &access.key).await?;
     let whole = async {
@@ -136,7 +139,7 @@ async fn find_owner(
 }
 
 /// Why this RemoteMachine must not clean the host; `None` if it may.
-fn not_ours(found: &Inspection, job: &CleanUp) -> Option<String> {
+pub(super) fn not_ours(found: &Inspection, job: &CleanUp) -> Option<String> {
     match found.owner.as_deref() {
         Some(mark) if job.owner.is(mark) => None,
         // Two kinds of hosts have no mark that names their owner, so the RemoteMachine alone tells it: those that the
@@ -156,7 +159,7 @@ fn has_k0s(found: &Inspection) -> bool {
     found.data || !found.services.is_empty()
 }
 
-fn left_alone(found: &Inspection, job: &CleanUp, why: String) -> Result<CleanedUp, Failure> {
+pub(super) fn left_alone(found: &Inspection, job: &CleanUp, why: String) -> Result<CleanedUp, Failure> {
     // The user's commands may have removed our mark in an earlier attempt.
     if found.owner.is_none() && job.begun && job.commands.is_some() {
         refuse_remains(found, job)?;
@@ -164,7 +167,7 @@ fn left_alone(found: &Inspection, job: &CleanUp, why: String) -> Result<CleanedU
     Ok(CleanedUp::NotOurs { why, in_use: found.owner.is_some() || has_k0s(found) })
 }
 
-fn refuse_remains(found: &Inspection, job: &CleanUp) -> Result<(), Failure> {
+pub(super) fn refuse_remains(found: &Inspection, job: &CleanUp) -> Result<(), Failure> {
     let Some(remains) = found.installed_k0s().filter(|_| job.must_remove_k0s) else { return Ok(()) };
     let message = format!(
         "spec.cleanUpCommands have left {remains} on a first controller that may run a cluster; they must remove k0s \
@@ -180,18 +183,17 @@ pub(super) async fn before_bootstrap(
     undo: &Undo<'_>,
     former: &CleanUpFacts,
 ) -> Result<(), Failure> {
-    let kept = assignments(&former.variables(&former.quoted_reset_args()));
-    built_in(shell, undo, former, Leave::IfRequested, &[("FILES", ""), ("FORMER", &kept)]).await.map(drop)
+    undo.clean(shell, &[], &(former_variables(former) + CLEAN)).await.map(drop)
 }
 
-/// The built-in clean-up, with more variables for its script.
-async fn built_in(
-    shell: &Shell<'_>,
-    undo: &Undo<'_>,
-    facts: &CleanUpFacts,
-    leave: Leave,
-    more: &[(&str, &str)],
-) -> Result<Vec<String>, Failure> {
+/// The variables with which the built-in clean-up removes a former k0s.
+pub(super) fn former_variables(former: &CleanUpFacts) -> String {
+    let kept = assignments(&former.variables(&former.quoted_reset_args()));
+    built_in_variables(former, Leave::IfRequested, &[("FILES", ""), ("FORMER", &kept)])
+}
+
+/// The variables of the built-in clean-up, as shell text.
+pub(super) fn built_in_variables(facts: &CleanUpFacts, leave: Leave, more: &[(&str, &str)]) -> String {
     let reset = facts.quoted_reset_args();
     let mut variables = facts.variables(&reset).to_vec();
     let leave = match leave {
@@ -201,7 +203,7 @@ async fn built_in(
     };
     variables.push(("LEAVE", leave));
     variables.extend_from_slice(more);
-    undo.clean(shell, &variables, CLEAN).await
+    assignments(&variables)
 }
 
 /// The user's own commands. All of them are run, and their failures are collected. Until all succeed, the host keeps
@@ -242,9 +244,8 @@ impl Undo<'_> {
         let facts = job.facts.clone().or_of_service(found.command.as_deref());
         let Some(commands) = &job.commands else {
             let files = facts.files.join("\n");
-            return built_in(shell, self, &facts, job.leave, &[("FILES", &files)])
-                .await
-                .map(CleanedUp::Clean);
+            let script = built_in_variables(&facts, job.leave, &[("FILES", &files)]) + CLEAN;
+            return self.clean(shell, &[], &script).await.map(CleanedUp::Clean);
         };
         custom(shell, self, commands).await?;
         let after = find_owner(shell, self, &facts, true).await?;

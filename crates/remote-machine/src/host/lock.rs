@@ -38,24 +38,26 @@ pub(super) async fn acquire(
             Ok(Lock::Ours(live, holder))
         }
         Some("attached") => Ok(Lock::OwnRun),
-        Some(busy) if busy.starts_with("busy") => {
-            let other = busy.trim_start_matches("busy").trim();
-            let why = if other == owner {
-                "another manager, or an earlier connection that was interrupted, is still working on the host for this RemoteMachine"
-                    .to_owned()
-            } else {
-                format!(
-                    "the host is being worked on for {}; two RemoteMachines must not have the same address",
-                    Named(other)
-                )
-            };
-            Err(Failure::new(Reason::HostBusy, why))
-        }
+        Some(line) if line.starts_with("busy") => Err(busy(line.trim_start_matches("busy").trim(), owner)),
         other => {
             let why = other.unwrap_or("no output");
             Err(shell.cannot_write(&format!("the lock file of the host ({})", super::redact(why, &[]))))
         }
     }
+}
+
+/// The failure for a lock that is held for the owner with the mark `other`.
+pub(super) fn busy(other: &str, owner: &str) -> Failure {
+    let why = if other == owner {
+        "another manager, or an earlier connection that was interrupted, is still working on the host for this RemoteMachine"
+                    .to_owned()
+    } else {
+        format!(
+            "the host is being worked on for {}; two RemoteMachines must not have the same address",
+            Named(other)
+        )
+    };
+    Failure::new(Reason::HostBusy, why)
 }
 
 impl Lock {

@@ -5,22 +5,20 @@
 
 use std::time::Duration;
 
-use bootstrap_data::File;
 use cluster_api::names::BOOTSTRAP_SENTINEL;
-use sha2::{Digest as _, Sha256};
 
 use super::access::Access;
 use super::clean_up::{self, Undo};
-use super::inspection::{HostFacts, Inspection, RunState};
+use super::inspection::{HostFacts, Inspection};
 use super::lock;
+use super::redact;
 use super::script::{
     BEGIN, FINISH, FOLLOW, INSPECT, RUNNER, START, STOP, Script, TAIL, UPLOAD, clean_up_file,
 };
 use super::shell::{SHORT, Shell};
+use super::steps::position;
 use super::verdict::{Verdict, judge, spare_member};
-use super::{redact, redact_lines};
 use crate::data::Payload;
-use crate::facts::CleanUpFacts;
 use crate::failure::{Failure, Reason};
 use crate::owner::Owner;
 use crate::ssh::Connection;
@@ -29,8 +27,6 @@ use crate::ssh::Connection;
 const UPLOAD_LIMIT: Duration = Duration::from_mins(5);
 /// While commands run, the host reports about every five seconds. A host under load may take longer.
 const SILENCE: Duration = Duration::from_mins(1);
-/// Name of the script of `commandsAsScript` in the working directory, the same as in the Go implementation.
-const SCRIPT_NAME: &str = "k0s_install.sh";
 
 /// A bootstrap to be done.
 #[derive(Clone, Debug)]
@@ -75,6 +71,9 @@ pub struct Done {
 
 /// The present owner of the host. Nothing is changed there.
 pub async fn present_owner(access: &Access, job: &Job) -> Result<String, Failure> {
+    if job.payload.facts.windows {
+        return Box::pin(crate::windows::present_owner(access, job)).await;
+    }
     let connection = Connection::open(&access.target, &access.trust, &access.key).await?;
     let shell = Shell::open(&connection, access.privileged).await?;
     let found = Run { shell, job, report: &|_| {}, holder: String::new() }.inspect().await?;
@@ -88,6 +87,9 @@ pub async fn provision(
     job: &Job,
     report: &(dyn Fn(&Progress) + Send + Sync),
 ) -> Result<Done, Failure> {
+    if job.payload.facts.windows {
+        return Box::pin(crate::windows::provision(access, job, report)).await;
+    }
     let connection = Connection::open(&access.target, &access.trust, &access.key).await?;
     report(&Progress::Connected(connection.fingerprint.clone()));
     let shell = Shell::open(&connection, access.privileged).await?;
@@ -130,7 +132,7 @@ impl Run<'_> {
                 if job.held {
                     spare_member(&found, &job.owner)?;
                 }
-                clean_up::before_bootstrap(&self.shell, &self.undo(), &self.former_facts(&found)).await?;
+                clean_up::before_bootstrap(&self.shell, &self.undo(), &job.former_facts(&found)).await?;
                 // The k0s that was removed may have had another data directory.
                 if found.database.is_some() || found.kubelet.is_some() {
                     judge(&self.inspect().await?, &job.owner, false, None)?;
@@ -144,13 +146,7 @@ impl Run<'_> {
     }
 
     async fn inspect(&self) -> Result<Inspection, Failure> {
-        let mut files = String::new();
-        for file in &self.job.payload.files {
-            files.push_str(&hex::encode(Sha256::digest(file.content.expose())));
-            files.push(' ');
-            files.push_str(&file.path);
-            files.push('\n');
-        }
+        let files = self.job.sums();
         let facts = &self.job.payload.facts;
         let script =
             self.script(&[("DATA_DIR", facts.data_dir()), ("KUBELET_DIR", facts.kubelet_dir())], INSPECT);
@@ -166,20 +162,6 @@ impl Run<'_> {
                 Reason::UnsupportedBootstrapFormat,
                 format!("the host runs {:?}; only Linux hosts are supported", found.host.operating_system),
             ))
-        }
-    }
-
-    /// What is known of the k0s on the host. (The clean-up prefers the facts that a bootstrap has stored on the host
-    /// itself.)
-    fn former_facts(&self, found: &Inspection) -> CleanUpFacts {
-        let ours = found
-            .others
-            .iter()
-            .any(|(_, mark, state)| *state == RunState::Partial && self.job.owner.is(mark));
-        match &found.command {
-            Some(command) if !ours => CleanUpFacts::of_service(command),
-            _ if !ours && found.database.is_none() => CleanUpFacts::default(),
-            _ => self.job.payload.facts.clone(),
         }
     }
 
@@ -199,62 +181,17 @@ impl Run<'_> {
         self.shell
             .expect_ok(&script, clean_up_file().as_bytes(), SHORT, Reason::UploadFailed, &doing)
             .await?;
-        for (index, file) in self.job.payload.files.iter().enumerate() {
-            self.upload(index, file).await?;
-        }
-        for (index, step) in self.steps().iter().enumerate() {
-            self.private(&format!("{}/run/{}/{}.sh", self.job.working_dir, self.job.run, index + 1), step)
-                .await?;
-        }
-        if self.job.as_script {
-            let script = format!("#!/bin/sh\nset -e\n{}", self.job.payload.steps.concat());
-            let path = self.script_path();
-            self.write(&path, script.as_bytes(), "0700", None, None).await?;
+        for file in self.job.uploads() {
+            let (script, doing) =
+                (self.script(&[], &(file.variables + UPLOAD)), format!("writing {}", file.path));
+            self.shell.expect_ok(&script, &file.content, UPLOAD_LIMIT, Reason::UploadFailed, &doing).await?;
         }
         self.start().await
     }
 
-    async fn upload(&self, index: usize, file: &File) -> Result<(), Failure> {
-        let mode = file.permissions.to_string();
-        let append = file.append.then_some(index);
-        self.write(&file.path, file.content.expose(), &mode, file.owner.as_deref(), append).await
-    }
-
-    async fn private(&self, path: &str, text: &str) -> Result<(), Failure> {
-        self.write(path, text.as_bytes(), "0600", None, None).await
-    }
-
-    async fn write(
-        &self,
-        path: &str,
-        content: &[u8],
-        mode: &str,
-        owner: Option<&str>,
-        append: Option<usize>,
-    ) -> Result<(), Failure> {
-        // The directory of a private file is private too, if it has to be made.
-        let private = u32::from_str_radix(mode, 8).is_ok_and(crate::data::is_private);
-        let (sum, size) = (hex::encode(Sha256::digest(content)), content.len().to_string());
-        let number = append.unwrap_or_default().to_string();
-        let variables = [
-            ("T", path),
-            ("MODE", mode),
-            ("DMODE", if private { "0700" } else { "0755" }),
-            ("FOR", owner.unwrap_or_default()),
-            ("SUM", &sum),
-            ("SIZE", &size),
-            ("APPEND", if append.is_some() { "yes" } else { "no" }),
-            ("N", &number),
-        ];
-        let doing = format!("writing {path}");
-        let script = self.script(&variables, UPLOAD);
-        self.shell.expect_ok(&script, content, UPLOAD_LIMIT, Reason::UploadFailed, &doing).await?;
-        Ok(())
-    }
-
     async fn start(&self) -> Result<(), Failure> {
         (self.report)(&Progress::Step(1));
-        let steps = self.steps().len().to_string();
+        let steps = self.job.steps().len().to_string();
         let script = self.script(&[("STEPS", &steps)], START);
         self.shell
             .expect_ok(&script, RUNNER.as_bytes(), SHORT, Reason::UploadFailed, "starting the commands")
@@ -263,7 +200,7 @@ impl Run<'_> {
     }
 
     async fn follow(&self) -> Result<(), Failure> {
-        let steps = self.steps().len();
+        let steps = self.job.steps().len();
         let mut output = self.shell.start(&self.script(&[("STEPS", &steps.to_string())], FOLLOW)).await?;
         loop {
             let answer = tokio::time::timeout(SILENCE, output.line()).await.map_err(|_| {
@@ -278,78 +215,24 @@ impl Run<'_> {
                     "the connection ended while the commands were running",
                 ));
             };
-            let mut words = line.split_whitespace();
-            let what = words.next().unwrap_or_default();
-            let numbers: Vec<u64> = words.clone().filter_map(|word| word.parse().ok()).collect();
-            let number = |at: usize| numbers.get(at).copied().unwrap_or_default();
-            let step = usize::try_from(number(0)).unwrap_or_default();
-            match what {
-                "at" => {
-                    (self.report)(&Progress::Step(step));
-                    self.in_time(step, number(1), number(2)).await?;
-                }
-                "ran" if words.next() == Some("sentinel") => return Ok(()),
-                "ran" => {
-                    return Err(Failure::new(
-                        Reason::SentinelMissing,
-                        format!(
-                            "all {steps} commands succeeded, but none of them created {BOOTSTRAP_SENTINEL}; the last command of the bootstrap data must do so"
-                        ),
-                    ));
-                }
-                "ended" => return Err(self.failed(step, number(1), number(2)).await),
-                _ => {
-                    return Err(Failure::new(
-                        Reason::CommandFailed,
-                        format!(
-                            "command {step} of {steps} was interrupted (reboot or kill) and is run again"
-                        ),
-                    ));
-                }
+            let (what, [step, ..]) = position(&line);
+            if what != "at" {
+                let tail = if what == "ended" { self.tail(step).await } else { String::new() };
+                return self.job.failure(&line, &tail).map_or(Ok(()), Err);
+            }
+            (self.report)(&Progress::Step(usize::try_from(step).unwrap_or_default()));
+            if let Some(too_long) = self.job.failure(&line, "") {
+                self.shell
+                    .expect_ok(&self.script(&[], STOP), &[], SHORT, Reason::Timeout, "stopping the commands")
+                    .await?;
+                return Err(too_long);
             }
         }
     }
 
-    async fn in_time(&self, step: usize, of_step: u64, of_all: u64) -> Result<(), Failure> {
-        let (command, total) = (self.job.command_limit, self.job.total_limit);
-        let over = if Duration::from_secs(of_step) > command {
-            Some(("spec.timeouts.commandSeconds", command))
-        } else if Duration::from_secs(of_all) > total {
-            Some(("spec.timeouts.totalSeconds", total))
-        } else {
-            None
-        };
-        let Some((field, limit)) = over else { return Ok(()) };
-        self.shell
-            .expect_ok(&self.script(&[], STOP), &[], SHORT, Reason::Timeout, "stopping the commands")
-            .await?;
-        Err(Failure::new(
-            Reason::Timeout,
-            format!(
-                "command {step} of {} was stopped when the time limit {field} ({} s) was reached",
-                self.steps().len(),
-                limit.as_secs()
-            ),
-        ))
-    }
-
-    async fn failed(&self, step: usize, code: u64, seconds: u64) -> Failure {
-        let number = step.to_string();
-        let tail = self.shell.run(&self.script(&[("N", &number)], TAIL), &[], SHORT).await;
-        let mut printed = tail
-            .map(|output| redact_lines(&output.out, &self.job.payload.secret_words()))
-            .unwrap_or_default();
-        if printed.is_empty() {
-            "it printed nothing".clone_into(&mut printed);
-        }
-        let ended = format!("exit code {code} after {seconds} s");
-        let output = format!("output: {}/run/{}/{step}.out on the host", self.job.working_dir, self.job.run);
-        let message = match self.steps().len() {
-            // The bootstrap script itself prints which phase has failed, and why.
-            1 => format!("{printed} ({ended}; {output})"),
-            steps => format!("command {step} of {steps} ended with {ended}: {printed} ({output})"),
-        };
-        Failure::new(Reason::CommandFailed, message)
+    async fn tail(&self, step: u64) -> String {
+        let script = self.script(&[("N", &step.to_string())], TAIL);
+        self.shell.run(&script, &[], SHORT).await.map(|output| output.out).unwrap_or_default()
     }
 
     async fn finish(&self) -> Result<(), Failure> {
@@ -363,18 +246,6 @@ impl Run<'_> {
             )
             .await?;
         Ok(())
-    }
-
-    fn steps(&self) -> Vec<String> {
-        if self.job.as_script {
-            vec![format!("exec /bin/sh {}\n", super::script::quote(&self.script_path()))]
-        } else {
-            self.job.payload.steps.clone()
-        }
-    }
-
-    fn script_path(&self) -> String {
-        format!("{}/{SCRIPT_NAME}", self.job.working_dir)
     }
 
     fn variables<'b>(&'b self, more: &[(&'b str, &'b str)]) -> Vec<(&'b str, &'b str)> {

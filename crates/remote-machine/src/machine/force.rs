@@ -6,8 +6,9 @@ use kube::{Api, ResourceExt as _};
 use reconcile::FieldManager;
 use serde_json::json;
 
+use super::route::Route;
 use crate::failure::{Failure, Reason};
-use crate::host::{Access, Job, present_owner};
+use crate::host::Job;
 use crate::names::FORCE_PROVISION;
 
 /// The owner from whom the host may be taken.
@@ -18,7 +19,7 @@ use crate::names::FORCE_PROVISION;
 pub(super) async fn owner_to_replace(
     client: kube::Client,
     remote: &RemoteMachine,
-    access: &Access,
+    route: &Route,
     job: &Job,
 ) -> Result<Option<String>, Failure> {
     let failure = |error: kube::Error| {
@@ -35,7 +36,7 @@ pub(super) async fn owner_to_replace(
     if value.as_deref() != Some("true") {
         return Ok(value);
     }
-    let owner = present_owner(access, job).await?;
+    let owner = route.present_owner(job).await?;
     let how =
         PatchParams { field_manager: Some(FieldManager::OPERATOR.name().into()), ..PatchParams::default() };
     let patch =

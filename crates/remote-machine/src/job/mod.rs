@@ -1,0 +1,187 @@
+//! `spec.provisionJob`: a Job with the user's own ssh and scp commands takes a batch to the host.
+//!
+//! A RemoteMachine has one Job at a time. It is watched only while it runs, by the task that waits for it, so managers
+//! without such machines cache neither Jobs nor pods. A Job that is lost costs nothing but time: the truth is on the host.
+
+mod objects;
+mod outcome;
+#[cfg(test)]
+mod tests;
+
+use std::cmp::Reverse;
+use std::time::Duration;
+
+use api::RemoteMachine;
+use api::remote_machine::ProvisionJob;
+use futures::{StreamExt as _, stream};
+use k8s_openapi::NamespaceResourceScope;
+use k8s_openapi::api::batch::v1::Job;
+use k8s_openapi::api::core::v1::{Event, Namespace, Pod, Secret};
+use kube::api::{DeleteParams, ListParams, PostParams};
+use kube::runtime::{WatchStreamExt as _, watcher};
+use kube::{Api, Resource, ResourceExt as _};
+pub use objects::entrypoint;
+use reconcile::FieldManager;
+
+use crate::failure::{Failure, Reason};
+use crate::host::batch::{Batch, Courier};
+
+/// Events are not watched. They are read this often while no pod runs, which also lets passing troubles pass.
+const LOOK_AGAIN: Duration = Duration::from_secs(15);
+
+/// The Jobs of a RemoteMachine.
+pub(crate) struct Jobs {
+    pub(crate) client: kube::Client,
+    pub(crate) remote: RemoteMachine,
+    pub(crate) how: ProvisionJob,
+}
+
+impl Courier for Jobs {
+    async fn deliver(&self, batch: Batch) -> Result<String, Failure> {
+        let (job, secret) = objects::objects(&self.remote, &self.how, &batch);
+        let uid = match self.start(&job, &secret).await {
+            Ok(uid) => uid,
+            Err(error) => {
+                // The first error is the one to report, and the next attempt removes the Secret too.
+                let _ = self.delete_secret(&job.name_any()).await;
+                return Err(outcome::cannot_start(&job, &explain(&error)));
+            }
+        };
+        let ended = Box::pin(self.wait(&job, &uid)).await;
+        ended.map_err(|error| outcome::failure(&job, &format!("cannot be followed: {}", explain(&error))))?
+    }
+
+    fn privileged(&self) -> bool {
+        self.remote.spec.needs_sudo()
+    }
+}
+
+impl Jobs {
+    /// Whether this failure is due to the deletion of the namespace, which accepts no Job any more.
+    pub(crate) async fn is_too_late(&self, failure: &Failure) -> bool {
+        let (namespaces, name) =
+            (Api::<Namespace>::all(self.client.clone()), self.remote.namespace().unwrap_or_default());
+        failure.reason == Reason::JobFailed
+            && namespaces.get(&name).await.is_ok_and(|it| it.metadata.deletion_timestamp.is_some())
+    }
+
+    /// Creates the Job in place of all former ones, unless it still runs for a former manager. Returns its uid.
+    async fn start(&self, job: &Job, secret: &Secret) -> anyhow::Result<String> {
+        let jobs = self.api::<Job>();
+        // Those of the Go implementation have no label to select them by.
+        let former = jobs.list(&ListParams::default()).await?.items;
+        for former in former.iter().filter(|it| self.owns(*it)) {
+            let runs = outcome::end(former).is_none() && former.metadata.deletion_timestamp.is_none();
+            if runs && objects::version(former) == objects::version(job) {
+                return Ok(former.uid().unwrap_or_default());
+            }
+            self.delete(former).await?;
+        }
+        self.delete_secret(&job.name_any()).await?;
+        let how = PostParams { field_manager: Some(FieldManager::OPERATOR.name().into()), dry_run: false };
+        self.api::<Secret>().create(&how, secret).await?;
+        Ok(jobs.create(&how, job).await?.uid().unwrap_or_default())
+    }
+
+    /// Waits for the end of a Job. It stays for its log, unless it could still start while nobody watches.
+    async fn wait(&self, wanted: &Job, uid: &str) -> anyhow::Result<Result<String, Failure>> {
+        let of_job = format!("batch.kubernetes.io/controller-uid={uid}");
+        let pods = watcher(self.api::<Pod>(), watcher::Config::default().labels(&of_job));
+        let mut changes =
+            stream::select(self.changes(wanted), pods.default_backoff().map(drop).boxed()).ready_chunks(64);
+        let mut idle_since = reconcile::clock::now();
+        let result = loop {
+            // Either a change or the time is a reason to look.
+            let _ = tokio::time::timeout(LOOK_AGAIN, changes.next()).await;
+            let Some(job) = self.find(wanted, uid).await? else {
+                break Err(outcome::failure(
+                    wanted,
+                    "was deleted before its result was read; the next one continues its work",
+                ));
+            };
+            let mut pods = self.api::<Pod>().list(&ListParams::default().labels(&of_job)).await?.items;
+            pods.sort_by_key(|pod| Reverse(pod.creation_timestamp().map(|time| time.0)));
+            if outcome::end(&job).is_some() {
+                break outcome::report(&job, &pods);
+            }
+            let now = reconcile::clock::now();
+            if outcome::has_started(&job, &pods) {
+                idle_since = now;
+            }
+            let waited = now.duration_since(idle_since).unsigned_abs();
+            if waited >= LOOK_AGAIN {
+                let about = pods.first().and_then(|pod| pod.metadata.uid.as_deref()).unwrap_or(uid);
+                let about = ListParams::default().fields(&format!("involvedObject.uid={about}"));
+                let events = self.api::<Event>().list(&about).await?.items;
+                if let Some(failure) = outcome::obstacle(&job, &pods, &events, waited) {
+                    self.delete(&job).await?;
+                    break Err(failure);
+                }
+            }
+        };
+        self.delete_secret(&wanted.name_any()).await?;
+        Ok(result)
+    }
+
+    /// Returns when no pod of the Job runs any more, so that none can bootstrap a host after its clean-up.
+    async fn delete(&self, job: &Job) -> anyhow::Result<()> {
+        let (name, uid) = (job.name_any(), job.uid().unwrap_or_default());
+        let how =
+            if outcome::end(job).is_some() { DeleteParams::background() } else { DeleteParams::foreground() };
+        unless_gone(self.api::<Job>().delete(&name, &how).await)?;
+        let mut changes = self.changes(job);
+        while self.find(job, &uid).await?.is_some() {
+            let changed = tokio::time::timeout(outcome::START_LIMIT, changes.next()).await;
+            anyhow::ensure!(
+                changed.is_ok(),
+                "the deletion of Job {name} does not end; see its pods and finalizers"
+            );
+        }
+        self.delete_secret(&name).await
+    }
+
+    async fn delete_secret(&self, job: &str) -> anyhow::Result<()> {
+        let (secrets, name) = (self.api::<Secret>(), objects::secret_name(job));
+        if secrets.get_metadata_opt(&name).await?.is_some_and(|it| self.owns(&it)) {
+            unless_gone(secrets.delete(&name, &DeleteParams::default()).await)?;
+        }
+        Ok(())
+    }
+
+    async fn find(&self, job: &Job, uid: &str) -> kube::Result<Option<Job>> {
+        let found = self.api::<Job>().get_opt(&job.name_any()).await?;
+        Ok(found.filter(|it| it.metadata.uid.as_deref() == Some(uid)))
+    }
+
+    fn changes(&self, job: &Job) -> stream::BoxStream<'static, ()> {
+        let named = watcher::Config::default().fields(&format!("metadata.name={}", job.name_any()));
+        watcher(self.api::<Job>(), named).default_backoff().map(drop).boxed()
+    }
+
+    /// By name, because a move or a restore changes the uid.
+    fn owns(&self, object: &impl Resource) -> bool {
+        object
+            .owner_references()
+            .iter()
+            .any(|it| it.kind == "RemoteMachine" && it.name == self.remote.name_any())
+    }
+
+    fn api<K: Resource<Scope = NamespaceResourceScope, DynamicType = ()>>(&self) -> Api<K> {
+        Api::namespaced(self.client.clone(), &self.remote.namespace().unwrap_or_default())
+    }
+}
+
+fn unless_gone<T>(deleted: kube::Result<T>) -> kube::Result<()> {
+    match deleted {
+        Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
+        other => other.map(drop),
+    }
+}
+
+fn explain(error: &anyhow::Error) -> String {
+    let text = match error.downcast_ref() {
+        Some(kube::Error::Api(status)) => status.message.clone(),
+        _ => format!("{error:#}"),
+    };
+    cluster_api::shortened(&text, 600)
+}
