@@ -23,6 +23,7 @@ mod image;
 pub mod join_token_request;
 pub mod kinds;
 pub mod pooled_remote_machine;
+pub mod quantity;
 pub mod reasons;
 pub mod records;
 pub mod remote_cluster;

@@ -11,10 +11,11 @@ pub mod members;
 pub mod names;
 pub mod observed;
 pub mod ownership;
-pub mod quantity;
 pub mod record;
 pub mod recovery;
 pub mod routes;
 pub mod served;
 pub mod storage;
 pub mod wanted;
+
+pub use api::quantity;
