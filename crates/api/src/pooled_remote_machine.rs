@@ -1,11 +1,14 @@
 //! PooledRemoteMachine: a host in a pool, from which RemoteMachines take their hosts.
 
+use std::collections::BTreeMap;
+
+use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::remote_machine::{HostKeyPolicy, HostKeysRef, RemoteMachineSpec, SshKeyRef};
-use crate::{cel, schema};
+use crate::remote_machine::{HostInfo, HostKeyPolicy, HostKeysRef, JumpHost, RemoteMachineSpec, SshKeyRef};
+use crate::{cel, decode, schema};
 
 cluster_api::kind! {
     /// An existing host in a pool, from which RemoteMachines take their hosts.
@@ -13,7 +16,8 @@ cluster_api::kind! {
 }
 
 /// A host and its pool.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
 #[schemars(transform = cel::pooled_remote_machine_spec)]
 pub struct PooledRemoteMachineSpec {
     /// Name of the pool. RemoteMachines in the same namespace with the same `spec.pool` can take this host.
@@ -21,6 +25,18 @@ pub struct PooledRemoteMachineSpec {
     /// Address of the host, and how to connect to it. These fields are copied to the RemoteMachine that takes the
     /// host, so later changes affect only the next one.
     pub machine: PooledHost,
+    /// Failure domain of the host, such as its rack or site. A Machine gets a host of its own domain if one is free,
+    /// and a K0sControlPlane spreads its Machines over the domains of its pool.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schemars(length(min = 1, max = 256))]
+    pub failure_domain: Option<String>,
+    /// Resources of the host, at least `cpu` and `memory`, for autoscalers that start from zero. They are not
+    /// checked against the host.
+    #[serde(default, deserialize_with = "decode::quantity_map", skip_serializing_if = "BTreeMap::is_empty")]
+    pub capacity: BTreeMap<String, Quantity>,
+    /// Architecture and operating system of the host, for autoscalers that start from zero.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node_info: Option<HostInfo>,
 }
 
 /// Address of a host, and how to connect to it.
@@ -70,6 +86,9 @@ pub struct PooledHost {
     /// Secret in the same namespace with accepted host keys, in the format of `known_hosts`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub host_keys_ref: Option<HostKeysRef>,
+    /// Connects through this SSH server, which resolves `address` and must allow TCP forwarding to it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub jump_host: Option<JumpHost>,
 }
 
 impl PooledHost {
@@ -87,6 +106,7 @@ impl PooledHost {
             host_key_policy: self.host_key_policy,
             host_keys: self.host_keys.clone(),
             host_keys_ref: self.host_keys_ref.clone(),
+            jump_host: self.jump_host.clone(),
             ..RemoteMachineSpec::default()
         }
     }

@@ -71,7 +71,7 @@ pub struct RemoteMachineSpec {
     /// list nothing is done on the host. If absent, the built-in clean-up runs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub clean_up_commands: Option<Vec<String>>,
-    /// Provisions the host by a Job instead of the built-in SSH client. Not supported yet.
+    /// Provisions the host by a Job instead of the built-in SSH client.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub provision_job: Option<ProvisionJob>,
     /// How the host key of the SSH server is checked. `TrustOnFirstUse` (default): the first key is accepted, and a
@@ -85,7 +85,7 @@ pub struct RemoteMachineSpec {
     /// Secret in the same namespace with accepted host keys, in the format of `known_hosts`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub host_keys_ref: Option<HostKeysRef>,
-    /// Connects through this host. Not supported yet.
+    /// Connects through this SSH server, which resolves `address` and must allow TCP forwarding to it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub jump_host: Option<JumpHost>,
     /// Time limits.
@@ -206,7 +206,8 @@ pub struct ProvisionJob {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = "scp"))]
     pub scp_command: Option<String>,
-    /// Template of the Job. Its first container must contain the clients and the credentials.
+    /// Template of the Job. Its first container must contain `sh`, the clients and the credentials. A name is
+    /// used as a prefix.
     #[serde(default, deserialize_with = "decode::quantities", skip_serializing_if = "Option::is_none")]
     pub job_spec_template: Option<JobTemplateSpec>,
 }
@@ -224,7 +225,7 @@ pub struct RemoteMachineStatus {
     /// Addresses of the host.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub addresses: Vec<MachineAddress>,
-    /// Failure domain of the host.
+    /// Failure domain of the pooled host. It may differ from the one that the Machine asks for.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub failure_domain: Option<String>,
     /// Fingerprints of the accepted host keys of the SSH server.
@@ -368,7 +369,7 @@ pub struct RemoteMachineTemplateResource {
 pub struct RemoteMachineTemplateResourceSpec {
     /// The pool from which hosts are taken: the PooledRemoteMachines in the same namespace with this `spec.pool`.
     pub pool: String,
-    /// Provisions the hosts by a Job instead of the built-in SSH client. Not supported yet.
+    /// Provisions the hosts by a Job instead of the built-in SSH client.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub provision_job: Option<ProvisionJob>,
     /// Time limits.
@@ -383,7 +384,8 @@ pub struct RemoteMachineTemplateResourceSpec {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct RemoteMachineTemplateStatus {
-    /// Resources of one host.
+    /// The smallest `spec.capacity` of each resource in the pool. Empty if a host has none, or if `spec.nodeInfo`
+    /// differs between hosts.
     #[serde(default, deserialize_with = "decode::quantity_map", skip_serializing_if = "BTreeMap::is_empty")]
     pub capacity: BTreeMap<String, Quantity>,
     /// Architecture and operating system of a host.

@@ -97,6 +97,16 @@ sections:
     place: &machines Annotation on a K0sControlPlane
     value: &on anything but `"false"`
     effect: Outdated Machines are neither replaced nor updated. Scaling and repair continue.
+  - name: k0smotron.io/adoption-report
+    place: *machines
+    value: *on
+    effect: Reports what the [adoption](../adoption.md) of a running cluster would do, and holds it back.
+  - name: k0smotron.io/adopt
+    place: Annotation on a RemoteMachine or a K0sControlPlane
+    value: '`"true"`'
+    effect: >-
+      The host is [adopted](../adoption.md) instead of bootstrapped. A control plane waits for such Machines instead of founding a
+      cluster; the manager sets the annotation there when an adoption begins.
   - name: k0smotron.io/retry-join
     place: *machines
     value: any new string
@@ -169,6 +179,10 @@ sections:
     place: *remote
     value: *true
     effect: Forgets the recorded SSH host key, for example after a reinstall. The manager removes the annotation.
+  - name: k0smotron.io/accept-new-jump-host-key
+    place: *remote
+    value: *true
+    effect: Forgets the recorded SSH host key of the jump host. The manager removes the annotation.
   - name: k0smotron.io/skip-clean-up
     place: *remote
     value: *true
@@ -181,6 +195,10 @@ sections:
     place: Annotation on a PooledRemoteMachine
     value: a fingerprint, written by the manager
     effect: Pins the first SSH host key seen. Remove it after reinstalling a free host.
+  - name: k0smotron.io/jump-host-key
+    place: Annotation on a PooledRemoteMachine
+    value: a fingerprint, written by the manager
+    effect: Pins the first SSH host key seen on the jump host. Remove it from free hosts after reinstalling the jump host.
   - name: k0smotron.io/machine-name
     place: Label on a Node in the workload cluster
     value: a Machine's name
@@ -203,6 +221,7 @@ records:
 - k0s.controlplane.cluster.x-k8s.io/k0s-config
 - k0s.controlplane.cluster.x-k8s.io/k0s-config-hash
 - k0smotron.io/addresses
+- k0smotron.io/adopted
 - k0smotron.io/authorities
 - k0smotron.io/authority-digests
 - k0smotron.io/bootstrap-inputs
@@ -221,6 +240,7 @@ records:
 - k0smotron.io/endpoint-settings-for
 - k0smotron.io/etcd-upgrade-from
 - k0smotron.io/finalizer
+- k0smotron.io/found-installation
 - k0smotron.io/frpc-config
 - k0smotron.io/generated-for
 - k0smotron.io/handover
@@ -243,6 +263,7 @@ records:
 - k0smotron.io/not-clean
 - k0smotron.io/pooled-machine
 - k0smotron.io/reached-through
+- k0smotron.io/referenced-content
 - k0smotron.io/reported-addresses
 - k0smotron.io/restore
 - k0smotron.io/restore-record

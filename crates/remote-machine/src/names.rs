@@ -4,6 +4,8 @@
 pub(crate) const FINALIZER: &str = "remotemachine.k0smotron.io/finalizer";
 /// On a RemoteMachine and its PooledRemoteMachine: the fingerprint of the SSH host key that the host has shown first.
 pub(crate) const SSH_HOST_KEY: &str = "k0smotron.io/ssh-host-key";
+/// The same for its jump host.
+pub(crate) const JUMP_HOST_KEY: &str = "k0smotron.io/jump-host-key";
 /// On a RemoteMachine: what is needed to clean its host, see [`crate::facts::CleanUpFacts`].
 pub(crate) const CLEAN_UP: &str = "k0smotron.io/clean-up";
 /// On a RemoteMachine: the owner that is recorded on its host, see [`crate::owner::Owner`]. `clusterctl move` copies it
@@ -11,6 +13,8 @@ pub(crate) const CLEAN_UP: &str = "k0smotron.io/clean-up";
 pub(crate) const HOST_OWNER: &str = "k0smotron.io/host-owner";
 /// Set to `true` by the user: the host has another SSH host key now, accept it.
 pub(crate) const ACCEPT_NEW_HOST_KEY: &str = "k0smotron.io/accept-new-host-key";
+/// The same for its jump host.
+pub(crate) const ACCEPT_NEW_JUMP_HOST_KEY: &str = "k0smotron.io/accept-new-jump-host-key";
 /// Set to `true` by the user: delete the RemoteMachine without cleaning its host.
 pub(crate) const SKIP_CLEAN_UP: &str = "k0smotron.io/skip-clean-up";
 /// Set to `true` by the user: try again now.

@@ -9,6 +9,7 @@
 )]
 
 mod hardened;
+mod jump_host;
 mod support;
 
 use std::sync::{Arc, Mutex};

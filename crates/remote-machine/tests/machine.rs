@@ -121,7 +121,13 @@ impl Bed {
         let address = self.machine.address().to_string();
         let pinned = pins(&self.machine.host_keys().unwrap(), None, &address, 22).unwrap();
         Access {
-            target: Target { address, port: 22, user: user.to_owned(), connect: Duration::from_secs(5) },
+            target: Target {
+                address,
+                port: 22,
+                user: user.to_owned(),
+                connect: Duration::from_secs(5),
+                via: None,
+            },
             trust: Trust::Only(pinned),
             key: self.key.clone(),
             privileged: user != "root",

@@ -12,6 +12,7 @@
 //! * [`faults`]: a client whose requests a test can make fail.
 //! * [`Cluster`]: a management cluster whose only node is this computer; only one can run at a time; needs root.
 //! * [`machine`]: hosts with systemd in network namespaces, reached over SSH; needs root.
+//! * [`sshd`]: light hosts that run nothing but OpenSSH, also behind a jump host; needs root.
 //! * [`dev_provider`]: an infrastructure provider that creates such hosts for Machines.
 //! * [`postgres`]: a PostgreSQL server for a test; needs root.
 //! * [`databases`]: MariaDB, NATS and an etcd with TLS.
@@ -48,6 +49,7 @@ pub mod registry;
 pub mod run;
 mod run_dir;
 pub mod s3;
+pub mod sshd;
 pub mod traefik;
 pub mod yaml;
 

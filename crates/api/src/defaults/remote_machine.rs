@@ -57,6 +57,25 @@ impl RemoteMachineSpec {
         }
     }
 
+    /// The jump host as a spec of its own, which has the defaults and the validation of these fields.
+    pub fn jump_spec(&self) -> Option<Self> {
+        let jump = self.jump_host.clone()?;
+        Some(Self {
+            address: Some(jump.address),
+            port: jump.port,
+            user: jump.user,
+            ssh_key_ref: jump
+                .ssh_key_ref
+                .filter(|key| !key.name.is_empty())
+                .or_else(|| self.ssh_key_ref.clone()),
+            host_key_policy: jump.host_key_policy,
+            host_keys: jump.host_keys,
+            host_keys_ref: jump.host_keys_ref,
+            timeouts: self.timeouts.clone(),
+            ..Self::default()
+        })
+    }
+
     /// What happens when the host cannot be cleaned.
     pub fn effective_clean_up_policy(&self) -> CleanUpPolicy {
         self.clean_up_policy.unwrap_or_default()

@@ -89,7 +89,8 @@ reasons! {
             meaning: "The host cannot be reached over SSH, or the connection was lost.",
             next: "The controller tries again after a delay that grows to five minutes, and continues an \
                    interrupted bootstrap.",
-            remedy: "Check spec.address and spec.port, the network, and whether the SSH server runs.",
+            remedy: "Check spec.address and spec.port, the network, and whether the SSH server runs. A jump \
+                     host must allow TCP forwarding.",
         }
         AUTH_FAILED "AuthFailed" {
             meaning: "The host refuses the user or the SSH key, or the user cannot run commands.",
@@ -103,7 +104,8 @@ reasons! {
             next: "The controller sends nothing to the host, because another computer may be answering in \
                    its place.",
             remedy: "If the host was reinstalled, correct spec.hostKeys or set the annotation \
-                     k0smotron.io/accept-new-host-key: \"true\".",
+                     k0smotron.io/accept-new-host-key: \"true\". For a jump host, use spec.jumpHost.hostKeys or \
+                     k0smotron.io/accept-new-jump-host-key.",
         }
         PRIVILEGE_DENIED "PrivilegeDenied" {
             meaning: "The user may not do on the host what the bootstrap needs.",
@@ -122,6 +124,16 @@ reasons! {
                    five minutes.",
             remedy: "Use another host, or clean this one with the command in the message.",
         }
+        WAITING_FOR_ADOPTION "WaitingForAdoption" {
+            meaning: "The host runs k0s already, and the control plane has not adopted the cluster yet.",
+            next: "The controller changes nothing on the host, even if the RemoteMachine is deleted.",
+            remedy: "See the condition Reconciled of the K0sControlPlane.",
+        }
+        ADOPTION_REFUSED "AdoptionRefused" {
+            meaning: "The host to adopt has no k0s service, or has another role, CA or owner.",
+            next: "The controller changes nothing on the host, and looks again later.",
+            remedy: "Correct what the message names.",
+        }
         UPLOAD_FAILED "UploadFailed" {
             meaning: "A file could not be written on the host.",
             next: "The controller tries again after a delay that grows to five minutes.",
@@ -138,6 +150,12 @@ reasons! {
             meaning: "A step on the host has exceeded its time limit.",
             next: "The controller tries again after a delay that grows to five minutes.",
             remedy: "Find out why the host is slow, or set a longer limit in spec.timeouts.",
+        }
+        JOB_FAILED "JobFailed" {
+            meaning: "The Job of spec.provisionJob cannot start, cannot reach the host, or has ended without a \
+                      result.",
+            next: "The controller starts another Job after a delay that grows to five minutes.",
+            remedy: "Correct spec.provisionJob, or the image, credentials or policy that the message names.",
         }
         SENTINEL_MISSING "SentinelMissing" {
             meaning: "All commands have succeeded, but none of them has created the file that tells Cluster \
@@ -230,6 +248,11 @@ reasons! {
             next: "The controller bootstraps the host.",
             remedy: "",
         }
+        OTHER_FAILURE_DOMAIN "OtherFailureDomain" {
+            meaning: "The Machine's failure domain has no usable free host, so a host outside it was taken.",
+            next: "The controller bootstraps that host, and reports its domain in status.failureDomain.",
+            remedy: "Add or free a host in the Machine's domain, then delete the Machine.",
+        }
         HOST_RETURNED "HostReturned" {
             meaning: "The host is clean and has returned to its pool.",
             next: "Another RemoteMachine can reserve it as soon as this one is gone.",
@@ -253,6 +276,11 @@ reasons! {
         PROVISIONED "Provisioned" {
             meaning: "The host is bootstrapped.",
             next: "Cluster API waits for the Node with the provider ID in the message.",
+            remedy: "",
+        }
+        ADOPTED "Adopted" {
+            meaning: "The host runs k0s already, and counts as provisioned from now on.",
+            next: "The controller cleans it when the RemoteMachine is deleted.",
             remedy: "",
         }
         CLEAN_UP_STARTED "CleanUpStarted" {

@@ -4,7 +4,7 @@ use cluster_api::{Validate, ValidationError};
 
 use crate::remote_machine::{HostKeyPolicy, LONGEST_ADDRESS, RemoteMachineSpec};
 
-use super::{not_yet, text};
+use super::{provision_job, text};
 
 impl Validate for RemoteMachineSpec {
     fn errors(&self) -> Vec<ValidationError> {
@@ -60,11 +60,31 @@ impl Validate for RemoteMachineSpec {
                 ));
             }
         }
-        errors.extend(not_yet::remote_machine(self));
+        errors.extend(self.provision_job.iter().flat_map(provision_job::errors));
+        errors.extend(jump_host(self));
         errors
     }
 
     fn errors_of_change(&self, _former: &Self) -> Vec<ValidationError> {
         Vec::new()
     }
+}
+
+fn jump_host(spec: &RemoteMachineSpec) -> Vec<ValidationError> {
+    let Some(jump) = spec.jump_spec() else { return Vec::new() };
+    let mut errors = jump.errors();
+    for error in &mut errors {
+        error.path = error.path.replacen("spec.", "spec.jumpHost.", 1);
+    }
+    // The notation of `ssh -J`. An IPv6 address has at least two colons.
+    let address = jump.wanted_address().unwrap_or_default();
+    if address.contains(['@', ',', '/']) || address.contains("]:") || address.matches(':').count() == 1 {
+        let remedy = "must be one IP address or DNS name; use the fields user and port for the rest";
+        errors.push(ValidationError::new("spec.jumpHost.address", address, remedy));
+    }
+    if spec.provision_job.is_some() {
+        let remedy = "cannot be combined with provisionJob; add -J to its sshCommand and scpCommand instead";
+        errors.push(ValidationError::new("spec.jumpHost", "", remedy).tolerated());
+    }
+    errors
 }

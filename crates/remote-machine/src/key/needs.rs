@@ -4,13 +4,14 @@ use std::collections::BTreeSet;
 
 use api::RemoteMachine;
 use api::reasons::remote_machine::deleting;
-use api::remote_machine::{CleanUpPolicy, HostKeyPolicy};
+use api::remote_machine::{CleanUpPolicy, RemoteMachineSpec};
 use kube::ResourceExt as _;
 use reconcile::{Controller as _, Effect, ObjectId, part_of};
 use serde_json::json;
 
 use super::{HeldSecret, Keys};
 use crate::failure::Reason;
+use crate::hop::Hop;
 use crate::machine::touched_host;
 use crate::names::{FINALIZER, KEY_IN_USE};
 
@@ -19,9 +20,10 @@ pub(crate) fn needed_by(remote: &RemoteMachine) -> BTreeSet<String> {
     let will_clean = remote.finalizers().iter().any(|one| one == FINALIZER)
         && touched_host(remote)
         && spec.effective_clean_up_policy() != CleanUpPolicy::Skip;
-    let is_pinned = spec.effective_host_key_policy() == HostKeyPolicy::Pinned;
-    let host_keys = spec.host_keys_ref.as_ref().filter(|_| is_pinned).map(|it| it.name.as_str());
-    spec.ssh_key_secret().into_iter().chain(host_keys).filter(|_| will_clean).map(str::to_owned).collect()
+    let of_hop = |(_, spec): (Hop, RemoteMachineSpec)| {
+        [spec.ssh_key_secret().map(str::to_owned), spec.host_keys_ref.map(|it| it.name)]
+    };
+    if will_clean { Hop::all(spec).into_iter().flat_map(of_hop).flatten().collect() } else { BTreeSet::new() }
 }
 
 /// Whether its clean-up fails because of what the Secrets contain.

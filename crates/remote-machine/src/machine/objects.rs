@@ -11,7 +11,7 @@ use serde_json::{Map, Value, json};
 
 use super::act::Action;
 use super::observe::MachineFacts;
-use crate::names::{CLEAN_UP, HOST_OWNER, POOLED_MACHINE, SSH_HOST_KEY};
+use crate::names::{CLEAN_UP, HOST_OWNER, JUMP_HOST_KEY, POOLED_MACHINE, SSH_HOST_KEY};
 
 /// The fields of the RemoteMachine that belong to this controller, for a server-side apply: those that it has already,
 /// and the new ones. What the apply lacked would be removed.
@@ -21,7 +21,7 @@ pub(super) fn own_fields(
     new_provider_id: Option<&str>,
 ) -> DynamicObject {
     let live = remote.metadata.annotations.as_ref();
-    let mut annotations: BTreeMap<&str, &str> = [SSH_HOST_KEY, CLEAN_UP, HOST_OWNER]
+    let mut annotations: BTreeMap<&str, &str> = [SSH_HOST_KEY, JUMP_HOST_KEY, CLEAN_UP, HOST_OWNER]
         .into_iter()
         .filter_map(|key| Some((key, live?.get(key)?.as_str())))
         .collect();
@@ -41,8 +41,9 @@ pub(super) fn own_fields(
 pub(super) fn bind(remote: &RemoteMachine, host: &PooledRemoteMachine) -> Effect<Action> {
     let mut annotations = of_users(host.annotations());
     annotations.insert(POOLED_MACHINE.to_owned(), host.name_any());
-    if let Some(fingerprint) = host.annotations().get(SSH_HOST_KEY) {
-        annotations.insert(SSH_HOST_KEY.to_owned(), fingerprint.clone());
+    for key in [SSH_HOST_KEY, JUMP_HOST_KEY] {
+        annotations
+            .extend(host.annotations().get(key).map(|fingerprint| (key.to_owned(), fingerprint.clone())));
     }
     Effect::Patch {
         what: id(remote),

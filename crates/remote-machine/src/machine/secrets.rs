@@ -5,24 +5,49 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use api::remote_machine::{HostKeyPolicy, RemoteMachine};
+use api::remote_machine::{HostKeyPolicy, RemoteMachine, RemoteMachineSpec};
 use k8s_openapi::ByteString;
 use kube::ResourceExt as _;
 use reconcile::Key;
+use sha2::{Digest as _, Sha256};
 
 use super::RemoteMachines;
 use super::observe::Observed;
 use crate::data::Payload;
 use crate::facts::Role;
 use crate::failure::{Failure, Reason};
+use crate::hop::Hop;
 use crate::key::needed_by;
 use crate::names::KEY_IN_USE;
-use crate::ssh::{UserKey, pins};
+use crate::ssh::{UserKey, pins_of};
 
 impl RemoteMachines {
+    /// Digests of the private keys and of the pinned host keys of all hops.
+    pub(super) async fn key_digests(
+        &self,
+        remote: &RemoteMachine,
+    ) -> anyhow::Result<[Result<String, Failure>; 2]> {
+        let (mut private, mut pinned) = (Vec::new(), Vec::new());
+        // The host comes first, because the jump host may have inherited a wrong key from it.
+        for (hop, spec) in Hop::all(&remote.spec).into_iter().rev() {
+            private.push(self.user_key(remote, hop, &spec).await?.map(|key| key.digest().to_owned()));
+            pinned.push(self.host_keys(remote, hop, &spec).await?.map(String::from_iter));
+        }
+        Ok([private, pinned].map(|all| {
+            let all: Vec<String> = all.into_iter().collect::<Result<_, Failure>>()?;
+            Ok(hex::encode(&Sha256::digest(all.join(" "))[..8]))
+        }))
+    }
+
     /// The private key of the user who logs in, or why there is none.
-    pub(super) async fn user_key(&self, remote: &RemoteMachine) -> anyhow::Result<Result<UserKey, Failure>> {
-        let Some(name) = remote.spec.ssh_key_secret() else {
+    pub(super) async fn user_key(
+        &self,
+        remote: &RemoteMachine,
+        hop: Hop,
+        spec: &RemoteMachineSpec,
+    ) -> anyhow::Result<Result<UserKey, Failure>> {
+        let path = hop.path();
+        let Some(name) = spec.ssh_key_secret() else {
             return Ok(Err(Failure::new(
                 Reason::MissingFields,
                 "spec.sshKeyRef is not set; name the Secret with the private SSH key",
@@ -32,16 +57,16 @@ impl RemoteMachines {
             return Ok(Err(Failure::new(
                 Reason::SSHKeyMissing,
                 format!(
-                    "Secret {name} of spec.sshKeyRef does not exist; create it with the private SSH key under \"value\""
+                    "Secret {name} of {path}.sshKeyRef does not exist; create it with the private SSH key under \"value\""
                 ),
             )));
         };
-        let wanted = remote.spec.ssh_key_ref.as_ref().and_then(|reference| reference.key.as_deref());
+        let wanted = spec.ssh_key_ref.as_ref().and_then(|reference| reference.key.as_deref());
         let names: Vec<&str> = wanted.map_or_else(|| vec!["value", "ssh-privatekey"], |key| vec![key]);
         let Some(text) = names.iter().find_map(|name| data.get(*name)) else {
             return Ok(Err(Failure::new(
                 Reason::SSHKeyMissing,
-                format!("Secret {name} of spec.sshKeyRef has no key {}", names.join(" or ")),
+                format!("Secret {name} of {path}.sshKeyRef has no key {}", names.join(" or ")),
             )));
         };
         let text_of = |key: &str| pki::secret_text(&data.get(key)?.0);
@@ -51,7 +76,7 @@ impl RemoteMachines {
             UserKey::parse(&text, passphrase, certificate.as_deref())
         });
         Ok(key.map_err(|error| {
-            Failure::new(Reason::SSHKeyInvalid, format!("Secret {name} of spec.sshKeyRef: {error}"))
+            Failure::new(Reason::SSHKeyInvalid, format!("Secret {name} of {path}.sshKeyRef: {error}"))
         }))
     }
 
@@ -59,27 +84,29 @@ impl RemoteMachines {
     pub(super) async fn host_keys(
         &self,
         remote: &RemoteMachine,
+        hop: Hop,
+        spec: &RemoteMachineSpec,
     ) -> anyhow::Result<Result<BTreeSet<String>, Failure>> {
-        if remote.spec.effective_host_key_policy() != HostKeyPolicy::Pinned {
+        let path = hop.path();
+        if spec.effective_host_key_policy() != HostKeyPolicy::Pinned {
             return Ok(Ok(BTreeSet::new()));
         }
         let invalid = |why: String| Failure::new(Reason::HostKeysInvalid, why);
         let mut known_hosts = None;
-        if let Some(reference) = &remote.spec.host_keys_ref {
+        if let Some(reference) = &spec.host_keys_ref {
             let key = reference.key.as_deref().unwrap_or("known_hosts");
             let data = self.secret(remote, &reference.name).await?;
             let Some(text) = data.as_ref().and_then(|data| data.get(key)) else {
                 let name = &reference.name;
                 return Ok(Err(invalid(format!(
-                    "Secret {name} of spec.hostKeysRef does not exist or has no key {key}"
+                    "Secret {name} of {path}.hostKeysRef does not exist or has no key {key}"
                 ))));
             };
             known_hosts =
                 pki::secret_document(&text.0).or_else(|| Some(String::from_utf8_lossy(&text.0).into_owned()));
         }
-        let address = remote.spec.wanted_address().unwrap_or_default();
-        let pinned =
-            pins(&remote.spec.host_keys, known_hosts.as_deref(), address, remote.spec.effective_port());
+        let address = spec.wanted_address().unwrap_or_default();
+        let pinned = pins_of(hop, &spec.host_keys, known_hosts.as_deref(), address, spec.effective_port());
         Ok(pinned.map_err(|error| invalid(error.to_string())))
     }
 

@@ -12,9 +12,10 @@ use reconcile::{Condition, ConditionStatus};
 
 use super::decide::Step;
 use super::observe::Observed;
-use super::{addresses, pooled};
+use super::{addresses, adoption, pooled};
 use crate::failure::{Failure, Reason};
-use crate::names::{ACCEPT_NEW_HOST_KEY, CLEAN_UP, SKIP_CLEAN_UP, SSH_HOST_KEY};
+use crate::hop::Hop;
+use crate::names::{CLEAN_UP, SKIP_CLEAN_UP, SSH_HOST_KEY};
 use crate::pool::HostState;
 use crate::tasks::{State, Task, Work};
 
@@ -40,8 +41,12 @@ pub(super) fn conditions(observed: &Observed, step: &Step) -> Vec<Condition> {
     if pooled::uses_pool(&observed.remote) {
         all.push(reserved(observed));
     }
-    if observed.remote.spec.effective_host_key_policy() == HostKeyPolicy::Insecure {
-        let why = "spec.hostKeyPolicy is Insecure: whoever answers at the address gets the bootstrap data";
+    let mut hops = Hop::all(&observed.remote.spec).into_iter();
+    if let Some((hop, _)) =
+        hops.rfind(|(_, spec)| spec.effective_host_key_policy() == HostKeyPolicy::Insecure)
+    {
+        let gets = if hop == Hop::Host { "gets the bootstrap data" } else { "carries the connection" };
+        let why = format!("{}.hostKeyPolicy is Insecure: whoever answers at the address {gets}", hop.path());
         all.push(Condition::new(host_key_verified::TYPE, false, host_key_verified::INSECURE, why));
     }
     all
@@ -82,6 +87,7 @@ fn no_free_host(observed: &Observed) -> String {
                 | HostState::Awaits(_)
                 | HostState::Invalid(_)
                 | HostState::Duplicate(_)
+                | HostState::SameProviderId(_)
                 | HostState::Paused
         )
     });
@@ -130,6 +136,10 @@ fn bootstrap(observed: &Observed, step: &Step) -> Condition {
         Step::Refuse(failure) | Step::Failed { failure, .. } => failed(failure),
         Step::Working { last: Some(last) } => failed(last),
         _ if observed.deleting() => before_deletion(observed),
+        _ if adoption::is_reported(observed) => not_yet(
+            bootstrap::WAITING_FOR_ADOPTION,
+            "the host is left as it is until the K0sControlPlane adopts the cluster; see its condition Reconciled".to_owned(),
+        ),
         Step::Working { last: None } => not_yet(bootstrap::PROVISIONING, progress(observed)),
         _ => not_yet(bootstrap::PROVISIONING, "connecting to the host".to_owned()),
     }
@@ -149,6 +159,9 @@ fn before_deletion(observed: &Observed) -> Condition {
 }
 
 fn progress(observed: &Observed) -> String {
+    if observed.remote.spec.provision_job.is_some() {
+        return "waiting for the Job of spec.provisionJob; its log shows the progress".to_owned();
+    }
     let steps = observed.run().map(|run| run.steps);
     match &observed.task {
         Some(Task { state: State::Running { step, .. }, .. }) if *step > 0 => match steps {
@@ -189,9 +202,11 @@ fn clean_up_failed(failure: &Failure) -> String {
 
 /// What the user can do, where the message of the failure does not say it.
 fn remedy(failure: &Failure) -> String {
+    let hop = Hop::of_mismatch(failure);
+    let (spec, accept) = (hop.path(), hop.accept_new_key());
     match failure.reason {
         Reason::HostKeyMismatch => format!(
-            "; if the host was reinstalled, correct spec.hostKeys or set annotation {ACCEPT_NEW_HOST_KEY}: \"true\"; otherwise another computer may be answering in its place"
+            "; if the {hop} was reinstalled, correct {spec}.hostKeys or set annotation {accept}: \"true\"; otherwise another computer may be answering in its place"
         ),
         _ => String::new(),
     }
@@ -217,8 +232,12 @@ pub(super) fn status(observed: &Observed, step: &Step) -> RemoteMachineStatus {
         status.addresses.clear();
     } else if observed.remote.spec.wanted_address().is_some()
         && (observed.touched_host() || !observed.deleting())
+        && !(adoption::is_reported(observed) && observed.host().is_none() && shows_address(&observed.remote))
     {
         status.addresses = addresses::found(observed);
+    }
+    if let Some(host) = pooled::host(observed) {
+        status.failure_domain.clone_from(&host.spec.failure_domain);
     }
     status.run = run(observed, step, status.run.take());
     status

@@ -11,16 +11,28 @@ use serde::{Deserialize, Serialize};
 
 use crate::names::{MARK_CLEAN, NOT_CLEAN, POOLED_MACHINE, USED_BY};
 
-/// Address and SSH port. Objects with the same endpoint mean the same host.
+/// Objects with the same endpoint mean the same host. Two sites can use the same addresses, so the jump host is part
+/// of it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Endpoint(String, u16);
+pub(crate) struct Endpoint {
+    host: (String, u16),
+    jump: Option<(String, u16)>,
+}
 
 impl Endpoint {
     pub(crate) fn of(spec: &RemoteMachineSpec) -> Option<Self> {
-        Some(Self(
-            spec.wanted_address()?.trim_matches(['[', ']']).to_ascii_lowercase(),
-            spec.effective_port(),
-        ))
+        let server = |spec: &RemoteMachineSpec| {
+            Some((
+                spec.wanted_address()?.trim_matches(['[', ']']).to_ascii_lowercase(),
+                spec.effective_port(),
+            ))
+        };
+        Some(Self { host: server(spec)?, jump: spec.jump_spec().as_ref().and_then(server) })
+    }
+
+    /// Whether the other one has the same address and port, and so the same provider ID, in another site.
+    pub(crate) fn is_namesake(&self, other: &Self) -> bool {
+        self.host == other.host && self.jump != other.jump
     }
 
     pub(crate) fn of_host(host: &PooledRemoteMachine) -> Option<Self> {
@@ -47,6 +59,8 @@ pub enum HostState {
     Deleting,
     /// Its PooledRemoteMachine is paused.
     Paused,
+    /// It is free, but the RemoteMachine with this name has its provider ID in the Cluster that asks.
+    SameProviderId(String),
     /// It can be reserved.
     Free,
 }
@@ -68,6 +82,7 @@ impl fmt::Display for HostState {
             Self::Duplicate(name) => write!(f, "has the same address and port as PooledRemoteMachine {name}"),
             Self::Deleting => f.write_str("is being deleted"),
             Self::Paused => f.write_str("is paused"),
+            Self::SameProviderId(name) => write!(f, "would get the provider ID of RemoteMachine {name}"),
             Self::Free => f.write_str("is free"),
         }
     }
@@ -160,7 +175,10 @@ pub(crate) fn is_bound_to(host: &PooledRemoteMachine, remote: &RemoteMachine) ->
 }
 
 pub(crate) fn is_same_host(host: &PooledRemoteMachine, remote: &RemoteMachine) -> bool {
-    Endpoint::of(&remote.spec).is_some_and(|endpoint| Some(endpoint) == Endpoint::of_host(host))
+    // A jump host that moves is edited in the two objects one after the other.
+    let is_named = remote.annotations().get(POOLED_MACHINE) == host.metadata.name.as_ref();
+    let both = Endpoint::of(&remote.spec).zip(Endpoint::of_host(host));
+    both.is_some_and(|(one, other)| one == other || (is_named && one.is_namesake(&other)))
 }
 
 /// Whether a RemoteMachine for which this host is reserved uses another one. That happens if it has reserved a second

@@ -50,6 +50,19 @@ pub(crate) fn versions<K>(change: &Change<K>) -> impl Iterator<Item = &K> {
     change.before.iter().chain(&change.after).map(|entry| &entry.fact)
 }
 
+/// A trigger: all objects of this cache in the namespace in which this fact of another object has changed.
+pub(crate) fn in_namespace<P: Clone + Send + Sync + 'static, K, T: PartialEq>(
+    primary: Cache<P>,
+    fact: fn(&K) -> T,
+) -> impl Fn(&Change<K>) -> Vec<Key> {
+    move |change| {
+        if !change.differs(|entry| fact(&entry.fact)) {
+            return Vec::new();
+        }
+        primary.list(&change.key.namespace, &[]).iter().map(|entry| entry.key()).collect()
+    }
+}
+
 struct Pools {
     hosts: Cache<PooledRemoteMachine>,
     /// All of them, because one that the watch filter leaves to another manager occupies its host all the same.

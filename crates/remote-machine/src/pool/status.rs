@@ -11,7 +11,7 @@ use crate::names::{MARK_CLEAN, NOT_CLEAN};
 
 pub(super) fn ready(observed: &Observed) -> Condition {
     let (is_ready, reason) = match observed.state {
-        HostState::Free => (true, ready::FREE),
+        HostState::Free | HostState::SameProviderId(_) => (true, ready::FREE),
         HostState::Reserved(_) => (true, ready::RESERVED),
         HostState::NotClean => (false, ready::NOT_CLEAN),
         HostState::Invalid(_) => (false, ready::INVALID_SPEC),

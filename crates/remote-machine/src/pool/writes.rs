@@ -8,7 +8,8 @@ use reconcile::{Effect, Guard, ObjectId};
 use serde_json::{Value, json};
 
 use super::inventory::awaited;
-use crate::names::{LAST_FAILURE, MARK_CLEAN, NOT_CLEAN, SSH_HOST_KEY, USED_BY};
+use crate::hop::Hop;
+use crate::names::{LAST_FAILURE, MARK_CLEAN, NOT_CLEAN, USED_BY};
 
 pub(crate) fn reserve<A>(host: &PooledRemoteMachine, remote: &RemoteMachine) -> Effect<A> {
     let to = json!({"name": remote.name_any(), "namespace": remote.namespace(), "uid": remote.uid()});
@@ -39,8 +40,8 @@ pub(super) fn record_user<A>(host: &PooledRemoteMachine, user: Option<&RemoteMac
 }
 
 /// Later RemoteMachines of this host accept only this key.
-pub(crate) fn record_host_key<A>(host: &PooledRemoteMachine, fingerprint: &str) -> Effect<A> {
-    annotate(host, Guard::Uid(host.uid().unwrap_or_default()), &json!({SSH_HOST_KEY: fingerprint}))
+pub(crate) fn record_host_key<A>(host: &PooledRemoteMachine, hop: Hop, fingerprint: &str) -> Effect<A> {
+    annotate(host, Guard::Uid(host.uid().unwrap_or_default()), &json!({hop.known_key(): fingerprint}))
 }
 
 pub(crate) fn set_last_failure<A>(host: &PooledRemoteMachine, time: Option<&str>) -> Effect<A> {

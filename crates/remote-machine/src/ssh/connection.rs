@@ -7,11 +7,13 @@ use russh::keys::Algorithm;
 use russh::{Channel, ChannelMsg, Disconnect};
 use tokio::sync::Mutex;
 
-use super::algorithms::{HOST_KEYS, other_host_keys};
-use super::handshake::{Guard, exchange_keys, greet, log_in, reach};
+use super::algorithms::HOST_KEYS;
+use super::handshake::{Guard, Peer, exchange_keys, greet, log_in, reach, with_accepted_key};
 use super::host_key::Trust;
+use super::jump::Jump;
 use super::user_key::UserKey;
 use crate::failure::{Failure, Reason};
+use crate::hop::Hop;
 
 /// More output than this is not kept, because the scripts of this crate print little.
 const MOST_OUTPUT: usize = 256 * 1024;
@@ -27,15 +29,26 @@ pub struct Target {
     pub user: String,
     /// Time limit of each step: the connection, the first bytes of the host, the handshake and the login.
     pub connect: Duration,
+    /// The jump host, which also resolves the address.
+    pub via: Option<Box<Jump>>,
+}
+
+impl Target {
+    pub(super) fn lost(&self) -> Failure {
+        let via =
+            self.via.as_ref().map(|jump| format!(" through jump host {}", jump.target)).unwrap_or_default();
+        Failure::new(Reason::ConnectFailed, format!("the SSH connection{via} was lost"))
+    }
 }
 
 impl std::fmt::Display for Target {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         if self.address.contains(':') {
-            write!(f, "[{}]:{}", self.address, self.port)
+            write!(f, "[{}]:{}", self.address, self.port)?;
         } else {
-            write!(f, "{}:{}", self.address, self.port)
+            write!(f, "{}:{}", self.address, self.port)?;
         }
+        self.via.iter().try_for_each(|jump| write!(f, " behind jump host {}", jump.target))
     }
 }
 
@@ -66,7 +79,7 @@ pub struct Connection {
 
 /// The fingerprint of the host key that a host prefers. Nothing is sent and nobody logs in.
 pub async fn fingerprint_of(target: &Target) -> Result<String, Failure> {
-    let (handle, fingerprint) = greet(target, &Trust::Any, &HOST_KEYS).await?;
+    let (handle, fingerprint) = greet(Peer(Hop::Host, target), &Trust::Any, &HOST_KEYS).await?;
     // An error does not matter: the host notices the end of the connection either way.
     let _ = handle.disconnect(Disconnect::ByApplication, "", "en").await;
     Ok(fingerprint)
@@ -75,20 +88,10 @@ pub async fn fingerprint_of(target: &Target) -> Result<String, Failure> {
 impl Connection {
     /// Connects, checks the host key, logs in.
     pub async fn open(target: &Target, trust: &Trust, key: &UserKey) -> Result<Self, Failure> {
-        let mut host_keys = HOST_KEYS.as_slice();
-        let mut opened = greet(target, trust, host_keys).await;
-        if matches!(&opened, Err(failure) if failure.reason == Reason::HostKeyMismatch) {
-            // The host may have got a key of another type besides the known one, and prefer it: ask for each type.
-            for others in other_host_keys() {
-                let again = greet(target, trust, others).await;
-                if again.is_ok() {
-                    (opened, host_keys) = (again, others);
-                    break;
-                }
-            }
-        }
-        let (mut handle, fingerprint) = opened?;
-        log_in(&mut handle, target, key).await?;
+        let host = Peer(Hop::Host, target);
+        let ((mut handle, fingerprint), host_keys) =
+            with_accepted_key(|offer| greet(host, trust, offer)).await?;
+        log_in(&mut handle, host, key).await?;
         let (handles, user) = (Mutex::new(vec![handle]), target.user.clone());
         Ok(Self { handles, target: target.clone(), key: key.clone(), host_keys, fingerprint, user })
     }
@@ -99,16 +102,17 @@ impl Connection {
         for handle in handles.iter().rev() {
             // sshd still counts a session that has ended if the request for the next one arrives with its end.
             for _ in 0..2 {
-                if let Some(channel) = session_on(handle).await? {
+                if let Some(channel) = session_on(handle, &self.target).await? {
                     return Ok(channel);
                 }
             }
         }
         // The lock of the host may be held by now, so this does not give way to work on other hosts.
-        let (target, same_host) = (&self.target, Trust::Only([self.fingerprint.clone()].into()));
+        let (target, same_host) =
+            (Peer(Hop::Host, &self.target), Trust::Only([self.fingerprint.clone()].into()));
         let (mut handle, _) = exchange_keys(reach(target).await?, target, &same_host, self.host_keys).await?;
         log_in(&mut handle, target, &self.key).await?;
-        let channel = session_on(&handle).await?.ok_or_else(|| {
+        let channel = session_on(&handle, &self.target).await?.ok_or_else(|| {
             let why = format!(
                 "{target} accepts the login but no session; set MaxSessions in its sshd_config to 1 or more"
             );
@@ -140,7 +144,7 @@ impl Connection {
                     _ => {}
                 }
             }
-            Err(lost())
+            Err(live.lost)
         };
         match in_time(limit, all).await {
             Some(done) => done,
@@ -154,8 +158,8 @@ impl Connection {
     /// Starts a command with the beginning of its input; its input stays open.
     pub async fn start(&self, command: &str, input: &[u8]) -> Result<Live, Failure> {
         let channel = Box::pin(self.session()).await?;
-        channel.exec(true, command).await.map_err(|_| lost())?;
-        let live = Live { channel, buffer: String::new() };
+        channel.exec(true, command).await.map_err(|_| self.target.lost())?;
+        let live = Live { channel, buffer: String::new(), lost: self.target.lost() };
         if !input.is_empty() {
             live.input(input).await?;
         }
@@ -175,6 +179,7 @@ impl Connection {
 pub struct Live {
     channel: Channel<client::Msg>,
     buffer: String,
+    lost: Failure,
 }
 
 impl Live {
@@ -192,33 +197,32 @@ impl Live {
                 }
                 Some(ChannelMsg::Close) => return Ok(None),
                 Some(_) => {}
-                None => return Err(lost()),
+                None => return Err(self.lost.clone()),
             }
         }
     }
 
     /// More input.
     pub async fn input(&self, data: &[u8]) -> Result<(), Failure> {
-        self.channel.data(data).await.map_err(|_| lost())
+        self.channel.data(data).await.map_err(|_| self.lost.clone())
     }
 
     /// No more input follows.
     pub async fn finish_input(&mut self) -> Result<(), Failure> {
-        self.channel.eof().await.map_err(|_| lost())
+        self.channel.eof().await.map_err(|_| self.lost.clone())
     }
 }
 
 /// `None` if the host refuses it.
-async fn session_on(handle: &Handle<Guard>) -> Result<Option<Channel<client::Msg>>, Failure> {
+async fn session_on(
+    handle: &Handle<Guard>,
+    target: &Target,
+) -> Result<Option<Channel<client::Msg>>, Failure> {
     match handle.channel_open_session().await {
         Ok(channel) => Ok(Some(channel)),
         Err(russh::Error::ChannelOpenFailure(_)) => Ok(None),
-        Err(_) => Err(lost()),
+        Err(_) => Err(target.lost()),
     }
-}
-
-pub(super) fn lost() -> Failure {
-    Failure::new(Reason::ConnectFailed, "the SSH connection was lost")
 }
 
 /// `None` if it takes longer than the limit.

@@ -1,19 +1,25 @@
 //! The beginning of a connection: TCP, the host key and the login.
 
+use std::fmt;
+use std::ops::Deref;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use futures::FutureExt as _;
 use reconcile::{clock, without_permit};
 use russh::client::{self, AuthResult, Handle};
 use russh::keys::{Algorithm, HashAlg, PrivateKeyWithHashAlg, PublicKeyOrCertificate};
+use tokio::io::{AsyncBufReadExt as _, AsyncRead, AsyncWrite, BufReader};
 use tokio::net::TcpStream;
 
 use super::algorithms;
-use super::connection::{Target, lost};
+use super::connection::Target;
 use super::host_key::{Trust, fingerprint};
+use super::jump::Login;
 use super::rsa::SignError;
 use super::user_key::{Kind, UserKey};
 use crate::failure::{Failure, Reason};
+use crate::hop::Hop;
 
 /// A silent host is sent a keep-alive message this often. After three without an answer the connection counts as lost.
 const KEEP_ALIVE: Duration = Duration::from_secs(30);
@@ -24,6 +30,8 @@ const FRESH: Duration = Duration::from_secs(30);
 pub(super) struct Guard {
     trust: Trust,
     seen: Arc<Mutex<Option<String>>>,
+    /// Keeps the login on the jump host for as long as this connection lasts.
+    _via: Option<Login>,
 }
 
 impl client::Handler for Guard {
@@ -38,25 +46,94 @@ impl client::Handler for Guard {
     }
 }
 
-/// Connects, and waits until the host has sent its first bytes, which an SSH server does at once.
-pub(super) async fn reach(target: &Target) -> Result<TcpStream, Failure> {
-    let refused = |why: std::io::Error| {
-        Failure::new(
-            Reason::ConnectFailed,
-            format!(
-                "cannot connect to {target}: {why}; is the host up, and are spec.address and spec.port right?"
-            ),
-        )
-    };
+/// A server, as messages name it.
+#[derive(Clone, Copy)]
+pub(super) struct Peer<'a>(pub(super) Hop, pub(super) &'a Target);
+
+impl Deref for Peer<'_> {
+    type Target = Target;
+
+    fn deref(&self) -> &Target {
+        self.1
+    }
+}
+
+impl fmt::Display for Peer<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match *self {
+            Self(hop @ Hop::Jump, target) => write!(f, "{hop} {target}"),
+            Self(Hop::Host, target) => write!(f, "{target}"),
+        }
+    }
+}
+
+pub(super) trait Stream: AsyncRead + AsyncWrite + Unpin + Send {}
+
+impl<T: AsyncRead + AsyncWrite + Unpin + Send> Stream for T {}
+
+/// A connection on which the server has sent its first bytes, and the login that forwards it.
+pub(super) struct Socket(Box<dyn Stream>, Option<Login>);
+
+impl Socket {
+    /// Waits for those bytes, which an SSH server sends at once.
+    pub(super) async fn answered(
+        stream: impl Stream + 'static,
+        target: Peer<'_>,
+        via: Option<Login>,
+    ) -> Result<Self, Failure> {
+        let mut stream = BufReader::new(stream);
+        within(target, "the SSH handshake", stream.fill_buf()).await?.map_err(|why| refused(target, &why))?;
+        Ok(Self(Box::new(stream), via))
+    }
+}
+
+fn refused(target: Peer<'_>, why: &std::io::Error) -> Failure {
+    let spec = target.0.path();
+    Failure::new(
+        Reason::ConnectFailed,
+        format!(
+            "cannot connect to {target}: {why}; is the host up, and are {spec}.address and {spec}.port right?"
+        ),
+    )
+}
+
+/// Connects without a jump host.
+pub(super) async fn dial(target: Peer<'_>) -> Result<Socket, Failure> {
     let connecting = TcpStream::connect((target.address.as_str(), target.port));
-    let socket = within(target.connect, target, "connecting", connecting).await?.map_err(refused)?;
-    within(target.connect, target, "the SSH handshake", socket.peek(&mut [0])).await?.map_err(refused)?;
-    Ok(socket)
+    let stream = within(target, "connecting", connecting).await?.map_err(|why| refused(target, &why))?;
+    // Small packets must not be held back. If this option cannot be set, that only costs milliseconds.
+    let _ = stream.set_nodelay(true);
+    Socket::answered(stream, target, None).await
+}
+
+/// Connects, through the jump host if there is one.
+pub(super) async fn reach(target: Peer<'_>) -> Result<Socket, Failure> {
+    match &target.via {
+        Some(jump) => jump.forward(target).boxed().await,
+        None => dial(target).await,
+    }
+}
+
+/// The handshake in which the server shows an accepted key, and the offer that has led to it. The server may have got
+/// a key of another type besides the known one, and prefer it, so it is asked for each type.
+pub(super) async fn with_accepted_key<T, F: Future<Output = Result<T, Failure>>>(
+    handshake: impl Fn(&'static [Algorithm]) -> F,
+) -> Result<(T, &'static [Algorithm]), Failure> {
+    let all = algorithms::HOST_KEYS.as_slice();
+    let first = handshake(all).await;
+    if matches!(&first, Err(failure) if failure.reason == Reason::HostKeyMismatch) {
+        for others in algorithms::other_host_keys() {
+            if let Ok(again) = handshake(others).await {
+                return Ok((again, others));
+            }
+        }
+    }
+    Ok((first?, all))
 }
 
 /// Connects and checks the host key. While the host does not answer, it is none of those that are worked on.
 pub(super) async fn greet(
-    target: &Target,
+    target: Peer<'_>,
     trust: &Trust,
     host_keys: &'static [Algorithm],
 ) -> Result<(Handle<Guard>, String), Failure> {
@@ -70,8 +147,8 @@ pub(super) async fn greet(
 
 /// Checks the host key, and returns its fingerprint too.
 pub(super) async fn exchange_keys(
-    socket: TcpStream,
-    target: &Target,
+    Socket(socket, via): Socket,
+    target: Peer<'_>,
     trust: &Trust,
     host_keys: &'static [Algorithm],
 ) -> Result<(Handle<Guard>, String), Failure> {
@@ -82,12 +159,10 @@ pub(super) async fn exchange_keys(
         preferred: algorithms::offered(host_keys),
         ..client::Config::default()
     };
-    // Small packets must not be held back. If this option cannot be set, that only costs milliseconds.
-    let _ = socket.set_nodelay(true);
     let seen = Arc::new(Mutex::new(None));
-    let guard = Guard { trust: trust.clone(), seen: seen.clone() };
+    let guard = Guard { trust: trust.clone(), seen: seen.clone(), _via: via };
     let handshake = client::connect_stream(Arc::new(config), socket, guard);
-    let shaken = within(target.connect, target, "the SSH handshake", handshake).await?;
+    let shaken = within(target, "the SSH handshake", handshake).await?;
     let seen = seen.lock().unwrap_or_else(PoisonError::into_inner).take();
     match (shaken, seen) {
         (Ok(handle), Some(fingerprint)) => Ok((handle, fingerprint)),
@@ -107,7 +182,7 @@ pub(super) async fn exchange_keys(
     }
 }
 
-fn mismatch(target: &Target, trust: &Trust, shown: &str) -> Failure {
+fn mismatch(target: Peer<'_>, trust: &Trust, shown: &str) -> Failure {
     let known = match trust {
         Trust::Only(known) => known.iter().cloned().collect::<Vec<_>>().join(", "),
         Trust::Any => String::new(),
@@ -117,14 +192,14 @@ fn mismatch(target: &Target, trust: &Trust, shown: &str) -> Failure {
 
 pub(super) async fn log_in(
     handle: &mut Handle<Guard>,
-    target: &Target,
+    target: Peer<'_>,
     key: &UserKey,
 ) -> Result<(), Failure> {
-    within(target.connect, target, "logging in", authenticate(handle, target, key)).await?
+    within(target, "logging in", authenticate(handle, target, key)).await?
 }
 
-async fn authenticate(handle: &mut Handle<Guard>, target: &Target, key: &UserKey) -> Result<(), Failure> {
-    let user = target.user.clone();
+async fn authenticate(handle: &mut Handle<Guard>, target: Peer<'_>, key: &UserKey) -> Result<(), Failure> {
+    let (user, spec) = (target.user.clone(), target.0.path());
     let gone = |why: russh::Error| {
         Failure::new(Reason::ConnectFailed, format!("{target} closed the connection during login: {why}"))
     };
@@ -158,7 +233,7 @@ async fn authenticate(handle: &mut Handle<Guard>, target: &Target, key: &UserKey
                 }
             };
             outcome.map_err(|error| match error {
-                SignError::Gone => lost(),
+                SignError::Gone => target.lost(),
                 SignError::Sign => Failure::new(Reason::SSHKeyInvalid, "the RSA key cannot sign"),
             })?
         }
@@ -175,7 +250,7 @@ async fn authenticate(handle: &mut Handle<Guard>, target: &Target, key: &UserKey
         AuthResult::Failure { .. } => Err(Failure::new(
             Reason::AuthFailed,
             format!(
-                "{target} refuses user {} with the {} key of spec.sshKeyRef; add its public key to the user's authorized_keys, or correct spec.user or the Secret; if those are right, check PermitRootLogin, AllowUsers, AllowGroups and PubkeyAcceptedAlgorithms in sshd_config",
+                "{target} refuses user {} with the {} key of {spec}.sshKeyRef; add its public key to the user's authorized_keys, or correct {spec}.user or the Secret; if those are right, check PermitRootLogin, AllowUsers, AllowGroups and PubkeyAcceptedAlgorithms in sshd_config",
                 target.user,
                 key.algorithm()
             ),
@@ -183,17 +258,17 @@ async fn authenticate(handle: &mut Handle<Guard>, target: &Target, key: &UserKey
     }
 }
 
-async fn within<T>(
-    limit: Duration,
-    target: &Target,
+pub(super) async fn within<T>(
+    target: Peer<'_>,
     doing: &str,
     what: impl Future<Output = T>,
 ) -> Result<T, Failure> {
+    let (limit, from) = (target.connect, if target.via.is_some() { "there" } else { "here" });
     tokio::time::timeout(limit, what).await.map_err(|_| {
         Failure::new(
             Reason::ConnectFailed,
             format!(
-                "{doing} to {target} took longer than {} s (spec.timeouts.connectSeconds); is the host up and reachable from here?",
+                "{doing} to {target} took longer than {} s (spec.timeouts.connectSeconds); is the host up and reachable from {from}?",
                 limit.as_secs()
             ),
         )

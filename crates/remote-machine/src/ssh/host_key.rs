@@ -9,6 +9,8 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use russh::keys::{HashAlg, PublicKey};
 
+use crate::hop::Hop;
+
 /// Which host keys are accepted.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Trust {
@@ -44,9 +46,21 @@ pub fn pins(
     address: &str,
     port: u16,
 ) -> Result<BTreeSet<String>, HostKeysError> {
+    pins_of(Hop::Host, keys, known_hosts, address, port)
+}
+
+/// The same with errors that name the fields of this hop.
+pub(crate) fn pins_of(
+    hop: Hop,
+    keys: &[String],
+    known_hosts: Option<&str>,
+    address: &str,
+    port: u16,
+) -> Result<BTreeSet<String>, HostKeysError> {
+    let spec = hop.path();
     if address.len() > LONGEST_ADDRESS {
         return Err(HostKeysError(format!(
-            "spec.address has {} characters; no host name has more than {LONGEST_ADDRESS}",
+            "{spec}.address has {} characters; no host name has more than {LONGEST_ADDRESS}",
             address.len()
         )));
     }
@@ -58,7 +72,7 @@ pub fn pins(
         } else {
             let parsed = PublicKey::from_openssh(key).map_err(|_| {
                 HostKeysError(format!(
-                    "spec.hostKeys[{index}] is neither a fingerprint (SHA256:...) nor a public key line (ssh-ed25519 AAAA...)"
+                    "{spec}.hostKeys[{index}] is neither a fingerprint (SHA256:...) nor a public key line (ssh-ed25519 AAAA...)"
                 ))
             })?;
             allowed.insert(fingerprint(&parsed));
@@ -86,9 +100,9 @@ pub fn pins(
     let which = if allowed.is_empty() { "" } else { " that is not revoked" };
     allowed.retain(|key| !revoked.contains(key));
     if allowed.is_empty() {
-        let place = if known_hosts.is_some() { "spec.hostKeysRef" } else { "spec.hostKeys" };
+        let place = if known_hosts.is_some() { "hostKeysRef" } else { "hostKeys" };
         return Err(HostKeysError(format!(
-            "{place} has no key for {}{which}; add the output of \"ssh-keyscan -p {port} {address}\" after comparing it with the keys on the host",
+            "{spec}.{place} has no key for {}{which}; add the output of \"ssh-keyscan -p {port} {address}\" after comparing it with the keys on the host",
             in_known_hosts(address, port)
         )));
     }

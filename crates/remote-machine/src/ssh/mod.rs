@@ -10,9 +10,13 @@ mod algorithms;
 mod connection;
 mod handshake;
 mod host_key;
+mod jump;
 mod rsa;
+mod shared;
 mod user_key;
 
 pub use connection::{Connection, Live, Output, Target, fingerprint_of};
+pub(crate) use host_key::pins_of;
 pub use host_key::{HostKeysError, Trust, pins};
+pub use jump::{Jump, fingerprint_of_jump_host};
 pub use user_key::{UserKey, UserKeyError};

@@ -44,6 +44,14 @@ impl fmt::Debug for UserKey {
     }
 }
 
+impl PartialEq for UserKey {
+    fn eq(&self, other: &Self) -> bool {
+        self.digest == other.digest
+    }
+}
+
+impl Eq for UserKey {}
+
 impl UserKey {
     /// Reads a key.
     pub fn parse(
@@ -57,7 +65,10 @@ impl UserKey {
             .map_err(|_| UserKeyError("the certificate is not an OpenSSH user certificate".into()))?;
         // Copied texts may have line ends of Windows and surrounding blanks. No format needs them.
         let text = Zeroizing::new(text.trim().replace('\r', "") + "\n");
-        let digest = hex::encode(&Sha256::digest(text.as_bytes())[..8]);
+        // Keys with the same digest share a login on a jump host, so it is not shortened.
+        let certified = certificate.as_ref().and_then(|it| it.to_bytes().ok()).unwrap_or_default();
+        let digest =
+            hex::encode(Sha256::new().chain_update(text.as_bytes()).chain_update(certified).finalize());
         Ok(Self { kind: kind(&text, passphrase)?, certificate, digest })
     }
 

@@ -9,7 +9,7 @@ use crate::support::cable::Cable;
 use crate::support::runs::SENTINEL;
 use crate::world::{Process, World};
 
-fn restored(saved: &ObjectMeta) -> ObjectMeta {
+pub fn restored(saved: &ObjectMeta) -> ObjectMeta {
     let ObjectMeta { name, labels, annotations, finalizers, .. } = saved.clone();
     ObjectMeta { name, labels, annotations, finalizers, ..ObjectMeta::default() }
 }

@@ -4,33 +4,20 @@
 #![allow(dead_code, reason = "each test binary uses a part of it")]
 
 use std::fs;
-use std::net::{Ipv4Addr, TcpListener};
-use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
-use std::process::{Child, Command, Output, Stdio};
-use std::sync::Once;
+use std::process::{Command, Output};
 use std::time::{Duration, Instant};
 
 use tempfile::TempDir;
+use testbed::sshd::{Place, Sshd};
 
 pub mod cable;
 pub mod runs;
 
-/// Mounts separate directories for the host, then starts sshd as its first process.
-const BOOT: &str = r#"
-set -e
-mount --make-rprivate /
-mkdir "$DIR/etc"; cp -a /etc/. "$DIR/etc/"; mount --bind "$DIR/etc" /etc
-for d in /run /var/lib /var/log /var/tmp /opt /root /usr/local; do mount -t tmpfs host "$d"; done
-mkdir -p /run/sshd /usr/local/bin
-rm -f /etc/nologin
-exec /usr/sbin/sshd -D -e -f "$DIR/sshd_config" 2>> "$DIR/sshd.log"
-"#;
-
 /// A host.
 pub struct Host {
+    pub sshd: Sshd,
     dir: TempDir,
-    unshare: Child,
     first: u32,
     pub port: u16,
 }
@@ -38,12 +25,6 @@ pub struct Host {
 fn done(output: &Output, what: &str) -> String {
     assert!(output.status.success(), "{what}: {}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8_lossy(&output.stdout).into_owned()
-}
-
-/// Installs what the hosts run. They copy /etc when they start, so its files must be complete by then.
-fn install_packages() {
-    static INSTALLED: Once = Once::new();
-    INSTALLED.call_once(|| testbed::debian::ensure(&["openssh-server", "sudo"]).unwrap());
 }
 
 impl Host {
@@ -55,49 +36,33 @@ impl Host {
     /// The same with these arguments of ssh-keygen for its key, and more lines of sshd_config. There, `OTHER_KEY` is the
     /// path of an Ed25519 key.
     pub fn with(host_key: &[&str], settings: &str) -> Self {
-        testbed::debian::require_root().unwrap();
-        install_packages();
+        Self::at(Place::Loopback, host_key, &format!("MaxStartups 100\n{settings}"))
+    }
+
+    /// Starts a jump host with more lines of sshd_config.
+    pub fn jump_host(settings: &str) -> Self {
+        Self::at(Place::JumpHost, &["-t", "ed25519"], settings)
+    }
+
+    /// Starts a host that only this jump host reaches.
+    pub fn behind(&self, number: u8) -> Self {
+        Self::at(Place::Behind(&self.sshd, number), &["-t", "ed25519"], "")
+    }
+
+    /// A host in this place, with the default limits of sshd.
+    fn at(place: Place<'_>, host_key: &[&str], settings: &str) -> Self {
+        testbed::sshd::install().unwrap();
         let dir = tempfile::Builder::new().prefix("remote-host-").tempdir().unwrap();
         let at = |name: &str| dir.path().join(name);
         keygen(&at("host"), host_key);
         keygen(&at("user"), &["-t", "ed25519"]);
         fs::copy(at("user.pub"), at("authorized_keys")).unwrap();
-        let port = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap().local_addr().unwrap().port();
-        let config = format!(
-            "Port {port}\nListenAddress 127.0.0.1\nHostKey {0}/host\nAuthorizedKeysFile {0}/authorized_keys\nStrictModes no\n\
-             PermitRootLogin prohibit-password\nUsePAM no\nPidFile none\nMaxStartups 100\n",
-            dir.path().display()
-        );
         let settings = settings.replace("OTHER_KEY", &at("user").to_string_lossy());
-        fs::write(at("sshd_config"), config + &settings).unwrap();
-        fs::set_permissions(dir.path(), fs::Permissions::from_mode(0o755)).unwrap();
-        let mut unshare = Command::new("unshare");
-        unshare.args(["--mount", "--pid", "--fork", "--kill-child", "--mount-proc", "sh", "-c", BOOT]);
-        unshare.env("DIR", dir.path()).stdin(Stdio::null());
-        let log = fs::File::create(at("boot.log")).unwrap();
-        unshare.stdout(log.try_clone().unwrap()).stderr(log);
-        let mut host = Self { dir, unshare: unshare.spawn().expect("unshare"), first: 0, port };
-        host.wait();
-        host
+        let sshd = Sshd::start(dir.path(), place, &settings).unwrap();
+        Self { dir, first: sshd.pid, port: sshd.address.port(), sshd }
     }
 
-    fn wait(&mut self) {
-        let until = Instant::now() + Duration::from_secs(20);
-        let children = format!("/proc/{0}/task/{0}/children", self.unshare.id());
-        while Instant::now() < until {
-            if let Some(first) = fs::read_to_string(&children).ok().and_then(|text| text.trim().parse().ok())
-            {
-                self.first = first;
-                if std::net::TcpStream::connect((Ipv4Addr::LOCALHOST, self.port)).is_ok() {
-                    return;
-                }
-            }
-            std::thread::sleep(Duration::from_millis(20));
-        }
-        panic!("no sshd: {}{}", self.read_log("boot.log"), self.read_log("sshd.log"));
-    }
-
-    fn read_log(&self, name: &str) -> String {
+    pub fn read_log(&self, name: &str) -> String {
         fs::read_to_string(self.dir.path().join(name)).unwrap_or_default()
     }
 
@@ -214,15 +179,6 @@ reset)
   rm -rf "$data" "${kubelet:-$data/kubelet}" /etc/init.d/k0sworker /run/k0s ;;
 esac
 "#;
-
-impl Drop for Host {
-    fn drop(&mut self) {
-        // If the first process of the namespace is killed, all others end too, and the mounts disappear with them.
-        let _ = Command::new("kill").args(["-KILL", &self.first.to_string()]).output();
-        let _ = self.unshare.kill();
-        let _ = self.unshare.wait();
-    }
-}
 
 fn keygen(path: &Path, args: &[&str]) {
     let mut keygen = Command::new("ssh-keygen");

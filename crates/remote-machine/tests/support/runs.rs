@@ -17,7 +17,13 @@ use super::Host;
 pub const SENTINEL: &str = "mkdir -p /run/cluster-api && touch /run/cluster-api/bootstrap-success.complete";
 
 pub fn target(port: u16) -> Target {
-    Target { address: "127.0.0.1".into(), port, user: "root".into(), connect: Duration::from_secs(5) }
+    Target {
+        address: "127.0.0.1".into(),
+        port,
+        user: "root".into(),
+        connect: Duration::from_secs(5),
+        via: None,
+    }
 }
 
 pub fn access(host: &Host, port: u16) -> Access {
