@@ -82,7 +82,9 @@ spec:
                     self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
               role:
                 default: worker
-                description: "What joins with the token: a `worker` (default) or a `controller`, which is not supported yet."
+                description: |-
+                  What joins with the token: a `worker` (default) or a `controller`. A controller token gives access to the
+                  private key of the CA, and must be requested in the namespace of the Cluster.
                 enum:
                 - worker
                 - controller
@@ -241,7 +243,9 @@ spec:
                     self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
               role:
                 default: worker
-                description: "What joins with the token: a `worker` (default) or a `controller`, which is not supported yet."
+                description: |-
+                  What joins with the token: a `worker` (default) or a `controller`. A controller token gives access to the
+                  private key of the CA, and must be requested in the namespace of the Cluster.
                 enum:
                 - worker
                 - controller

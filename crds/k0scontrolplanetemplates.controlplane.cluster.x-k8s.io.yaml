@@ -311,7 +311,9 @@ spec:
                                 type: object
                               platform:
                                 default: linux
-                                description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                                description: >-
+                                  Operating system of the host. Default `linux`; `windows` is experimental, and
+                                  only for workers.
                                 enum:
                                 - linux
                                 - windows
@@ -320,7 +322,7 @@ spec:
                                 default: cloud-config
                                 description: >-
                                   Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                                  `powershell-xml` are not supported yet.
+                                  `powershell-xml` are for Windows.
                                 enum:
                                 - cloud-config
                                 - ignition
@@ -652,8 +654,8 @@ spec:
                             type: boolean
                           includeReferencedContent:
                             description: |-
-                              Whether a change of a Secret or ConfigMap in `contentFrom` replaces Machines. Default false; true is not supported
-                              yet.
+                              Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
+                              needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                             type: boolean
                         type: object
                       updateStrategy:
@@ -962,7 +964,9 @@ spec:
                             description: "Format of the bootstrap data. Default: cloud-config for Linux."
                             properties:
                               platform:
-                                description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                                description: >-
+                                  Operating system of the host. Default `linux`; `windows` is experimental, and
+                                  only for workers.
                                 enum:
                                 - linux
                                 - windows
@@ -970,7 +974,7 @@ spec:
                               type:
                                 description: >-
                                   Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                                  `powershell-xml` are not supported yet.
+                                  `powershell-xml` are for Windows.
                                 enum:
                                 - cloud-config
                                 - ignition
@@ -1308,8 +1312,8 @@ spec:
                             type: boolean
                           includeReferencedContent:
                             description: |-
-                              Whether a change of a Secret or ConfigMap in `contentFrom` replaces Machines. Default false; true is not supported
-                              yet.
+                              Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
+                              needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                             type: boolean
                         type: object
                       updateStrategy:

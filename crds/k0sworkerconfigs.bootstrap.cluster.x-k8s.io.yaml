@@ -236,7 +236,9 @@ spec:
                     type: object
                   platform:
                     default: linux
-                    description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                    description: >-
+                      Operating system of the host. Default `linux`; `windows` is experimental, and
+                      only for workers.
                     enum:
                     - linux
                     - windows
@@ -245,7 +247,7 @@ spec:
                     default: cloud-config
                     description: >-
                       Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                      `powershell-xml` are not supported yet.
+                      `powershell-xml` are for Windows.
                     enum:
                     - cloud-config
                     - ignition
@@ -583,7 +585,9 @@ spec:
                 description: "Format of the bootstrap data. Default: cloud-config for Linux."
                 properties:
                   platform:
-                    description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                    description: >-
+                      Operating system of the host. Default `linux`; `windows` is experimental, and
+                      only for workers.
                     enum:
                     - linux
                     - windows
@@ -591,7 +595,7 @@ spec:
                   type:
                     description: >-
                       Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                      `powershell-xml` are not supported yet.
+                      `powershell-xml` are for Windows.
                     enum:
                     - cloud-config
                     - ignition

@@ -67,6 +67,25 @@ spec:
           spec:
             description: A host and its pool.
             properties:
+              capacity:
+                additionalProperties:
+                  anyOf:
+                  - type: integer
+                  - type: string
+                  pattern: >-
+                    ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                  x-kubernetes-int-or-string: true
+                description: |-
+                  Resources of the host, at least `cpu` and `memory`, for autoscalers that start from zero. They are not
+                  checked against the host.
+                type: object
+              failureDomain:
+                description: |-
+                  Failure domain of the host, such as its rack or site. A Machine gets a host of its own domain if one is free,
+                  and a K0sControlPlane spreads its Machines over the domains of its pool.
+                maxLength: 256
+                minLength: 1
+                type: string
               machine:
                 description: |-
                   Address of the host, and how to connect to it. These fields are copied to the RemoteMachine that takes the
@@ -126,6 +145,64 @@ spec:
                     required:
                     - name
                     type: object
+                  jumpHost:
+                    description: >-
+                      Connects through this SSH server, which resolves `address` and must allow TCP
+                      forwarding to it.
+                    properties:
+                      address:
+                        description: IP address or DNS name.
+                        minLength: 1
+                        type: string
+                      hostKeyPolicy:
+                        description: How its host key is checked, as for the machine.
+                        enum:
+                        - TrustOnFirstUse
+                        - Pinned
+                        - Insecure
+                        type: string
+                      hostKeys:
+                        description: Accepted host keys.
+                        items:
+                          type: string
+                        type: array
+                      hostKeysRef:
+                        description: Secret with accepted host keys, in the format of `known_hosts`.
+                        properties:
+                          key:
+                            description: Key in the Secret. Default `known_hosts`.
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      port:
+                        description: Port of its SSH server. Default 22.
+                        format: int64
+                        maximum: 65535.0
+                        minimum: 1.0
+                        type: integer
+                      sshKeyRef:
+                        description: "Secret with the private SSH key. Default: that of the machine."
+                        properties:
+                          key:
+                            description: "Key in the Secret. Default: `value` or `ssh-privatekey`. A passphrase is read from the key `passphrase`."
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      user:
+                        description: User to log in as. Default `root`.
+                        type: string
+                    required:
+                    - address
+                    type: object
                   port:
                     default: 22
                     description: Port of its SSH server. Default 22; 0 means 22.
@@ -173,6 +250,18 @@ spec:
                 x-kubernetes-validations:
                 - message: hostKeyPolicy Pinned requires hostKeys or hostKeysRef
                   rule: "!has(self.hostKeyPolicy) || self.hostKeyPolicy != 'Pinned' || (has(self.hostKeys) && self.hostKeys.size() > 0) || has(self.hostKeysRef)"
+              nodeInfo:
+                description: >-
+                  Architecture and operating system of the host, for autoscalers that start from
+                  zero.
+                properties:
+                  architecture:
+                    description: Processor architecture as Kubernetes names it, e.g. `amd64`.
+                    type: string
+                  operatingSystem:
+                    description: Operating system as Kubernetes names it, e.g. `linux`.
+                    type: string
+                type: object
               pool:
                 description: >-
                   Name of the pool. RemoteMachines in the same namespace with the same
@@ -311,6 +400,25 @@ spec:
           spec:
             description: A host and its pool.
             properties:
+              capacity:
+                additionalProperties:
+                  anyOf:
+                  - type: integer
+                  - type: string
+                  pattern: >-
+                    ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                  x-kubernetes-int-or-string: true
+                description: |-
+                  Resources of the host, at least `cpu` and `memory`, for autoscalers that start from zero. They are not
+                  checked against the host.
+                type: object
+              failureDomain:
+                description: |-
+                  Failure domain of the host, such as its rack or site. A Machine gets a host of its own domain if one is free,
+                  and a K0sControlPlane spreads its Machines over the domains of its pool.
+                maxLength: 256
+                minLength: 1
+                type: string
               machine:
                 description: |-
                   Address of the host, and how to connect to it. These fields are copied to the RemoteMachine that takes the
@@ -370,6 +478,64 @@ spec:
                     required:
                     - name
                     type: object
+                  jumpHost:
+                    description: >-
+                      Connects through this SSH server, which resolves `address` and must allow TCP
+                      forwarding to it.
+                    properties:
+                      address:
+                        description: IP address or DNS name.
+                        minLength: 1
+                        type: string
+                      hostKeyPolicy:
+                        description: How its host key is checked, as for the machine.
+                        enum:
+                        - TrustOnFirstUse
+                        - Pinned
+                        - Insecure
+                        type: string
+                      hostKeys:
+                        description: Accepted host keys.
+                        items:
+                          type: string
+                        type: array
+                      hostKeysRef:
+                        description: Secret with accepted host keys, in the format of `known_hosts`.
+                        properties:
+                          key:
+                            description: Key in the Secret. Default `known_hosts`.
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      port:
+                        description: Port of its SSH server. Default 22.
+                        format: int64
+                        maximum: 65535.0
+                        minimum: 1.0
+                        type: integer
+                      sshKeyRef:
+                        description: "Secret with the private SSH key. Default: that of the machine."
+                        properties:
+                          key:
+                            description: "Key in the Secret. Default: `value` or `ssh-privatekey`. A passphrase is read from the key `passphrase`."
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      user:
+                        description: User to log in as. Default `root`.
+                        type: string
+                    required:
+                    - address
+                    type: object
                   port:
                     default: 22
                     description: Port of its SSH server. Default 22; 0 means 22.
@@ -417,6 +583,18 @@ spec:
                 x-kubernetes-validations:
                 - message: hostKeyPolicy Pinned requires hostKeys or hostKeysRef
                   rule: "!has(self.hostKeyPolicy) || self.hostKeyPolicy != 'Pinned' || (has(self.hostKeys) && self.hostKeys.size() > 0) || has(self.hostKeysRef)"
+              nodeInfo:
+                description: >-
+                  Architecture and operating system of the host, for autoscalers that start from
+                  zero.
+                properties:
+                  architecture:
+                    description: Processor architecture as Kubernetes names it, e.g. `amd64`.
+                    type: string
+                  operatingSystem:
+                    description: Operating system as Kubernetes names it, e.g. `linux`.
+                    type: string
+                type: object
               pool:
                 description: >-
                   Name of the pool. RemoteMachines in the same namespace with the same

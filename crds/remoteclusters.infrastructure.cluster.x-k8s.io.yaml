@@ -136,7 +136,7 @@ spec:
                   type: object
                 type: array
               failureDomains:
-                description: Failure domains of the pools that this cluster uses.
+                description: Failure domains of the PooledRemoteMachines in this namespace.
                 items:
                   description: A failure domain.
                   properties:
@@ -276,7 +276,7 @@ spec:
                   type: object
                 type: array
               failureDomains:
-                description: Failure domains of the pools that this cluster uses.
+                description: Failure domains of the PooledRemoteMachines in this namespace.
                 items:
                   description: A failure domain.
                   properties:

@@ -136,7 +136,9 @@ spec:
                 - name
                 type: object
               jumpHost:
-                description: Connects through this host. Not supported yet.
+                description: >-
+                  Connects through this SSH server, which resolves `address` and must allow TCP
+                  forwarding to it.
                 properties:
                   address:
                     description: IP address or DNS name.
@@ -212,14 +214,12 @@ spec:
                 - message: providerID must have at most 512 characters
                   rule: self.size() <= 512
               provisionJob:
-                description: >-
-                  Provisions the host by a Job instead of the built-in SSH client. Not supported
-                  yet.
+                description: Provisions the host by a Job instead of the built-in SSH client.
                 properties:
                   jobSpecTemplate:
-                    description: >-
-                      Template of the Job. Its first container must contain the clients and the
-                      credentials.
+                    description: |-
+                      Template of the Job. Its first container must contain `sh`, the clients and the credentials. A name is
+                      used as a prefix.
                     properties:
                       metadata:
                         description: Standard object's metadata of the jobs created from this template.
@@ -6019,7 +6019,9 @@ spec:
                     type: object
                 type: object
               failureDomain:
-                description: Failure domain of the host.
+                description: >-
+                  Failure domain of the pooled host. It may differ from the one that the Machine
+                  asks for.
                 type: string
               hostKeyFingerprints:
                 description: Fingerprints of the accepted host keys of the SSH server.
@@ -6190,7 +6192,9 @@ spec:
                 - name
                 type: object
               jumpHost:
-                description: Connects through this host. Not supported yet.
+                description: >-
+                  Connects through this SSH server, which resolves `address` and must allow TCP
+                  forwarding to it.
                 properties:
                   address:
                     description: IP address or DNS name.
@@ -6266,14 +6270,12 @@ spec:
                 - message: providerID must have at most 512 characters
                   rule: self.size() <= 512
               provisionJob:
-                description: >-
-                  Provisions the host by a Job instead of the built-in SSH client. Not supported
-                  yet.
+                description: Provisions the host by a Job instead of the built-in SSH client.
                 properties:
                   jobSpecTemplate:
-                    description: >-
-                      Template of the Job. Its first container must contain the clients and the
-                      credentials.
+                    description: |-
+                      Template of the Job. Its first container must contain `sh`, the clients and the credentials. A name is
+                      used as a prefix.
                     properties:
                       metadata:
                         properties:
@@ -10438,7 +10440,9 @@ spec:
                     type: object
                 type: object
               failureDomain:
-                description: Failure domain of the host.
+                description: >-
+                  Failure domain of the pooled host. It may differ from the one that the Machine
+                  asks for.
                 type: string
               failureMessage:
                 description: >-

@@ -98,14 +98,12 @@ spec:
                         description: "The pool from which hosts are taken: the PooledRemoteMachines in the same namespace with this `spec.pool`."
                         type: string
                       provisionJob:
-                        description: >-
-                          Provisions the hosts by a Job instead of the built-in SSH client. Not supported
-                          yet.
+                        description: Provisions the hosts by a Job instead of the built-in SSH client.
                         properties:
                           jobSpecTemplate:
-                            description: >-
-                              Template of the Job. Its first container must contain the clients and the
-                              credentials.
+                            description: |-
+                              Template of the Job. Its first container must contain `sh`, the clients and the credentials. A name is
+                              used as a prefix.
                             properties:
                               metadata:
                                 description: Standard object's metadata of the jobs created from this template.
@@ -5787,7 +5785,9 @@ spec:
                   pattern: >-
                     ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                   x-kubernetes-int-or-string: true
-                description: Resources of one host.
+                description: |-
+                  The smallest `spec.capacity` of each resource in the pool. Empty if a host has none, or if `spec.nodeInfo`
+                  differs between hosts.
                 type: object
               nodeInfo:
                 description: Architecture and operating system of a host.
@@ -5876,14 +5876,12 @@ spec:
                         description: "The pool from which hosts are taken: the PooledRemoteMachines in the same namespace with this `spec.pool`."
                         type: string
                       provisionJob:
-                        description: >-
-                          Provisions the hosts by a Job instead of the built-in SSH client. Not supported
-                          yet.
+                        description: Provisions the hosts by a Job instead of the built-in SSH client.
                         properties:
                           jobSpecTemplate:
-                            description: >-
-                              Template of the Job. Its first container must contain the clients and the
-                              credentials.
+                            description: |-
+                              Template of the Job. Its first container must contain `sh`, the clients and the credentials. A name is
+                              used as a prefix.
                             properties:
                               metadata:
                                 properties:
@@ -9952,7 +9950,9 @@ spec:
                   pattern: >-
                     ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                   x-kubernetes-int-or-string: true
-                description: Resources of one host.
+                description: |-
+                  The smallest `spec.capacity` of each resource in the pool. Empty if a host has none, or if `spec.nodeInfo`
+                  differs between hosts.
                 type: object
               nodeInfo:
                 description: Architecture and operating system of a host.

@@ -50,7 +50,7 @@ pub struct RemoteClusterStatus {
     /// Steps of the initial provisioning that are complete.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub initialization: Option<ClusterInitialization>,
-    /// Failure domains of the pools that this cluster uses.
+    /// Failure domains of the PooledRemoteMachines in this namespace.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schemars(length(max = 100), extend("x-kubernetes-list-type" = "map", "x-kubernetes-list-map-keys" = ["name"]))]
     pub failure_domains: Vec<FailureDomain>,

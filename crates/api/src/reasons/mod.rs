@@ -81,6 +81,7 @@ pub mod pod;
 pub mod pooled_remote_machine;
 pub mod remote_cluster;
 pub mod remote_machine;
+pub mod remote_machine_template;
 pub mod snapshot;
 pub mod worker_config;
 
@@ -98,6 +99,7 @@ pub const ALL: &[KindReasons] = &[
     machine::KIND,
     remote_machine::KIND,
     pooled_remote_machine::KIND,
+    remote_machine_template::KIND,
     remote_cluster::KIND,
     pod::KIND,
 ];

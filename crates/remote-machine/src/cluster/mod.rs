@@ -4,13 +4,15 @@
 //! no clean-up. In particular it does not wait for an endpoint, because the control plane waits for the infrastructure
 //!
 //!
-//! It watches RemoteClusters and Clusters. A Cluster triggers the RemoteCluster that it refers to.
+//! It watches RemoteClusters and Clusters. A Cluster triggers the RemoteCluster that it refers to. For the failure
+//! domains it also watches PooledRemoteMachines, K0sControlPlanes and their templates, which trigger their namespace.
 //!
 //! This is the smallest controller, with the same files as all others: `observe.rs` reads everything, `decide.rs`
 //! chooses one step, `plan.rs` says what follows from it, and `status.rs` has the conditions and the status that users
 //! read.
 
 mod decide;
+mod domains;
 mod observe;
 mod plan;
 mod status;
@@ -22,12 +24,18 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use api::remote_cluster::{RemoteCluster, RemoteClusterStatus};
+use api::{PooledRemoteMachine, RemoteMachineTemplate};
 use cluster_api::Cluster;
-use reconcile::{Cache, Change, Context, Controller, FieldManager, Key, Plan, Reconcile, Triggers};
+use reconcile::{
+    Cache, Change, Context, Controller, FieldManager, Key, OptionalKind, Plan, Reconcile, Triggers,
+};
 
 pub use decide::{Step, decide};
 pub use observe::{ClusterFacts, Observed};
 pub use plan::plan;
+
+use crate::pool::in_namespace;
+use observe::TemplateName;
 
 /// Settings of this controller.
 #[derive(Clone, Copy, Debug)]
@@ -45,9 +53,26 @@ impl Default for Options {
 /// Runs the controller until the context stops.
 pub async fn run(context: Context, options: Options) {
     let primary = context.primary::<RemoteCluster>();
-    let clusters = context.typed::<Cluster>("");
-    let controller = Arc::new(RemoteClusters { clusters: clusters.clone() });
-    let triggers = Triggers::new().by(&clusters, of_cluster);
+    let kind = ("controlplane.cluster.x-k8s.io", "K0sControlPlane", "k0scontrolplanes");
+    let controller = Arc::new(RemoteClusters {
+        clusters: context.typed(""),
+        hosts: context.primary(),
+        templates: context.typed(""),
+        control_planes: OptionalKind::watch(&context, kind, "", |it| Ok(TemplateName::of(&it))),
+    });
+    let place =
+        |host: &PooledRemoteMachine| Some((host.spec.failure_domain.clone()?, host.spec.pool.clone()));
+    let pool = |it: &RemoteMachineTemplate| Some(it.spec.template.spec.as_ref()?.pool.clone());
+    let all = primary.clone();
+    let triggers = Triggers::new()
+        .by(&controller.clusters, of_cluster)
+        .by(&controller.hosts, in_namespace(primary.clone(), place))
+        .by(&controller.templates, in_namespace(primary.clone(), pool))
+        .optional(
+            &controller.control_planes,
+            in_namespace(primary.clone(), TemplateName::clone),
+            move || all.all().iter().map(|entry| entry.key()).collect(),
+        );
     reconcile::run(context, controller, primary, triggers, options.concurrency).await;
 }
 
@@ -61,6 +86,10 @@ fn of_cluster(change: &Change<Cluster>) -> Vec<Key> {
 
 struct RemoteClusters {
     clusters: Cache<Cluster>,
+    hosts: Cache<PooledRemoteMachine>,
+    templates: Cache<RemoteMachineTemplate>,
+    /// They belong to another provider, which need not be installed.
+    control_planes: OptionalKind<TemplateName>,
 }
 
 impl Controller for RemoteClusters {

@@ -1,8 +1,12 @@
 //! What a reconcile looks at: everything is read once, into plain data.
 
+use std::collections::BTreeMap;
+
+use api::K0sControlPlaneSpec;
 use api::remote_cluster::RemoteCluster;
-use cluster_api::cluster_owner;
-use reconcile::Reconcile;
+use cluster_api::{Cluster, cluster_owner};
+use kube::api::DynamicObject;
+use reconcile::{Key, Reconcile, Served};
 use serde::{Deserialize, Serialize};
 
 use super::RemoteClusters;
@@ -16,6 +20,12 @@ pub struct Observed {
     /// The Cluster that owns it.
     #[serde(default)]
     pub cluster: Option<ClusterFacts>,
+    /// The failure domains of the namespace, each with the pools of its hosts.
+    #[serde(default)]
+    pub domains: BTreeMap<String, Vec<String>>,
+    /// The pool of its K0sControlPlane. Only looked for if there are failure domains.
+    #[serde(default)]
+    pub control_plane_pool: Option<String>,
 }
 
 /// What is used of a Cluster.
@@ -37,9 +47,58 @@ pub(super) async fn observe(
         Some(owner) => reconcile.get_here(&controller.clusters, owner.name).await?,
         None => None,
     };
+    let namespace = &reconcile.key.namespace;
+    let mut domains = BTreeMap::<_, Vec<_>>::new();
+    for host in controller.hosts.list(namespace, &[]) {
+        if let Some(domain) = host.fact.spec.failure_domain.clone() {
+            domains.entry(domain).or_default().push(host.fact.spec.pool.clone());
+        }
+    }
+    let control_plane_pool = match &cluster {
+        Some(cluster) if !domains.is_empty() => {
+            control_plane_pool(controller, namespace, &cluster.fact).await
+        }
+        _ => None,
+    };
     let cluster = cluster.map(|entry| ClusterFacts {
         control_plane_kind: entry.fact.spec.control_plane_ref.as_ref().map(|one| one.kind.clone()),
         has_endpoint: entry.fact.endpoint().is_some(),
     });
-    Ok(Observed { remote: reconcile.object.as_ref().clone(), cluster })
+    Ok(Observed { remote: reconcile.object.as_ref().clone(), cluster, domains, control_plane_pool })
+}
+
+async fn control_plane_pool(
+    controller: &RemoteClusters,
+    namespace: &str,
+    cluster: &Cluster,
+) -> Option<String> {
+    let reference = cluster.spec.control_plane_ref.as_ref().filter(|it| it.kind == "K0sControlPlane")?;
+    let Served::Yes(control_planes) = controller.control_planes.listed().await else { return None };
+    let template = control_planes.get(&Key::new(namespace, &*reference.name))?.fact.0.clone()?;
+    Some(
+        controller
+            .templates
+            .get(&Key::new(namespace, template))?
+            .fact
+            .spec
+            .template
+            .spec
+            .as_ref()?
+            .pool
+            .clone(),
+    )
+}
+
+/// What is kept of a K0sControlPlane: the name of its RemoteMachineTemplate.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct TemplateName(Option<String>);
+
+impl TemplateName {
+    pub(super) fn of(control_plane: &DynamicObject) -> Self {
+        let machine_template =
+            Deserialize::deserialize(&control_plane.data["spec"]["machineTemplate"]).unwrap_or_default();
+        let reference =
+            K0sControlPlaneSpec { machine_template, ..K0sControlPlaneSpec::default() }.infrastructure_ref();
+        Self(reference.filter(|(it, _)| it.kind == "RemoteMachineTemplate").map(|(it, _)| it.name))
+    }
 }

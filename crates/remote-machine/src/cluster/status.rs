@@ -25,5 +25,6 @@ pub(super) fn status(observed: &Observed) -> RemoteClusterStatus {
     status.conditions = Vec::new();
     status.observed_generation = observed.remote.metadata.generation;
     status.initialization = Some(ClusterInitialization { provisioned: Some(true) });
+    status.failure_domains = super::domains::failure_domains(observed);
     status
 }

@@ -4,7 +4,7 @@ use reconcile::Condition;
 use super::*;
 
 fn observed(remote: &serde_json::Value, cluster: impl Into<Option<ClusterFacts>>) -> Observed {
-    Observed { remote: serde_json::from_value(remote.clone()).unwrap(), cluster: cluster.into() }
+    serde_json::from_value(serde_json::json!({"remote": remote, "cluster": cluster.into()})).unwrap()
 }
 
 fn owner(kind: &str, has_endpoint: bool) -> ClusterFacts {
@@ -50,4 +50,17 @@ fn r26_one_that_somebody_else_manages_or_nobody_owns_is_not_written() {
     let managed = serde_json::json!({"metadata": {"annotations": {"cluster.x-k8s.io/managed-by": ""}}});
     assert_eq!(plan(&observed(&managed, owner("K0sControlPlane", false))).status, None);
     assert_eq!(plan(&observed(&serde_json::json!({}), None)).status, None);
+}
+
+#[test]
+fn r48_the_domains_of_controllers_survive_the_limit_and_a_missing_template() {
+    let mut observed = observed(&serde_json::json!({}), owner("K0sControlPlane", true));
+    observed.domains = (100..250).map(|number| (number.to_string(), vec!["workers".to_owned()])).collect();
+    observed.domains.insert("z".into(), vec!["workers".into(), "controllers".into()]);
+    observed.control_plane_pool = Some("controllers".into());
+    let status = plan(&observed).status.unwrap();
+    let all: Vec<_> = status.failure_domains.iter().map(|it| (&*it.name, it.control_plane)).collect();
+    assert_eq!(all[98..], [("198", Some(false)), ("z", Some(true))]);
+    (observed.remote.status, observed.control_plane_pool) = (Some(status.clone()), None);
+    assert_eq!(plan(&observed).status, Some(status));
 }

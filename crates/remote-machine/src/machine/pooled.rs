@@ -1,7 +1,5 @@
 //! A RemoteMachine and its pool: which host it takes, and how it gives the host back.
 
-use std::collections::HashSet;
-
 use api::reasons::pooled_remote_machine::clean;
 use api::reasons::remote_machine::bootstrap_exec_succeeded as bootstrap;
 use api::{PooledRemoteMachine, RemoteMachine};
@@ -9,13 +7,14 @@ use cluster_api::names::LABEL_CONTROL_PLANE;
 use kube::ResourceExt as _;
 use serde::{Deserialize, Serialize};
 
+use super::choice::choose;
 use super::decide::Step;
+use super::namesakes;
 use super::observe::Observed;
 use crate::failure::{Failure, Reason};
 use crate::names::{CLEAN_UP, LAST_FAILURE, POOLED_MACHINE};
 use crate::pool::inventory::{
-    HostState, Inventory, is_bound, is_bound_to, is_dirty, is_reserved, is_reserved_for, is_surplus,
-    reservation,
+    Endpoint, HostState, Inventory, is_bound, is_bound_to, is_dirty, is_reserved, is_reserved_for, is_surplus,
 };
 use crate::tasks::State;
 
@@ -34,20 +33,36 @@ pub struct PoolFacts {
 impl PoolFacts {
     /// What follows for a RemoteMachine from the hosts and the RemoteMachines of its namespace.
     pub fn of(remote: &RemoteMachine, hosts: &[&PooledRemoteMachine], remotes: &[&RemoteMachine]) -> Self {
+        Self::in_domain(None, remote, hosts, remotes)
+    }
+
+    /// The same if its Machine asks for this failure domain.
+    pub fn in_domain(
+        domain: Option<&str>,
+        remote: &RemoteMachine,
+        hosts: &[&PooledRemoteMachine],
+        remotes: &[&RemoteMachine],
+    ) -> Self {
         let own: Vec<_> = hosts.iter().copied().filter(|host| is_own(host, remote)).cloned().collect();
         if !own.is_empty() || !needs_host(remote) {
             return Self { own, ..Self::default() };
         }
         let inventory = Inventory::new(hosts, remotes);
+        let fellows = namesakes::in_cluster(remote, remotes);
         let (mut free, mut states) = (Vec::new(), Vec::new());
         for &host in hosts.iter().filter(|host| remote.spec.wanted_pool() == Some(&host.spec.pool)) {
-            let state = inventory.state(host);
-            if state == HostState::Free {
-                free.push(host);
+            let mut state = inventory.state(host);
+            if state == HostState::Free
+                && let Some(endpoint) = Endpoint::of_host(host)
+            {
+                match fellows.iter().find(|(theirs, _)| theirs.is_namesake(&endpoint)) {
+                    Some((_, other)) => state = HostState::SameProviderId(other.name_any()),
+                    None => free.push(host),
+                }
             }
             states.push((host.name_any(), state));
         }
-        let choice = choose(remote, free, &rivals(remote, hosts, remotes)).cloned();
+        let choice = choose(remote, domain, free, hosts, remotes).cloned();
         Self { own, choice, states }
     }
 
@@ -57,45 +72,7 @@ impl PoolFacts {
     }
 }
 
-/// The other RemoteMachines that want to reserve a host of the same pool.
-fn rivals<'a>(
-    remote: &RemoteMachine,
-    hosts: &[&PooledRemoteMachine],
-    remotes: &[&'a RemoteMachine],
-) -> Vec<&'a RemoteMachine> {
-    let served: HashSet<_> = hosts.iter().filter_map(|host| Some(&reservation(host)?.name)).collect();
-    let rivals = remotes.iter().copied().filter(|other| {
-        other.metadata.name != remote.metadata.name
-            && other.spec.pool == remote.spec.pool
-            && needs_host(other)
-            && !served.contains(&other.name_any())
-    });
-    rivals.collect()
-}
-
-/// Which of the free hosts a RemoteMachine tries to reserve:
-///
-/// 1. A worker leaves one host for each controller that waits.
-/// 2. Hosts where a login has failed come last, the latest failure at the very end. Otherwise each replacement of a
-///    Machine would get the same broken host.
-/// 3. Machines that are created together try different hosts. None waits for its turn, because those before it may
-///    lack their bootstrap data.
-fn choose<'a>(
-    remote: &RemoteMachine,
-    mut free: Vec<&'a PooledRemoteMachine>,
-    rivals: &[&RemoteMachine],
-) -> Option<&'a PooledRemoteMachine> {
-    let (controllers, workers): (Vec<&RemoteMachine>, Vec<_>) =
-        rivals.iter().copied().partition(|one| goes_first(one));
-    let (kept, peers) = if is_controller(remote) { (0, controllers) } else { (controllers.len(), workers) };
-    free.sort_by_key(|&host| host.annotations().get(LAST_FAILURE));
-    let free = free.get(kept..)?;
-    let good = free.iter().filter(|host| !host.annotations().contains_key(LAST_FAILURE)).count();
-    let rank = peers.iter().filter(|other| other.metadata.name < remote.metadata.name).count();
-    Some(free[rank.checked_rem(if good > 0 { good } else { free.len() })?])
-}
-
-fn is_controller(remote: &RemoteMachine) -> bool {
+pub(super) fn is_controller(remote: &RemoteMachine) -> bool {
     remote.labels().contains_key(LABEL_CONTROL_PLANE)
 }
 
@@ -178,7 +155,8 @@ pub(super) fn return_host(observed: &Observed, why: &str, dirty: bool) -> Option
 
 /// The value that the annotation `last-failure` of a host must have when its RemoteMachine is gone.
 fn last_failure(observed: &Observed, host: &PooledRemoteMachine) -> Option<String> {
-    const NO_LOGIN: [cluster_api::Reason; 9] = [
+    const NO_LOGIN: [cluster_api::Reason; 10] = [
+        bootstrap::JOB_FAILED,
         bootstrap::CONNECT_FAILED,
         bootstrap::TIMEOUT,
         bootstrap::AUTH_FAILED,

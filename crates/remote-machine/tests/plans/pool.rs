@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 use crate::{annotated, condition, deleting, failed, merge, refused, task, with};
 
 /// A free host of the pool `p`, with changes.
-fn host(number: u8, changes: Value) -> PooledRemoteMachine {
+pub fn host(number: u8, changes: Value) -> PooledRemoteMachine {
     let mut host = json!({
         "metadata": {"name": format!("h{number}"), "namespace": "ns", "resourceVersion": "7"},
         "spec": {"pool": "p", "machine": {"address": format!("10.0.0.{number}"), "sshKeyRef": {"name": "key"}}},
@@ -19,7 +19,7 @@ fn host(number: u8, changes: Value) -> PooledRemoteMachine {
     serde_json::from_value(host).unwrap()
 }
 
-fn reserved(name: &str, uid: Option<&str>) -> Value {
+pub fn reserved(name: &str, uid: Option<&str>) -> Value {
     json!({"status": {"reserved": true, "machineRef": {"name": name, "namespace": "ns", "uid": uid}}})
 }
 
@@ -28,7 +28,7 @@ fn status_with(type_: &str, status: &str, reason: &str) -> Value {
     json!({"conditions": [{"type": type_, "status": status, "reason": reason, "message": "", "lastTransitionTime": time}]})
 }
 
-fn waiting(name: &str) -> Observed {
+pub fn waiting(name: &str) -> Observed {
     with(json!({"remote": {
         "metadata": {"name": name, "annotations": null, "resourceVersion": "3"},
         "spec": {"pool": "p", "address": null, "sshKeyRef": null},
@@ -37,14 +37,14 @@ fn waiting(name: &str) -> Observed {
 }
 
 /// The changes that make a RemoteMachine the user of the first host.
-fn bound(spec: Value) -> Value {
+pub fn bound(spec: Value) -> Value {
     let mut all = annotated("k0smotron.io/pooled-machine", &json!("h1"));
     merge(&mut all, json!({"remote": {"spec": spec}}));
     merge(&mut all, json!({"remote": {"spec": {"pool": "p"}}}));
     all
 }
 
-fn among(mut observed: Observed, hosts: &[PooledRemoteMachine], others: &[&RemoteMachine]) -> Observed {
+pub fn among(mut observed: Observed, hosts: &[PooledRemoteMachine], others: &[&RemoteMachine]) -> Observed {
     observed.pool = PoolFacts::of(&observed.remote, &hosts.iter().collect::<Vec<_>>(), others);
     observed
 }
@@ -66,7 +66,7 @@ fn after<A: std::fmt::Debug>(host: &PooledRemoteMachine, effects: &[Effect<A>]) 
 }
 
 /// The steps of the controller of a host until it is settled, and then the reasons of `Ready` and `Clean`.
-fn course(mut host: PooledRemoteMachine, remotes: &[&RemoteMachine]) -> String {
+pub fn course(mut host: PooledRemoteMachine, remotes: &[&RemoteMachine]) -> String {
     let mut steps = Vec::new();
     while steps.len() < 5 {
         let plan = pool::plan(&pool::Observed::of(&host, &[&host], remotes));

@@ -11,9 +11,11 @@
 mod competition;
 mod deletion;
 mod failures;
+mod jump_host;
 mod keys;
 mod lifecycle;
 mod pool;
+mod published;
 mod remote_cluster;
 mod restore;
 #[path = "../support/mod.rs"]

@@ -40,6 +40,7 @@ impl Process {
         ));
         context.spawn(remote_machine::pool::run(context.clone(), 5));
         context.spawn(remote_machine::key::run(context.clone(), 5));
+        context.spawn(remote_machine::template::run(context.clone(), 5));
         Self { stop, context }
     }
 
@@ -59,7 +60,15 @@ impl World {
         let start = async {
             let server = ControlPlaneOnly::start().await?;
             server.apply_crds(&testbed::cluster_api::crds()?).await?;
-            server.apply_our_crds(&["remotemachines", "pooledremotemachines", "remoteclusters"]).await?;
+            server
+                .apply_our_crds(&[
+                    "remotemachines",
+                    "pooledremotemachines",
+                    "remoteclusters",
+                    "remotemachinetemplates",
+                    "k0scontrolplanes",
+                ])
+                .await?;
             Ok(server)
         };
         let bed = Reusable::take("management", Box::pin(start)).await.unwrap();
