@@ -9,6 +9,7 @@ mod convert;
 mod environment;
 mod http_get;
 mod isolate;
+mod jump_host;
 mod machines;
 mod manager;
 mod ready;
@@ -42,6 +43,8 @@ enum Command {
     Ci(ci::Args),
     /// Compares a K0sControlPlane on hosts with the same joins by shell commands, and measures its requests and memory
     Machines(machines::Args),
+    /// Compares the bootstrap of many hosts through one jump host with direct connections
+    JumpHost(jump_host::Args),
     /// Compares a cluster from a ClusterClass with the same one from the plain template, and counts its writes when settled
     Topology(topology::Args),
     /// Measures how much objects are delayed by others whose workload cluster, etcd or host does not answer
@@ -63,6 +66,7 @@ async fn main() -> Result<()> {
         Command::Snapshot(args) => Box::pin(snapshot::run(args)).await,
         Command::Ci(args) => Box::pin(ci::run(args)).await,
         Command::Machines(args) => Box::pin(machines::run(args)).await,
+        Command::JumpHost(args) => Box::pin(jump_host::run(args)).await,
         Command::Topology(args) => Box::pin(topology::run(args)).await,
         Command::Unresponsive(args) => Box::pin(unresponsive::run(args)).await,
     }

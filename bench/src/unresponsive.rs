@@ -3,7 +3,7 @@
 
 mod healthy;
 mod hosts;
-mod objects;
+pub mod objects;
 mod population;
 
 use std::path::PathBuf;

@@ -93,6 +93,12 @@ pub async fn prepare_machines(client: &Client, namespace: &str) -> Result<()> {
 
 /// Creates a Machine and its RemoteMachine.
 pub async fn create_machine(client: &Client, namespace: &str, name: &str, host: Ipv4Addr) -> Result<()> {
+    create_machine_with(client, namespace, name, &json!({"address": host, "sshKeyRef": {"name": "key"}}))
+        .await
+}
+
+/// The same with this spec of the RemoteMachine.
+pub async fn create_machine_with(client: &Client, namespace: &str, name: &str, spec: &Value) -> Result<()> {
     let labels = json!({"cluster.x-k8s.io/cluster-name": MACHINES});
     let reference = |group: &str, kind: &str| json!({"apiGroup": group, "kind": kind, "name": name});
     let machine = json!({
@@ -114,7 +120,7 @@ pub async fn create_machine(client: &Client, namespace: &str, name: &str, host: 
     let remote = json!({
         "apiVersion": "infrastructure.cluster.x-k8s.io/v1beta2", "kind": "RemoteMachine",
         "metadata": {"name": name, "namespace": namespace, "labels": labels, "ownerReferences": [owner]},
-        "spec": {"address": host, "sshKeyRef": {"name": "key"}},
+        "spec": spec,
     });
     apply(client, &[remote]).await
 }
