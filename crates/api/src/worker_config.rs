@@ -87,11 +87,11 @@ pub struct K0sWorkerConfigSpec {
 #[serde(rename_all = "camelCase")]
 #[schemars(transform = cel::provisioner)]
 pub struct Provisioner {
-    /// Format of the bootstrap data. Default `cloud-config`; `powershell` and `powershell-xml` are not supported yet.
+    /// Format of the bootstrap data. Default `cloud-config`; `powershell` and `powershell-xml` are for Windows.
     #[serde(rename = "type", default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = "cloud-config"))]
     pub type_: Option<ProvisionerType>,
-    /// Operating system of the host. Default `linux`; `windows` is not supported yet.
+    /// Operating system of the host. Default `linux`; `windows` is experimental, and only for workers.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = "linux"))]
     pub platform: Option<Platform>,

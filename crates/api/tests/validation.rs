@@ -247,7 +247,7 @@ fn a_field_without_effect_is_refused_unless_it_asks_for_what_happens_anyway() {
         (json!({"clusterName": "c", "expiry": "1h"}), ""),
         (
             json!({"clusterName": "c", "role": "controller"}),
-            "spec.role: has no effect in this release yet; only role worker is served",
+            "",
         ),
         (
             json!({"clusterName": "c", "expiry": "1h; id"}),
@@ -263,12 +263,9 @@ fn a_field_without_effect_is_refused_unless_it_asks_for_what_happens_anyway() {
         (json!({"pool": "p"}), ""),
         (
             json!({"provisionJob": {}}),
-            "spec.provisionJob: has no effect in this release yet; remove it: the built-in SSH client is used",
+            "spec.provisionJob.jobSpecTemplate.spec.template.spec.containers[0].image: is required: an image with sh and the ssh and scp commands",
         ),
-        (
-            json!({"jumpHost": {"address": "j"}}),
-            "spec.jumpHost: has no effect in this release yet; remove it: the host must be reached directly",
-        ),
+        (json!({"jumpHost": {"address": "j"}}), ""),
     ]);
 }
 
@@ -284,10 +281,7 @@ fn h_3_errors_of_a_worker_config_name_field_value_and_remedy() {
             json!({"args": ["--kubelet-root-dir=x"]}),
             "spec.args: \"x\": the value of --kubelet-root-dir must be an absolute path without a line break",
         ),
-        (
-            json!({"k0sInstallDir": "C:\\k0s", "provisioner": {"platform": "windows"}}),
-            "spec.provisioner.platform: has no effect in this release yet; use linux",
-        ),
+        (json!({"k0sInstallDir": "C:\\k0s", "provisioner": {"platform": "windows"}}), ""),
         (
             json!({"k0sInstallDir": "C:\\k0s"}),
             "spec.k0sInstallDir: \"C:\\\\k0s\": must be an absolute path without a line break",
@@ -327,14 +321,10 @@ fn h_3_errors_of_a_worker_config_name_field_value_and_remedy() {
             json!({"provisioner": {"type": "ignition", "ignition": {"variant": "fcos", "version": "1.0.0"}}}),
             "",
         ),
+        (json!({"provisioner": {"type": "powershell", "platform": "windows"}}), ""),
         (
-            json!({"provisioner": {"type": "powershell", "platform": "windows"}}),
-            "spec.provisioner.type: has no effect in this release yet; use cloud-config or ignition; \
-             spec.provisioner.platform: has no effect in this release yet; use linux",
-        ),
-        (
-            json!({"provisioner": {"platform": "windows"}}),
-            "spec.provisioner.platform: has no effect in this release yet; use linux",
+            json!({"version": "v1.34.1+k0s.0", "provisioner": {"platform": "windows"}}),
+            "spec.version: \"v1.34.1+k0s.0\": is too old for Windows workers; use v1.34.2+k0s.0 or newer",
         ),
     ]);
 }

@@ -121,8 +121,9 @@ fn write_file(index: usize, file: &File, column: usize) -> Result<String, Render
     let File { path, content, permissions, owner, append, rendering } = file;
     let bad_path = || RenderError::Path { index, path: path.clone() };
     let no_text = || RenderError::NoText { index, path: path.clone() };
+    let is_absolute = path.starts_with('/') || crate::windows::has_drive(path);
     let mut entry = match path {
-        _ if !path.starts_with('/') || path.chars().any(char::is_control) => return Err(bad_path()),
+        _ if !is_absolute || path.chars().any(char::is_control) => return Err(bad_path()),
         _ if jinja::is_template(path) => {
             format!("path: {}", template(path, column + 2).ok_or_else(bad_path)?)
         }

@@ -1,4 +1,4 @@
-//! Bootstrap data: the files and commands that make a host a node, as cloud-config, for Ignition and as JSON.
+//! Bootstrap data: the files and commands that make a host a node, as cloud-config, Ignition, PowerShell and JSON.
 //!
 //! Promises: the same setup always gives the same bytes. The functions that write a format also do all quoting for it.
 //! [`parse`] reads back what [`cloud_config`] writes, and also reads the cloud-config of users.
@@ -16,6 +16,8 @@ mod posix;
 mod script;
 mod setup;
 mod user_text;
+mod variables;
+pub mod windows;
 
 pub use butane::{Problem, clean_path, translate as translate_butane};
 pub use cloud_config::{RenderError, cloud_config};
@@ -27,3 +29,4 @@ pub use parse::{ParseError, parse};
 pub use posix::{quote_expanding, quote_posix, quote_systemd, shell};
 pub use script::{Phase, SCRIPT_NAME, SENTINEL, ScriptOptions, Step, with_bootstrap_script};
 pub use setup::{Argv, Command, Custom, File, NodeSetup, Permissions, PermissionsError, Rendering};
+pub use variables::{uses_variables, with_variables};

@@ -1,10 +1,13 @@
 //! The bootstrap script. It contains all commands, in phases, so it can stop at a failure and be run again (C-12,
 //! C-29).
 
+mod stages;
+
 use pki::SecretBytes;
 use sha2::{Digest as _, Sha256};
 
 use crate::{Command, File, NodeSetup, Permissions, RenderError, jinja, posix, quote_posix};
+pub(crate) use stages::staged;
 
 /// The last command of every setup. It creates the file that tells Cluster API of the success.
 pub const SENTINEL: &str = "mkdir -p /run/cluster-api && touch /run/cluster-api/bootstrap-success.complete";
@@ -93,14 +96,20 @@ pub struct ScriptOptions<'a> {
     pub fail_on_command_error: bool,
 }
 
+impl ScriptOptions<'_> {
+    pub(crate) fn path(self) -> String {
+        let dir = self.working_dir.filter(|dir| !dir.is_empty()).unwrap_or(DIR).trim_end_matches('/');
+        format!("{dir}/{SCRIPT_NAME}")
+    }
+}
+
 /// A setup with these files and the script. Its only command runs the script.
 pub fn with_bootstrap_script(
     mut files: Vec<File>,
     steps: &[Step],
     options: ScriptOptions<'_>,
 ) -> Result<NodeSetup, RenderError> {
-    let dir = options.working_dir.filter(|dir| !dir.is_empty()).unwrap_or(DIR).trim_end_matches('/');
-    let path = format!("{dir}/{SCRIPT_NAME}");
+    let path = options.path();
     let text = script(steps, options.fail_on_command_error, &id(&files, steps))?;
     files.push(File::new(path.clone(), Permissions::PRIVATE_PROGRAM, text));
     let install = steps.iter().find_map(|step| match (step.phase, &step.command) {
@@ -126,10 +135,21 @@ fn id(files: &[File], steps: &[Step]) -> String {
 /// Our commands run in the shell of the script. Each command of the user is the input of a shell of its own, as a
 /// here-document, so it needs no quoting.
 fn script(steps: &[Step], fail_on_command_error: bool, id: &str) -> Result<SecretBytes, RenderError> {
+    Ok((head(steps, fail_on_command_error, id) + &texts(steps)?.concat() + END).into())
+}
+
+/// All that comes before the first step.
+fn head(steps: &[Step], fail_on_command_error: bool, id: &str) -> String {
     let mut text = beginning(steps, id);
     if steps.iter().any(|step| step.phase.field().is_some()) {
         text.extend([OWN_SHELL, if fail_on_command_error { USERS_END } else { USERS_WARN }]);
     }
+    text
+}
+
+/// The lines of each step.
+fn texts(steps: &[Step]) -> Result<Vec<String>, RenderError> {
+    let mut texts = Vec::new();
     let templated = steps.iter().any(|step| jinja::is_template(&posix::text(&step.command)));
     for (index, Step { phase, command }) in steps.iter().enumerate() {
         let mut command = posix::unpiped(command);
@@ -163,11 +183,9 @@ fn script(steps: &[Step], fail_on_command_error: bool, id: &str) -> Result<Secre
         } else {
             vec![format!("k0smotron_begin {phase_name}"), command, "k0smotron_ours $?".to_owned()]
         };
-        text.push('\n');
-        text.extend(lines.into_iter().flat_map(|line| [line, "\n".to_owned()]));
+        texts.push(format!("\n{}\n", lines.join("\n")));
     }
-    text.push_str(END);
-    Ok(text.into())
+    Ok(texts)
 }
 
 /// The last line of a here-document. The command must not contain it.

@@ -52,9 +52,7 @@ pub(crate) fn read(bytes: &SecretBytes) -> Result<UserText, RenderError> {
         }
         return Ok(Merged::of_message(text).map_or_else(|| other(Kind::Mime), UserText::Merged));
     }
-    let template = text.trim_start().split_once('\n').and_then(|(first, rest)| {
-        first.replace(' ', "").eq_ignore_ascii_case("##template:jinja").then_some(rest)
-    });
+    let template = marked_template(text);
     let body = template.unwrap_or(text);
     let begins = |marks: &[&str]| marks.iter().any(|mark| body.trim_start().starts_with(mark));
     Ok(if begins(&["#!"]) && template.is_none() {
@@ -77,6 +75,12 @@ pub(crate) fn read(bytes: &SecretBytes) -> Result<UserText, RenderError> {
             None => UserText::Other(Kind::Plain, format!("{mark}{body}").into()),
         }
     })
+}
+
+/// The rest of a text whose first line marks it as a template.
+pub(crate) fn marked_template(text: &str) -> Option<&str> {
+    let (first, rest) = text.trim_start().split_once('\n')?;
+    first.replace(' ', "").eq_ignore_ascii_case("##template:jinja").then_some(rest)
 }
 
 /// Options for YAML 1.1, which cloud-init reads: there `0644` is an octal number.

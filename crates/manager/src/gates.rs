@@ -5,18 +5,28 @@ use std::collections::BTreeMap;
 /// A feature gate. All are disabled by default.
 struct Gate {
     name: &'static str,
-    /// Why it has no effect in this release.
-    idle: &'static str,
+    /// Why it has no effect, if it has none.
+    idle: Option<&'static str>,
 }
 
+/// Custom user data gets the files and commands as Jinja variables.
+pub const CLOUD_INIT_VARS: &str = "CloudInitVars";
+
 const GATES: [Gate; 2] = [
-    Gate { name: "CloudInitVars", idle: "it is not supported yet" },
+    Gate { name: CLOUD_INIT_VARS, idle: None },
     Gate {
         name: "InPlaceUpdates",
-        idle: "a K0sControlPlane is updated in place without it, and workers are as soon as the runtime extension is \
-               installed",
+        idle: Some(
+            "a K0sControlPlane is updated in place without it, and workers are as soon as the runtime extension is \
+             installed",
+        ),
     },
 ];
+
+/// [`parse`] for the flags and the environment of this process.
+pub fn of(flags: &crate::flags::Flags) -> (BTreeMap<&'static str, bool>, Option<String>) {
+    parse(&flags.gates(std::env::var("K0SMOTRON_FEATURE_GATES").ok()))
+}
 
 /// Whether each gate is enabled, and a warning. If the text is invalid, all gates keep their defaults. A gate without
 /// effect stays disabled.
@@ -52,10 +62,13 @@ pub fn parse(text: &str) -> (BTreeMap<&'static str, bool>, Option<String>) {
             }
         };
     }
-    let enabled = GATES.iter().filter(|gate| gates[gate.name]);
-    let idle: Vec<_> =
-        enabled.map(|gate| format!("feature gate {} stays disabled: {}", gate.name, gate.idle)).collect();
-    (defaults, (!idle.is_empty()).then(|| idle.join("; ")))
+    let mut idle = Vec::new();
+    for (name, why) in GATES.iter().filter_map(|gate| Some((gate.name, gate.idle?))) {
+        if gates.insert(name, false) == Some(true) {
+            idle.push(format!("feature gate {name} stays disabled: {why}"));
+        }
+    }
+    (gates, (!idle.is_empty()).then(|| idle.join("; ")))
 }
 
 /// The text without surrounding white space and without surrounding quotes, which stand for an empty value in bundles
@@ -88,9 +101,9 @@ mod tests {
     #[test]
     fn a_gate_without_effect_stays_disabled_and_causes_a_warning() {
         let (gates, warning) = parse(" InPlaceUpdates = t ,CloudInitVars=1");
-        assert!(!gates["InPlaceUpdates"] && !gates["CloudInitVars"]);
+        assert!(!gates["InPlaceUpdates"] && gates["CloudInitVars"]);
         let warning = warning.unwrap();
-        assert!(warning.contains("CloudInitVars stays disabled: it is not supported yet"), "{warning}");
+        assert!(!warning.contains("CloudInitVars"), "{warning}");
         assert!(
             warning.contains("InPlaceUpdates stays disabled: a K0sControlPlane is updated in place"),
             "{warning}"

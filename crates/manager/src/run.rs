@@ -60,7 +60,7 @@ fn allow_many_connections() {
 async fn serve(flags: &Flags, level: Level) -> anyhow::Result<()> {
     let stop = CancellationToken::new();
     stop_on_signal(stop.clone())?;
-    let (gates, warning) = gates::parse(&flags.gates(std::env::var("K0SMOTRON_FEATURE_GATES").ok()));
+    let (gates, warning) = gates::of(flags);
     for warning in warning.as_deref().into_iter().chain(flags.deprecated()) {
         tracing::warn!("{warning}");
     }
@@ -278,6 +278,7 @@ fn start_with_core(
             concurrency,
             bootstrap_script,
             shell_expansion: flags.bootstrap_shell_expansion,
+            cloud_init_vars: gates::of(flags).0[gates::CLOUD_INIT_VARS],
         };
         context.spawn(controller::run(context.of_one_controller(), options.clone()));
         let concurrency = flags.concurrency_of::<api::K0sWorkerConfig>();
@@ -298,7 +299,7 @@ fn start_with_core(
         }
     }
     if mode.infrastructure() {
-        started += 4;
+        started += 5;
         let concurrency = flags.concurrency_of::<api::RemoteMachine>();
         let options =
             remote_machine::machine::Options { concurrency, hosts: usize::from(flags.remote_concurrency) };
@@ -306,6 +307,7 @@ fn start_with_core(
         context.spawn(remote_machine::key::run(context.of_one_controller(), concurrency));
         let concurrency = flags.concurrency_of::<api::PooledRemoteMachine>();
         context.spawn(remote_machine::pool::run(context.of_one_controller(), concurrency));
+        context.spawn(remote_machine::template::run(context.of_one_controller(), concurrency));
         let concurrency = flags.concurrency_of::<api::RemoteCluster>();
         context.spawn(remote_machine::cluster::run(
             context.of_one_controller(),

@@ -9,6 +9,7 @@ use kube::ResourceExt as _;
 use super::Admitted;
 use crate::defaults::{K0S_VERSION, KineSource, PersistenceType};
 use crate::hosted::{HostedControlPlaneSpec, StorageType};
+use crate::join_token_request::JoinRole;
 use crate::records::ALLOW_DOWNGRADE;
 use crate::{
     ConfigStage, HostedCluster, K0sControlPlane, K0sControlPlaneTemplate, K0sWorkerConfig,
@@ -77,7 +78,11 @@ impl Admitted for K0sWorkerConfig {
                 format!("is read as {}", version.replace("-k0s.", "+k0s.")),
             )
         };
-        let all = [version.map(advice), self.spec.host().ignored_field("spec")];
+        let all = [
+            version.map(advice),
+            self.spec.host().ignored_field("spec"),
+            self.spec.host().experimental("spec"),
+        ];
         all.iter().flatten().map(ToString::to_string).chain(self.spec.host().unexpanded("spec")).collect()
     }
 }
@@ -123,6 +128,23 @@ impl Admitted for K0sControlPlane {
             other => other.to_string(),
         };
         Some(ValidationError::new("spec.version", self.spec.wanted_version()?, remedy))
+    }
+}
+
+impl Admitted for crate::RemoteMachine {
+    fn advice(&self) -> Vec<String> {
+        let pins = !self.spec.host_keys.is_empty() || self.spec.host_keys_ref.is_some();
+        let advice = "spec.provisionJob: a Job does not use spec.hostKeys or spec.hostKeysRef; give its ssh and scp \
+                      commands a known_hosts file";
+        Vec::from_iter((pins && self.spec.provision_job.is_some()).then(|| advice.to_owned()))
+    }
+}
+
+impl Admitted for crate::JoinTokenRequest {
+    fn advice(&self) -> Vec<String> {
+        let advice = "spec.role: a controller token gives access to the private key of the CA through the k0s join \
+                      API, whose port the Service does not expose; forward it only for the hosts that join";
+        Vec::from_iter((self.spec.role == Some(JoinRole::Controller)).then(|| advice.to_owned()))
     }
 }
 
@@ -172,6 +194,8 @@ impl cluster_api::WithoutRules for crate::K0sWorkerConfigTemplate {}
 impl Admitted for crate::K0sWorkerConfigTemplate {
     fn advice(&self) -> Vec<String> {
         let spec = self.spec.template.iter().flat_map(|template| &template.spec);
-        spec.flat_map(|spec| spec.host().unexpanded("spec.template.spec")).collect()
+        let path = "spec.template.spec";
+        let experimental = spec.clone().filter_map(|spec| Some(spec.host().experimental(path)?.to_string()));
+        spec.flat_map(|spec| spec.host().unexpanded(path)).chain(experimental).collect()
     }
 }

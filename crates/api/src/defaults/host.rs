@@ -72,7 +72,12 @@ host_spec!(K0sWorkerConfigSpec, K0sConfigSpec);
 impl<'a> HostSpec<'a> {
     /// The arguments that k0s gets for `args`.
     pub fn words(&self) -> Vec<String> {
-        k0s::arg_words(self.args)
+        if self.platform() == Platform::Linux {
+            return k0s::arg_words(self.args);
+        }
+        // A backslash escapes nothing on Windows, so it passes as a character that no argument can contain.
+        let items: Vec<_> = self.args.iter().map(|item| item.replace('\\', "\0")).collect();
+        k0s::arg_words(&items).iter().map(|word| word.replace('\0', "\\")).collect()
     }
 
     /// A warning for each value that a shell would split, or expand while the spec leaves that open. Values may contain

@@ -124,6 +124,11 @@ reasons! {
             next: "The infrastructure provider passes it to the host.",
             remedy: "",
         }
+        NO_PROXY_ON_WINDOWS "NoProxyOnWindows" {
+            meaning: "The control plane is behind an ingress or a Gateway, whose proxy runs only on Linux workers.",
+            next: "The Windows worker joins, but its pods may not reach the Service kubernetes.",
+            remedy: "Point those pods at apiHost, or expose the control plane through a LoadBalancer or NodePort Service.",
+        }
         NOT_EXPANDED "NotExpanded" {
             meaning: "An item of args, or downloadURL, has a variable or a command substitution that stays text.",
             next: "The host gets the text as it is.",

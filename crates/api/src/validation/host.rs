@@ -15,7 +15,7 @@ use crate::{
     worker_config::{K0sWorkerConfigSpec, Platform, ProvisionerType},
 };
 
-use super::{ignition, not_yet, text};
+use super::{ignition, text, windows};
 
 impl Validate for K0sWorkerConfigSpec {
     fn errors(&self) -> Vec<ValidationError> {
@@ -24,6 +24,7 @@ impl Validate for K0sWorkerConfigSpec {
             .chain(host("spec", self.host()))
             .chain(repeated_paths("spec", &self.files))
             .chain(checksums("spec", self.host()))
+            .chain(windows::worker(self.host(), self.version.as_deref()))
             .collect()
     }
 
@@ -53,6 +54,7 @@ impl K0sConfigSpec {
             version.and_then(|text| text.parse::<k0s::Version>().ok()).map(|version| version.completed());
         let common = self.host();
         let mut errors = host(spec, common);
+        errors.extend(windows::controller(spec, common));
         // The Go implementation refuses these only for workers.
         errors.extend(repeated_paths(spec, common.files).map(ValidationError::tolerated));
         errors.extend(self.tunnel().into_iter().flat_map(|tunnel| super::tunnel::errors(spec, tunnel)));
@@ -172,7 +174,6 @@ fn host(spec: &str, host: HostSpec<'_>) -> Vec<ValidationError> {
         }
     }
     errors.extend(ignition::errors(spec, host));
-    errors.extend(not_yet::host(spec, host));
     errors
 }
 

@@ -9,15 +9,16 @@ mod host;
 mod hosted;
 mod ignition;
 pub(crate) mod k0s_config;
-mod not_yet;
 pub(crate) mod patches;
 mod pooled_remote_machine;
+mod provision_job;
 mod remote_machine;
 pub(crate) mod routing;
 mod storage;
 mod text;
 mod token;
 mod tunnel;
+mod windows;
 
 use cluster_api::{Validate, ValidationError, WithoutRules};
 

@@ -3,6 +3,8 @@
 
 #![allow(clippy::unwrap_used, reason = "a test fails by panicking, its helpers too")]
 
+mod variables;
+
 use std::io::Write as _;
 
 use base64::Engine as _;
@@ -101,8 +103,8 @@ fn script(phase: Phase, command: Command) -> NodeSetup {
     with_bootstrap_script(Vec::new(), &[Step { phase, command }], ScriptOptions::default()).unwrap()
 }
 
-/// A text as a file, as a command and in two kinds of argument.
-fn everywhere(text: &str, render: bool) -> [Value; 4] {
+/// A text as a file, as a command, in two kinds of argument and in a variable.
+fn everywhere(text: &str, render: bool) -> [Value; 5] {
     let setup = NodeSetup {
         files: vec![File::new("/a", Permissions::PUBLIC, text.to_owned())],
         commands: vec![Command::Script(text.to_owned())],
@@ -112,7 +114,13 @@ fn everywhere(text: &str, render: bool) -> [Value; 4] {
         let word = format!("{flag}={text}.");
         case("script", &script(Phase::Guard, Command::run(["printf", "%s", &word])), &word, render)
     });
-    [case("file", &setup, text, render), case("command", &setup, text, render), label, kubelet]
+    [
+        case("file", &setup, text, render),
+        case("command", &setup, text, render),
+        label,
+        kubelet,
+        variables::file_case(text, render),
+    ]
 }
 
 /// `given` must mean what `meant` means to cloud-init.

@@ -17,7 +17,7 @@ use super::content::{self, contents};
 use super::observe::HostFacts;
 use super::parts::Parts;
 use super::secret::{self, Rendered, SETUP_KEY};
-use super::setup::{Ours, setup, user_data};
+use super::setup::{Circumstances, Ours, user_data};
 use super::token::{self, TokenRecord};
 use super::{Hosts, Spec};
 
@@ -108,9 +108,14 @@ impl Hosts {
         let contents = contents(&self.client, &config.namespace, config.spec.common()).await?;
         let parts = Parts::of(facts, owner)
             .map_err(|errors| anyhow::anyhow!("{}", ValidationError::join(&errors)))?;
-        let setup = setup(&parts, &contents, ours(&parts)?, self.bootstrap_script)?;
-        let (format, text) = user_data(&parts, &setup)?;
-        let data = Rendered { setup, format, text, inputs: None };
+        let given = Circumstances {
+            script: self.bootstrap_script,
+            variables: self.cloud_init_vars,
+            remote: owner.remote,
+        };
+        let (setup, format, text) = user_data(&parts, &contents, ours(&parts)?, given)?;
+        let content = content::digests(&config.uid, &contents).filter(|_| S::ROLE == k0s::Role::Controller);
+        let data = Rendered { setup, format, text, inputs: None, content };
         data.check_size(&parts, &contents)?;
         Ok(data)
     }

@@ -20,6 +20,7 @@ pub mod status;
 #[cfg(test)]
 pub mod testing;
 pub mod token;
+pub mod windows;
 
 use api::ConfigStatus;
 use api::defaults::HostSpec;
@@ -44,6 +45,8 @@ pub struct Options {
     pub bootstrap_script: bool,
     /// `--bootstrap-shell-expansion`: the default of `shellExpansion`.
     pub shell_expansion: bool,
+    /// The feature gate `CloudInitVars`.
+    pub cloud_init_vars: bool,
 }
 
 /// The spec of a bootstrap config.
@@ -76,12 +79,13 @@ pub struct Hosts {
     pub secrets: Cache<SecretFact>,
     pub bootstrap_script: bool,
     shell_expansion: bool,
+    cloud_init_vars: bool,
     tokens: revocation::IssuedTokens,
 }
 
 impl Hosts {
     pub fn new(context: &Context, options: Options) -> Self {
-        let Options { workloads, bootstrap_script, shell_expansion, .. } = options;
+        let Options { workloads, bootstrap_script, shell_expansion, cloud_init_vars, .. } = options;
         Self {
             context: context.clone(),
             client: context.client().clone(),
@@ -92,6 +96,7 @@ impl Hosts {
             secrets: workload::secrets(context),
             bootstrap_script,
             shell_expansion,
+            cloud_init_vars,
             tokens: revocation::IssuedTokens::default(),
         }
     }

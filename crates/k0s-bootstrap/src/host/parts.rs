@@ -1,6 +1,7 @@
 //! The parts of the bootstrap data, from the spec of a config and its owner.
 
 use api::defaults::HostSpec;
+use api::worker_config::Platform;
 use bootstrap_data::{Permissions, PermissionsError, Rendering};
 use cluster_api::ValidationError;
 use k0s::{Download, NodeArgs, Version};
@@ -49,8 +50,14 @@ impl<'a> Parts<'a> {
     pub fn of<S: Spec>(facts: &'a HostFacts<S>, owner: &'a OwnerFacts) -> Result<Self, Vec<ValidationError>> {
         let mut parts = Self::new(&facts.config.spec, owner)?;
         parts.shell_expansion = parts.spec.shell_expansion.unwrap_or(facts.shell_expansion);
-        let errors = super::expansion::errors(&parts, S::ROLE, owner.remote);
+        let mut errors = super::expansion::errors(&parts, S::ROLE, owner.remote);
+        errors.extend(super::windows::error_of_version(&parts));
         if errors.is_empty() { Ok(parts) } else { Err(errors) }
+    }
+
+    /// Whether the host runs Windows.
+    pub fn is_windows(&self) -> bool {
+        self.spec.platform() == Platform::Windows
     }
 
     /// What determines the arguments of `k0s install`, with these words as the user's.
@@ -65,8 +72,8 @@ impl<'a> Parts<'a> {
         let mut errors = Vec::new();
         let version = version(spec.version(), owner, &mut errors);
         let spec = spec.common();
-        let is_in_path =
-            spec.k0s_install_dir == Some("") && (spec.pre_installed_k0s || spec.ignition().is_none());
+        let default_is_in_path = spec.ignition().is_none() && spec.platform() == Platform::Linux;
+        let is_in_path = spec.k0s_install_dir == Some("") && (spec.pre_installed_k0s || default_is_in_path);
         let install_dir = if is_in_path { "" } else { spec.install_dir() };
         let download = Download::choose(
             spec.pre_installed_k0s,

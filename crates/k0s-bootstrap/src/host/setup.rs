@@ -1,15 +1,30 @@
 //! The files and commands of a host: ours, and around them those of the user.
 
-use anyhow::Context as _;
+use anyhow::{Context as _, ensure};
+use api::worker_config::ProvisionerType;
 use bootstrap_data::{
-    Command, Custom, Downloader, File, NodeSetup, Permissions, Phase, RenderError, Rendering, SENTINEL,
-    ScriptOptions, Step, cloud_config, ignition, with_bootstrap_script,
+    Command, Custom, Downloader, File, NodeSetup, Permissions, Phase, Rendering, SENTINEL, ScriptOptions,
+    Step, cloud_config, ignition, uses_variables, windows, with_bootstrap_script, with_variables,
 };
 use pki::SecretBytes;
 
 use super::content::{self, Data};
 use super::expansion::expand_install;
 use super::parts::Parts;
+
+/// The field with the user's own user data.
+pub const CUSTOM: &str = "spec.provisioner.customUserDataRef";
+
+/// What the data depends on besides the config.
+#[derive(Clone, Copy, Debug)]
+pub struct Circumstances {
+    /// `--bootstrap-script`.
+    pub script: bool,
+    /// The feature gate `CloudInitVars`.
+    pub variables: bool,
+    /// The host is a RemoteMachine.
+    pub remote: bool,
+}
 
 /// What a worker or a controller adds to the parts of its config.
 #[derive(Default)]
@@ -41,27 +56,64 @@ pub fn setup(parts: &Parts<'_>, contents: &Data, mut ours: Ours, script: bool) -
     let mut steps = steps(parts, ours, script);
     let install = expand_install(parts, &mut steps);
     let mut setup = if script {
-        let options = ScriptOptions {
-            working_dir: parts.spec.working_dir,
-            fail_on_command_error: parts.fail_on_command_error,
-        };
-        with_bootstrap_script(files, &steps, options)?
+        with_bootstrap_script(files, &steps, options(parts))?
     } else {
         let commands = steps.into_iter().map(|step| step.command).collect();
         NodeSetup { files, commands, ..NodeSetup::default() }
     };
     setup.install = setup.install.or(install);
-    setup.custom =
-        contents.get("spec.provisioner.customUserDataRef").map(|text| Custom { text: content::text(text) });
+    setup.custom = contents.get(CUSTOM).map(|text| Custom { text: content::text(text) });
     Ok(setup)
 }
 
-/// The value of the Secret's key `format`, and the setup in that format.
-pub fn user_data(parts: &Parts<'_>, setup: &NodeSetup) -> Result<(&'static str, SecretBytes), RenderError> {
-    Ok(match parts.spec.ignition() {
-        Some(settings) => ("ignition", ignition(setup, settings.options())?),
-        None => ("cloud-config", cloud_config(setup)?),
-    })
+fn options<'a>(parts: &Parts<'a>) -> ScriptOptions<'a> {
+    ScriptOptions { working_dir: parts.spec.working_dir, fail_on_command_error: parts.fail_on_command_error }
+}
+
+/// The setup, the value of the Secret's key `format`, and the setup in that format.
+pub fn user_data(
+    parts: &Parts<'_>,
+    contents: &Data,
+    ours: Ours,
+    given: Circumstances,
+) -> anyhow::Result<(NodeSetup, &'static str, SecretBytes)> {
+    let custom = contents.get(CUSTOM).filter(|_| given.variables).map(content::text);
+    // The gate applies to all clusters, and a host whose user data ignores the variables would never join (C-87).
+    if let Some(template) = custom.as_ref().and_then(|it| it.expose_str()).filter(|it| uses_variables(it)) {
+        ensure!(
+            !given.remote && !parts.is_windows(),
+            "{CUSTOM} uses the variables of CloudInitVars, which need cloud-init, and so work neither on a \
+             RemoteMachine nor on Windows; remove them, and use preK0sCommands and postK0sCommands"
+        );
+        let (setup, text) = from_template(parts, contents, ours, template)?;
+        return Ok((setup, "cloud-config", text));
+    }
+    let setup = if parts.is_windows() {
+        super::windows::setup(parts, contents, ours, given.remote)?
+    } else {
+        setup(parts, contents, ours, given.script)?
+    };
+    let (format, text) = match (parts.spec.ignition(), parts.spec.provisioner_type()) {
+        (Some(settings), _) => ("ignition", ignition(&setup, settings.options())?),
+        (_, ProvisionerType::Powershell) => ("powershell", windows::powershell(&setup)),
+        (_, ProvisionerType::PowershellXml) => ("powershell-xml", windows::powershell_xml(&setup)),
+        _ => ("cloud-config", cloud_config(&setup)?),
+    };
+    Ok((setup, format, text))
+}
+
+fn from_template(
+    parts: &Parts<'_>,
+    contents: &Data,
+    mut ours: Ours,
+    template: &str,
+) -> anyhow::Result<(NodeSetup, SecretBytes)> {
+    let files = [std::mem::take(&mut ours.files), files_of_user(parts, contents)?].concat();
+    let before = parts.spec.pre_k0s_commands.len() + ours.before_download.len();
+    let download = before..before + usize::from(!parts.spec.pre_installed_k0s);
+    let mut steps = steps(parts, ours, true);
+    expand_install(parts, &mut steps);
+    with_variables(files, &steps, download, options(parts), template).context(CUSTOM)
 }
 
 /// The file with the join token, which only root may read.
@@ -69,7 +121,8 @@ pub fn token_file(parts: &Parts<'_>, token: SecretBytes) -> File {
     File::new(parts.spec.token_path(), Permissions::PRIVATE, token)
 }
 
-fn files_of_user(parts: &Parts<'_>, contents: &Data) -> anyhow::Result<Vec<File>> {
+/// The field `files`, with their content.
+pub fn files_of_user(parts: &Parts<'_>, contents: &Data) -> anyhow::Result<Vec<File>> {
     let mut files = Vec::new();
     for (part, given) in parts.files.iter().zip(parts.spec.files) {
         let content = match &part.source {

@@ -19,6 +19,9 @@ pub fn available<S: Spec>(facts: &HostFacts<S>) -> Condition {
     let message = size.map(|size| {
         let on_aws = match facts.config.spec.common().ignition() {
             Some(_) => "set ignition.storageType of the AWSMachineTemplate to ClusterObjectStore",
+            None if facts.config.spec.common().platform() == api::worker_config::Platform::Windows => {
+                "download them in preK0sCommands"
+            }
             None => "set uncompressedUserData of the AWSMachineTemplate to false",
         };
         format!(

@@ -1,5 +1,8 @@
 //! What to do about the bootstrap data of a worker: the rules, in their order.
 
+use api::defaults::HostSpec;
+use api::worker_config::Platform;
+
 use super::observe::Observed;
 use super::pool::{self, Data};
 use crate::host::decide::{HostStep, answered, has_content, needs_data, ready_cluster};
@@ -108,7 +111,7 @@ fn after_reads(observed: &Observed) -> Result<Step, HostStep> {
 /// The worker configuration that k0s will read in the workload cluster, as `<profile>-<minor version>`; `None` if
 /// the version is not known, or only the host knows the profile.
 fn worker_configuration(parts: &Parts<'_>) -> Option<String> {
-    let profile = profile(&parts.words);
+    let profile = profile(parts.spec);
     if profile.as_deref().is_some_and(|name| k0s::has_expansion(name) || bootstrap_data::is_template(name)) {
         return None;
     }
@@ -118,13 +121,14 @@ fn worker_configuration(parts: &Parts<'_>) -> Option<String> {
 
 /// The newest served configuration of the worker's profile.
 pub fn served_profile(observed: &Observed) -> Option<&String> {
-    let profile = profile(&observed.host.config.spec.words()).unwrap_or_else(|| "default".to_owned());
+    let profile = profile(observed.host.config.spec.host()).unwrap_or_else(|| "default".to_owned());
     let served = answered(observed.served.as_ref()).ok()?;
     served.iter().filter(|name| name.rsplit_once('-').is_some_and(|(name, _)| name == profile)).max()
 }
 
-/// The value of the last argument `--profile`, which k0s uses.
-fn profile(args: &[String]) -> Option<String> {
+/// The value of the last argument `--profile`, which k0s uses, or else its default on Windows.
+fn profile(spec: HostSpec<'_>) -> Option<String> {
+    let args = spec.words();
     let mut found = None;
     let mut args = args.iter();
     while let Some(arg) = args.next() {
@@ -134,5 +138,6 @@ fn profile(args: &[String]) -> Option<String> {
             found = Some(value.to_owned());
         }
     }
-    found.filter(|profile| !profile.is_empty())
+    let default = (spec.platform() == Platform::Windows).then(|| "default-windows".to_owned());
+    found.filter(|profile| !profile.is_empty()).or(default)
 }

@@ -1,13 +1,14 @@
 //! Everything that a decision looks at, and the reads that find it out.
 
+use api::worker_config::Platform;
 use api::{K0sWorkerConfig, K0sWorkerConfigSpec};
 use reconcile::Reconcile;
 use serde::{Deserialize, Serialize};
 use workload::Reach;
 
 use super::decide::before_reads;
-use crate::host::Hosts;
 use crate::host::observe::HostFacts;
+use crate::host::{Hosts, windows};
 
 /// The facts of a reconcile.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -23,6 +24,9 @@ pub struct Observed {
     /// Read only when everything above exists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub served: Option<Reach<Vec<String>>>,
+    /// The host runs Windows, and its cluster relies on a proxy for Linux. Read together with `served`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_proxy: bool,
 }
 
 /// Every read of a reconcile.
@@ -32,11 +36,17 @@ pub async fn observe(hosts: &Hosts, reconcile: &Reconcile<K0sWorkerConfig>) -> a
         Some(cluster) if host.data.is_none() => hosts.has_ca(reconcile, &cluster.name).await?,
         _ => host.data.is_some(),
     };
-    let mut observed = Observed { host, has_ca, served: None };
+    let mut observed = Observed { host, has_ca, served: None, lacks_proxy: false };
     if before_reads(&observed).is_none() {
         hosts.observe_content(&mut observed.host).await?;
         observed.served = Some(match hosts.workload(&observed.host).await? {
-            Reach::Yes(workload) => workload.worker_configs().await,
+            Reach::Yes(workload) => {
+                if observed.host.hosted() && observed.host.config.spec.host().platform() == Platform::Windows
+                {
+                    observed.lacks_proxy = windows::needs_proxy(&workload).await.yes() == Some(&true);
+                }
+                workload.worker_configs().await
+            }
             Reach::No(why) => Reach::No(why),
         });
     }

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use reconcile::{Effect, Guard, Next, Plan};
+use api::reasons::worker_config::events;
+use reconcile::{Effect, Event, Guard, Next, Plan};
 use serde_json::json;
 
 use super::decide::{Step, Wait, Write, decide};
@@ -38,6 +39,11 @@ pub fn plan(observed: &Observed) -> HostPlan<Write> {
             Plan { effects: record.collect(), ..common::report(host, "RecordInputs", available(host)) }
         }
     };
+    if observed.lacks_proxy && !plan.effects.is_empty() {
+        let message = "the control plane is behind an ingress or a Gateway, and Windows gets no proxy for the Service \
+                       kubernetes; point pods on this worker at apiHost";
+        plan.events.push(Event::warning(events::NO_PROXY_ON_WINDOWS, message));
+    }
     // While the new data of a pool waits for something, hosts join with the token in the old data.
     if let Err(HostStep::Settled { next }) = needs_data(host) {
         plan.next = plan.next.or_sooner(next);

@@ -3,6 +3,7 @@
 #![allow(clippy::needless_pass_by_value)] // literal values are handed over
 
 mod args;
+mod formats;
 mod pools;
 mod taints;
 

@@ -71,6 +71,7 @@ impl World {
             workloads: workloads.clone(),
             concurrency: 5,
             bootstrap_script: true,
+            cloud_init_vars: false,
             shell_expansion: false,
         };
         context.spawn(k0s_bootstrap::worker::run(context.clone(), options.clone()));
