@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use bootstrap_data::{File, NodeSetup, SCRIPT_NAME, from_json, parse, shell};
+use bootstrap_data::{File, NodeSetup, SCRIPT_NAME, from_json, parse, shell, windows};
 use k8s_openapi::ByteString;
 use sha2::{Digest as _, Sha256};
 
@@ -15,6 +15,12 @@ const SETUP: &str = "setup";
 const NO_IGNITION: &str = "the bootstrap data is for Ignition, which only runs at the first boot of a host, but a \
     RemoteMachine is running already; use cloud-config in the bootstrap config, which is carried out over SSH and \
     needs no cloud-init on the host";
+
+const NO_VARIABLES: &str = "the bootstrap data uses the variables of CloudInitVars, but a RemoteMachine renders no \
+    Jinja; remove them from the custom user data, and replace the Machine";
+
+const ONLY_THE_SCRIPT: &str = "on Windows, only the install script of the bootstrap data can run, and no file can be \
+    appended to; use preK0sCommands and postK0sCommands, and replace the Machine";
 
 /// What a host gets.
 #[derive(Clone, Debug)]
@@ -39,7 +45,15 @@ impl Payload {
         if format.as_deref() == Some("ignition") {
             return Err(refused(NO_IGNITION.to_owned()));
         }
-        if let Some(format) = format.as_deref().filter(|format| !matches!(*format, "" | "cloud-config")) {
+        let is_readable = |format: &str| {
+            matches!(format, "" | "cloud-config")
+                || (format.starts_with("powershell") && data.contains_key(SETUP))
+        };
+        let value = data.get(cluster_api::names::SECRET_KEY_VALUE).map(|it| String::from_utf8_lossy(&it.0));
+        if value.is_some_and(|text| text.contains("\n{% set k0smotron_")) {
+            return Err(refused(NO_VARIABLES.to_owned()));
+        }
+        if let Some(format) = format.as_deref().filter(|format| !is_readable(format)) {
             return Err(refused(format!(
                 "the bootstrap data has the format {format}, but a host that is reached over SSH needs cloud-config; change spec.provisioner.type of the bootstrap config"
             )));
@@ -57,12 +71,23 @@ impl Payload {
                 ));
             }
         };
-        let setup = read.and_then(with_custom).map_err(|why| refused(why.to_string()))?;
+        let mut setup = read.and_then(with_custom).map_err(|why| refused(why.to_string()))?;
         if setup.files.is_empty() && setup.commands.is_empty() {
             return Err(refused("the bootstrap data contains neither files nor commands".into()));
         }
+        let is_windows = windows::is_windows(&setup.files);
+        if is_windows {
+            if setup.commands.len() > 1 || setup.files.iter().any(|file| file.append) {
+                return Err(refused(ONLY_THE_SCRIPT.to_owned()));
+            }
+            for file in &mut setup.files {
+                file.path = windows::path(&file.path);
+            }
+        }
+        let is_absolute =
+            |path: &str| if is_windows { windows::has_drive(path) } else { path.starts_with('/') };
         if let Some(file) =
-            setup.files.iter().find(|file| !file.path.starts_with('/') || file.path.contains('\n'))
+            setup.files.iter().find(|file| !is_absolute(&file.path) || file.path.contains('\n'))
         {
             return Err(refused(format!(
                 "the path of file {:?} must be absolute and on one line",
@@ -94,7 +119,8 @@ impl Payload {
         let private = self
             .files
             .iter()
-            .filter(|file| is_private(file.permissions.bits().into()) && !file.path.ends_with(SCRIPT_NAME));
+            .filter(|file| is_private(file.permissions.bits().into()))
+            .filter(|file| !file.path.ends_with(SCRIPT_NAME) && file.path != windows::SCRIPT);
         let words = private.filter_map(|file| file.content.expose_str()).flat_map(str::split_whitespace);
         words
             .map(|word| word.trim_matches(|letter| matches!(letter, '"' | '\'' | ',')))
@@ -195,6 +221,16 @@ mod tests {
         let setup = NodeSetup { commands: vec![Command::run(["true"])], ..NodeSetup::default() };
         data.insert("setup".into(), ByteString(to_json(&setup).expose().to_vec()));
         assert_eq!(Payload::read(&data, None).unwrap_err().message, NO_IGNITION);
+    }
+
+    #[test]
+    fn c87_variables_and_commands_that_would_not_run_are_refused_with_the_remedy() {
+        for (value, message) in [
+            ("#cloud-config\n{% set k0smotron_files = [] %}\nruncmd: [a]", NO_VARIABLES),
+            ("write_files: [{path: 'c:/bootstrap/k0s_install.ps1'}]\nruncmd: [a, b]", ONLY_THE_SCRIPT),
+        ] {
+            assert_eq!(Payload::read(&secret(&[("value", value)]), None).unwrap_err().message, message);
+        }
     }
 
     #[test]

@@ -1,7 +1,7 @@
 //! What a clean-up needs to know. It is kept in an annotation of the RemoteMachine, because the Secret with the
 //! bootstrap data and the Machine may be gone by then.
 
-use bootstrap_data::{Command, NodeSetup};
+use bootstrap_data::{Command, NodeSetup, windows};
 use serde::{Deserialize, Serialize};
 
 /// The value of annotation `k0smotron.io/clean-up`.
@@ -20,6 +20,9 @@ pub struct CleanUpFacts {
     /// Files of the bootstrap data.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<String>,
+    /// The host runs Windows.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub windows: bool,
 }
 
 /// What k0s does on a host.
@@ -71,7 +74,8 @@ impl CleanUpFacts {
         let words = install.as_deref().unwrap_or_default();
         Self {
             role: config_role.or_else(|| words.get(2).and_then(|word| Role::parse(word))),
-            k0s: words.first().filter(|path| path.starts_with('/')).cloned(),
+            k0s: words.first().filter(|path| path.starts_with('/') || windows::has_drive(path)).cloned(),
+            windows: windows::is_windows(&setup.files),
             reset_args: reset_args(words),
             // A file to which something was appended existed before, so it must not be removed. The host keeps its
             // former content.
@@ -81,15 +85,13 @@ impl CleanUpFacts {
 
     /// The facts of a k0s that is installed already, from the command line of its service.
     pub fn of_service(command: &str) -> Self {
-        // systemd writes a blank inside a word as \x20.
-        let blank = "\u{1}";
-        let words = k0s::split_words(&command.replace("\\x20", blank)).unwrap_or_default();
-        let words: Vec<String> = words.into_iter().map(|word| word.replace(blank, " ")).collect();
+        let words = service_words(command);
         Self {
             role: words.get(1).and_then(|word| Role::parse(word)),
             k0s: words.first().cloned(),
             reset_args: reset_args(&words),
             files: Vec::new(),
+            windows: false,
         }
     }
 
@@ -130,6 +132,14 @@ impl CleanUpFacts {
         let at = self.reset_args.iter().rposition(|word| word == name)?;
         self.reset_args.get(at + 1).map(String::as_str)
     }
+}
+
+/// The words of the command line of a service.
+pub(crate) fn service_words(command: &str) -> Vec<String> {
+    // systemd writes a blank inside a word as \x20.
+    let blank = "\u{1}";
+    let words = k0s::split_words(&command.replace("\\x20", blank)).unwrap_or_default();
+    words.into_iter().map(|word| word.replace(blank, " ")).collect()
 }
 
 /// The words of `k0s install ...`, beginning with the program, if a command is or contains that.

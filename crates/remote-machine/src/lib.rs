@@ -5,14 +5,15 @@
 //! tells the cause and how to go on without it. No secret reaches a log, an event or a condition. A host of a pool
 //! serves one machine at a time, and returns to the pool only when it is clean.
 //!
-//! Does not know how bootstrap data is made, and reads no Node. Provisioning by Jobs, jump hosts and Windows
-//! are not supported yet; specs that ask for them are refused.
+//! Does not know how bootstrap data is made, and reads no Node.
 
 pub mod cluster;
 pub mod data;
 pub mod facts;
 pub mod failure;
+mod hop;
 pub mod host;
+pub mod job;
 pub mod key;
 pub mod machine;
 mod names;
@@ -20,3 +21,5 @@ pub mod owner;
 pub mod pool;
 pub mod ssh;
 mod tasks;
+pub mod template;
+mod windows;

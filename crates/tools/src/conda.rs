@@ -10,6 +10,7 @@ use crate::download::{Downloader, Outcome, Published};
 use crate::{build, releases};
 
 const SEAWEEDFS: &str = "4.18";
+const POWERSHELL: &str = "7.6.6";
 const MICROMAMBA: &str = "2.3.2-0";
 
 /// The path of `weed`, the binary of SeaweedFS.
@@ -25,8 +26,26 @@ pub fn seaweedfs() -> Result<PathBuf> {
     Ok(path)
 }
 
+/// The folder with `pwsh` and its libraries. It has no ICU, so set `DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1`.
+pub fn powershell() -> Result<PathBuf> {
+    let folder = releases::folder(&format!("powershell-{POWERSHELL}"))?;
+    let path = folder.join("powershell");
+    let _lock = build::lock(&folder)?;
+    if !path.exists() {
+        extract("powershell", POWERSHELL, "", &path).with_context(|| {
+            format!("install micromamba, or unpack PowerShell {POWERSHELL} into {}", path.display())
+        })?;
+    }
+    Ok(path)
+}
+
 /// Puts the package's binary of the same name at `path`.
 pub fn install(package: &str, version: &str, path: &Path) -> Result<()> {
+    extract(package, version, "bin", path)
+}
+
+/// The same for any entry of a folder in the package.
+fn extract(package: &str, version: &str, folder: &str, path: &Path) -> Result<()> {
     let prefix = path.with_extension("unfinished");
     if prefix.exists() {
         fs::remove_dir_all(&prefix)?;
@@ -35,7 +54,7 @@ pub fn install(package: &str, version: &str, path: &Path) -> Result<()> {
     command.args(["create", "--yes", "--no-deps", "--always-copy"]);
     command.args(["--override-channels", "--channel", "conda-forge", "--prefix"]).arg(&prefix);
     build::run(command.arg(format!("{package}=={version}")))?;
-    fs::rename(prefix.join("bin").join(path.file_name().context("the path has no file name")?), path)?;
+    fs::rename(prefix.join(folder).join(path.file_name().context("the path has no file name")?), path)?;
     Ok(fs::remove_dir_all(prefix)?)
 }
 

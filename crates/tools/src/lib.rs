@@ -24,7 +24,7 @@ use anyhow::{Context, Result};
 
 pub use build::{COLLECTOR as GO_COLLECTOR, FLAGS as GO_FLAGS, TAGS as GO_TAGS};
 pub use cache::{cache_dir, own_cache_dir};
-pub use conda::seaweedfs;
+pub use conda::{powershell, seaweedfs};
 use download::Downloader;
 use group::Group;
 pub use oldest::{OLDEST_KUBERNETES, oldest_apiserver};

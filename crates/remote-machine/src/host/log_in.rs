@@ -10,6 +10,9 @@ use crate::ssh::Connection;
 
 /// Logs in, gets the privileges that are needed, and checks that all files could be written.
 pub async fn log_in(access: &Access, working_dir: &str, files: &[File]) -> Result<(), Failure> {
+    if bootstrap_data::windows::is_windows(files) {
+        return Box::pin(crate::windows::log_in(access)).await;
+    }
     let connection = Connection::open(&access.target, &access.trust, &access.key).await?;
     let shell = Shell::open(&connection, access.privileged).await?;
     let paths: String = files.iter().flat_map(|file| [file.path.as_str(), "\n"]).collect();
