@@ -1,6 +1,7 @@
 //! What the controllers of K0sControlPlane, K0sControllerConfig and RemoteMachine record for each other. Annotations
 //! and objects are used for that, because `clusterctl move` drops the status.
 
+pub mod adoption;
 pub mod founder;
 
 /// On a Machine: the time at which its controller was first seen healthy, and in the end [`LEFT`].

@@ -80,10 +80,6 @@ fn each_error_names_field_value_and_remedy() {
             r#"spec.rollout.before.certificatesExpiryDays: "1": must be at least 7"#,
         ),
         (
-            json!({"rollout": {"includeReferencedContent": true}}),
-            "spec.rollout.includeReferencedContent: has no effect",
-        ),
-        (
             json!({"k0sConfigSpec": {"downloadSHA256": {"amd64": "abc"}}}),
             r#"spec.k0sConfigSpec.downloadSHA256.amd64: "abc": must be the 64"#,
         ),

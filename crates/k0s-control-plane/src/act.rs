@@ -5,7 +5,7 @@ use api::K0sControlPlane;
 use api::records::CLUSTER_ID;
 use cluster_api::Cluster;
 use kube::ResourceExt;
-use membership::{Controller, Members, Orphan, Role};
+use membership::{Members, Orphan, Role};
 use reconcile::{Key, ObjectId, Reconcile, part_of};
 use serde_json::json;
 use workload::{WorkloadCluster, keys};
@@ -51,8 +51,9 @@ pub async fn act(
     let workload = || async { controller.workloads.of(&key, false).await?.required() };
     let facts = observed.facts();
     let members = || Members::of(&facts).context("the members of etcd are not known");
-    let control_node =
-        |name: &str| observed.control_node(name).with_context(|| format!("there is no ControlNode {name}"));
+    let control_node = |name: &str| {
+        observed.stored_control_node(name).with_context(|| format!("there is no ControlNode {name}"))
+    };
     match action {
         Action::Keys(action) => {
             let wanted = tunnel::for_cluster_api(observed, objects::wanted_keys(observed, cluster));
@@ -80,9 +81,9 @@ pub async fn act(
             let member = member.with_context(|| format!("Machine {name} has no EtcdMember"))?;
             workload().await?.set_leave(member, *leave, reconcile.now).await.required()?;
         }
-        Action::SignalLeave(name) => workload().await?.signal_leave(control_node(name)?).await.required()?,
+        Action::SignalLeave(name) => workload().await?.signal_leave(&control_node(name)?).await.required()?,
         Action::DeleteControlNode(name) => {
-            workload().await?.delete_control_node(control_node(name)?).await.required()?;
+            workload().await?.delete_control_node(&control_node(name)?).await.required()?;
         }
         Action::DeleteLease(name) => {
             let lease =
@@ -96,9 +97,10 @@ pub async fn act(
             // A lease may have the name of a host, which a successor may have too.
             let users = members.controllers.iter().filter(|one| one.lease == former.lease).count();
             let lease = former.lease.filter(|_| users == 1);
+            let node = observed.stored_control_node(name);
             clean_up(
                 &workload().await?,
-                Orphan { member: former.member, control_node: former.control_node, lease },
+                Orphan { member: former.member, control_node: node.as_ref(), lease },
             )
             .await?;
         }
@@ -112,7 +114,7 @@ pub async fn act(
         Action::Restart(name, attempt) => {
             let update = certificates::update(observed).map_err(anyhow::Error::msg)?;
             let prefix = certificates::plan_prefix(observed);
-            let mut plan = update.plan(&prefix, std::slice::from_ref(name), *attempt, reconcile.now);
+            let mut plan = update.plan(&prefix, &[observed.autopilot_name(name)], *attempt, reconcile.now);
             k0s::force(&mut plan);
             let workload = workload().await?;
             workload.delete_plan(facts.replaceable_plan()).await.required()?;
@@ -120,7 +122,8 @@ pub async fn act(
         }
         Action::StartUpdate(attempt) => {
             let update = in_place::update(observed).context("the spec asks for no update in place")?;
-            let controllers: Vec<_> = members()?.with_role(Role::Voter).map(Controller::name).collect();
+            let controllers: Vec<_> =
+                members()?.with_role(Role::Voter).map(|one| observed.autopilot_name(&one.name())).collect();
             let workload = workload().await?;
             workload.delete_plan(facts.replaceable_plan()).await.required()?;
             let plan = update.plan(&facts.plan_prefix, &controllers, *attempt, reconcile.now);

@@ -9,7 +9,7 @@ use reconcile::Tie;
 use workload::keys;
 
 use crate::observe::{Observed, Template};
-use crate::{FINALIZER, objects, recovery, refused, restore, tunnel, version};
+use crate::{FINALIZER, adoption, objects, recovery, refused, restore, tunnel, version};
 
 /// What is done next.
 #[derive(Debug, PartialEq)]
@@ -21,6 +21,8 @@ pub enum Step<'a> {
     SetVersion(String),
     /// A restore holds everything else up.
     Recovery(recovery::Step),
+    /// So does the adoption of running controllers.
+    Adoption(adoption::Step),
     GenerateCas,
     Members(membership::Step),
     Wait(Reason, String),
@@ -32,8 +34,8 @@ pub enum Step<'a> {
 /// 2. No Cluster refers to it: wait.
 /// 3. It has no finalizer: add it.
 /// 4. A Machine has another owner: change nothing. One lacks our current owner reference or hook: adopt it.
-/// 5. The spec has no version: write one. A Snapshot is being restored: follow `recovery`. A new cluster has no CAs:
-///    generate them.
+/// 5. The spec has no version: write one. Controllers run that we did not install: follow `adoption`. A Snapshot is
+///    being restored: follow `recovery`. A new cluster has no CAs: generate them.
 /// 6. Do what the rules for members say, but neither create a Machine that could not work, nor delete one for it, nor
 ///    delete the one through whose tunnel client the cluster is managed.
 pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
@@ -61,6 +63,9 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     }
     if let Some(version) = version::to_record(observed).filter(|_| observed.errors.is_empty()) {
         return Step::SetVersion(version);
+    }
+    if let Some(step) = adoption::decide(observed, facts) {
+        return Step::Adoption(step);
     }
     if let Some(step) = Some(recovery::decide(observed, facts)).filter(|step| step.holds(observed)) {
         return Step::Recovery(step);
@@ -133,7 +138,7 @@ fn ownership(observed: &Observed) -> Option<Step<'_>> {
     let ours = objects::as_controller(observed);
     let mut own = observed.machines.iter().filter(|it| !it.object.is_deleting());
     let unprotected = own.find(|it| {
-        !it.has(ANNOTATION_CONTROL_PLANE_HOOK)
+        !(it.has(ANNOTATION_CONTROL_PLANE_HOOK) || it.awaits_adoption())
             || Tie::of(it.object.owner_references(), &ours) == Tie::Outdated
     });
     observed.others.first().or(unprotected.map(|it| &it.object)).map(|machine| Step::Adopt(machine))

@@ -6,9 +6,11 @@
 //! Does not know how a host gets k0s, which is up to K0sControllerConfig and an infrastructure provider.
 
 mod act;
+mod adoption;
 mod annotations;
 mod certificates;
 mod config;
+mod content;
 mod decide;
 mod gauges;
 mod health_paths;
@@ -74,6 +76,7 @@ struct ControlPlanes {
     templates: Referred<serde_json::Value>,
     init_locks: Cache<()>,
     keys: Keys,
+    content: content::Watches,
     snapshots: Snapshots,
     etcd_image: String,
     tunnels: tunnel::Watches,
@@ -100,6 +103,7 @@ pub async fn run_with_etcd_image(
     let (keys, triggers) = Keys::new(&context, Triggers::new());
     let (snapshots, triggers) = Snapshots::for_control_planes(&context, &primary, triggers);
     let (tunnels, triggers) = tunnel::Watches::new(&context, triggers);
+    let (content, triggers) = content::Watches::new(&context, &primary, triggers);
     let controller = Arc::new(ControlPlanes {
         client: context.client().clone(),
         clusters: context.typed(""),
@@ -111,6 +115,7 @@ pub async fn run_with_etcd_image(
         templates: Referred::new(&context, kept::template),
         init_locks: context.cache(ApiResource::erase::<ConfigMap>(&()), INIT_LOCKS, reconcile::nothing),
         keys,
+        content,
         snapshots,
         etcd_image,
         tunnels,

@@ -26,7 +26,7 @@ use crate::observe::{Observed, OwnMachine, WORKER_ENABLED};
 
 /// Labels and annotations on which decisions about single Machines depend. A template can neither set nor remove them,
 /// except that it chooses between the two values of the control-plane label.
-const OURS: [&str; 23] = [
+const OURS: [&str; 25] = [
     LABEL_CLUSTER_NAME,
     LABEL_CONTROL_PLANE,
     LABEL_CONTROL_PLANE_NAME,
@@ -48,6 +48,8 @@ const OURS: [&str; 23] = [
     ENDPOINT_SETTINGS,
     ADDRESSES,
     api::records::founder::RESTORES_FROM,
+    crate::adoption::ADOPTED,
+    workload::REFERENCED_CONTENT,
     FIXED,
     TEMPLATE,
 ];

@@ -22,7 +22,7 @@ use workload::keys;
 
 use crate::annotations::{CONFIG, CONFIG_HASH, CREATED_FROM, ENDPOINT_SETTINGS, FIXED, TEMPLATE, TUNNEL};
 use crate::observe::{Observed, WORKER_ENABLED};
-use crate::{label, machine_template, refused, tunnel, up_to_date};
+use crate::{content, label, machine_template, refused, tunnel, up_to_date};
 
 /// All annotations of an object together may have 256 KiB.
 const LONGEST_RECORD: usize = 100 * 1024;
@@ -44,7 +44,10 @@ pub fn wanted_keys(observed: &Observed, cluster: &Cluster) -> keys::Wanted {
         cluster_uid: cluster.uid().unwrap_or_default(),
         owner: as_controller(observed),
         watch_filter: observed.object.labels().get(LABEL_WATCH_FILTER).cloned(),
-        in_use: observed.is_initialized() || !observed.machines.is_empty() || !observed.others.is_empty(),
+        in_use: observed.is_initialized()
+            || observed.is_adopting()
+            || !observed.machines.is_empty()
+            || !observed.others.is_empty(),
         endpoint: cluster.endpoint().cloned(),
         labels: metadata.labels,
         annotations: metadata.annotations,
@@ -115,6 +118,10 @@ pub fn of_machine(observed: &Observed, facts: &Facts, name: &str) -> Option<[Dyn
     let records = config_records(&spec.k0s_config_spec).into_iter().chain([
         (ANNOTATION_REMEDIATION_FOR, remediation),
         (RESTORES_FROM, restore.map(|run| run.secret(&observed.object))),
+        (
+            workload::REFERENCED_CONTENT,
+            content::references(&observed.object).first().map(|_| content::PENDING.to_owned()),
+        ),
         (TUNNEL, tunnel::of_new_machines(observed)),
         (ENDPOINT_SETTINGS, desired.settings_for.as_ref().map(ToString::to_string)),
     ]);

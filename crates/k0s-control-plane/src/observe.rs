@@ -25,7 +25,7 @@ pub use outage::LostQuorum;
 use crate::annotations::UNHEALTHY_SINCE;
 use crate::config::Desired;
 use crate::label::HealthCheck;
-use crate::{ControlPlanes, GROUP, KIND, objects, recovery, tunnel};
+use crate::{ControlPlanes, GROUP, KIND, adoption, content, objects, recovery, tunnel};
 
 /// The facts of a reconcile.
 #[derive(Clone)]
@@ -47,6 +47,8 @@ pub struct Observed {
     pub health_checks: Vec<HealthCheck>,
     pub secrets: keys::KeyFacts,
     pub keys: keys::Verdict,
+    pub adoption: adoption::Facts,
+    pub content: content::Facts,
     pub recovery: recovery::Facts,
     pub tunnel: tunnel::Facts,
     pub template: Result<Template, String>,
@@ -80,6 +82,8 @@ impl Observed {
             health_checks: Vec::new(),
             secrets: keys::KeyFacts::default(),
             keys: keys::Verdict::default(),
+            adoption: adoption::Facts::default(),
+            content: content::Facts::default(),
             tunnel: tunnel::Facts::default(),
             template: Err(String::new()),
             parts: Vec::new(),
@@ -163,6 +167,7 @@ pub async fn observe(
     if observed.errors.is_empty() {
         observed.desired = Desired::of(&observed);
         observed.template = creation::template(controller, reconcile).await;
+        observed.content = controller.content.observe(reconcile, &observed.machines).await?;
     }
     if let Served::Yes(checks) = controller.health_checks.now() {
         let all = checks.list(&key.namespace, &[]);
@@ -182,12 +187,14 @@ pub async fn observe(
     if observed.is_founded() || observed.machines.iter().any(OwnMachine::can_join) {
         controller.workloads.fall_back_to(&key, &observed.dropped_api_servers()).await?;
         observed.workload = read_workload(controller, reconcile, &key).await?;
+        adoption::name_control_nodes(&mut observed);
         recovery::hide_strangers(&mut observed);
     } else {
         observed.init_lock = creation::lock(&controller.client, &key.namespace, &key.name).await?;
     }
     observed.tunnel.clients_have_moved = tunnel::clients_have_moved(controller, &observed).await?;
     read_keys(controller, reconcile, &mut observed, &cluster).await?;
+    adoption::observe(controller, &mut observed, &key).await?;
     observed.recovery = recovery::observe(controller, reconcile, &observed).await?;
     let facts = observed.facts();
     observed.lost_quorum = outage::lost_quorum(controller, &observed, &facts, &key).await?;
@@ -210,7 +217,12 @@ async fn read_keys(
     let for_users = tunnel::for_users(observed, plain.clone());
     let further = for_users.iter().flat_map(keys::Wanted::kubeconfig_secrets).collect();
     let secrets = controller.keys.observe(reconcile, &plain.cluster, further).await?;
-    observed.keys = keys::check(&tunnel::for_cluster_api(observed, plain), &secrets, reconcile.now);
+    observed.keys = keys::check_only(
+        adoption::needed_keys(observed),
+        &tunnel::for_cluster_api(observed, plain),
+        &secrets,
+        reconcile.now,
+    );
     observed.tunnel.keys = for_users.map(|it| keys::check(&it, &secrets, reconcile.now)).unwrap_or_default();
     observed.secrets = secrets;
     Ok(())
@@ -235,14 +247,16 @@ async fn read_machines(
             observed.others.push(object);
             continue;
         }
-        let config = config_named(object.spec.bootstrap.config_ref.as_ref().map_or("", |it| &it.name));
         // Its host decides whether a Machine that has not joined or is unhealthy may go. Nothing else needs a live read.
         let recorded = object.annotations();
         let in_doubt =
             !recorded.contains_key(api::records::JOINED_AT) || recorded.contains_key(UNHEALTHY_SINCE);
         let stays = !object.is_deleting() && !observed.is_deleting();
         let reads = if in_doubt && !observed.is_deleting() { reconcile } else { &cached };
-        let config = confirmed(&controller.configs, &cached, &config, stays).await;
+        let config = match &object.spec.bootstrap.config_ref {
+            Some(it) => confirmed(&controller.configs, &cached, &config_named(&it.name), stays).await,
+            None => Lookup::Absent,
+        };
         let infrastructure =
             confirmed(&controller.infrastructure, reads, &object.spec.infrastructure_ref, stays).await;
         observed.machines.push(OwnMachine {

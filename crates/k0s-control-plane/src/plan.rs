@@ -20,8 +20,8 @@ use crate::decide::{Step, decide};
 use crate::observe::{Observed, OwnMachine};
 use crate::status::Report;
 use crate::{
-    certificates, config, health_paths, in_place, label, machine_template, messages, objects, recovery,
-    restore, tunnel, up_to_date, upkeep,
+    adoption, certificates, config, content, health_paths, in_place, label, machine_template, messages,
+    objects, recovery, restore, tunnel, up_to_date, upkeep,
 };
 
 type OwnPlan = Plan<K0sControlPlaneStatus, Action>;
@@ -45,6 +45,10 @@ pub fn plan(observed: &Observed) -> OwnPlan {
             plan.events.extend(event(step).map(|reason| Event::normal(reason, &message)));
             effects(observed, &facts, step).unwrap_or_default()
         }
+        Step::Adoption(step) => {
+            plan.events.extend(adoption::events(observed, &facts, step));
+            adoption::effects(observed, &facts, step)
+        }
         Step::Recovery(step) => recovery::effects(observed, step),
         Step::Wait(..) => Vec::new(),
     };
@@ -63,6 +67,7 @@ pub fn plan(observed: &Observed) -> OwnPlan {
     if !plan.disruptive && !facts.deleting && !observed.is_paused() {
         plan.independent.extend(observed.joined().filter_map(pass_on_addresses));
         plan.independent.extend(observed.joined().filter_map(|it| certificates::record(observed, it)));
+        plan.independent.extend(observed.machines.iter().filter_map(|it| content::record(observed, it)));
     }
     add_recovery(&mut plan, observed, &facts);
     plan.events.extend(tunnel::route_event(observed));
@@ -70,6 +75,7 @@ pub fn plan(observed: &Observed) -> OwnPlan {
         .chain(certificates::warning(observed))
         .chain(config::port_warning(observed))
         .chain(config::doubts(observed))
+        .chain(content::warnings(observed))
         .chain(health_paths::warning(observed));
     plan.events.extend(warnings.map(|warning| Event { publish: PublishWhen::New, ..warning }));
     plan.next = upkeep::next(observed, &facts).or_sooner(recovery::next(observed));
@@ -242,7 +248,9 @@ fn adopt(observed: &Observed, machine: &Machine) -> Effect<Action> {
     let ours = objects::as_controller(observed);
     let others = machine.owner_references().iter().filter(|owner| owner.uid != ours.uid);
     let mut metadata = json!({ "ownerReferences": others.chain([&ours]).collect::<Vec<_>>() });
-    if !machine.is_deleting() {
+    let awaits_adoption =
+        machine.spec.bootstrap.config_ref.is_none() && !machine.annotations().contains_key(JOINED_AT);
+    if !machine.is_deleting() && !awaits_adoption {
         metadata["annotations"] = json!({ HOOK: "" });
     }
     if_unchanged(machine, &metadata)

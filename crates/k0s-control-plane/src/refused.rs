@@ -5,13 +5,16 @@ use k0s::{ClusterConfig, LeaveLevel, Storage, UpgradeBlocked, UpgradeFacts, Vers
 use kube::ResourceExt;
 use serde_json::{Value, json};
 
+pub use k0s::fixed;
+
 use crate::annotations::{FIXED, SAME_DATABASE};
 use crate::observe::{Observed, OwnMachine};
-use crate::{config, in_place};
+use crate::{adoption, config, in_place};
 
 /// A change that the running cluster cannot follow, and the remedy.
 pub fn impossible_change(observed: &Observed) -> Option<String> {
-    refused_version(observed, &observed.joined().collect::<Vec<_>>()).or_else(|| refused_config(observed))
+    refused_version(observed, &observed.joined().collect::<Vec<_>>())
+        .or_else(|| refused_config(observed).filter(|_| !adoption::keeps_config(observed)))
 }
 
 /// The same for a new controller. A deleted Machine that is too old does not count, because it may be held until its
@@ -27,7 +30,9 @@ pub fn impossible_for_new_machine(observed: &Observed) -> Option<String> {
         machines
             .retain(|it| !it.object.is_deleting() || observed.running_version(it).as_ref() >= Some(target));
     }
-    refused_version(observed, &machines).or_else(|| refused_config(observed))
+    refused_version(observed, &machines)
+        .or_else(|| adoption::would_lose_config(observed))
+        .or_else(|| refused_config(observed))
 }
 
 fn refused_version(observed: &Observed, machines: &[&OwnMachine]) -> Option<String> {
@@ -142,39 +147,15 @@ pub fn refused_config(observed: &Observed) -> Option<String> {
     refused.first().map(|error| format!("spec.k0sConfigSpec.k0s.{error}"))
 }
 
-/// What must be the same for all controllers of a cluster.
-pub fn fixed(storage: Storage, config: &ClusterConfig) -> Value {
-    json!({
-        "storage": storage, "database": k0s::digest(&database(config)), "network": config.network(),
-        "joinPort": config.join_port(),
-    })
-}
-
 /// The storage with which a Machine was created.
 pub fn storage_of(machine: &OwnMachine) -> Option<Storage> {
     serde_json::from_value(fixed_of(machine)?.get("storage")?.clone()).ok()
 }
 
-/// A Machine has its own record, because its config can be deleted while our hook holds it. An adopted one has none.
+/// A Machine has its own record, because its config can be deleted while our hook holds it.
 fn fixed_of(machine: &OwnMachine) -> Option<Value> {
     let config = machine.config.as_ref().and_then(|it| Some(fixed(it.fact.storage, it.fact.k0s.as_ref()?)));
-    config.or_else(|| serde_json::from_str(machine.object.annotations().get(FIXED)?).ok())
-}
-
-/// What tells one shared database from another. Credentials may change.
-fn database(config: &ClusterConfig) -> Value {
-    if config.text("storage.type") == Some("kine") {
-        let (_, source) = k0s::kine_source(config);
-        // A password for MySQL is not escaped. Its driver takes the last `@` before the last `/` for its end.
-        let password = source.rsplit_once('/').and_then(|(before, _)| before.rfind('@'));
-        let source = &source[password.filter(|_| source.starts_with("mysql://")).unwrap_or(0)..];
-        let (address, query) = source.split_once('?').unwrap_or((source, ""));
-        let locates = |pair: &&str| {
-            matches!(pair.split('=').next(), Some("host" | "port" | "dbname" | "search_path" | "bucket"))
-        };
-        return json!([address.rsplit('@').next(), query.split('&').filter(locates).collect::<Vec<_>>()]);
-    }
-    json!(
-        ["endpoints", "etcdPrefix"].map(|field| config.get(&format!("storage.etcd.externalCluster.{field}")))
-    )
+    config
+        .or_else(|| serde_json::from_str(machine.object.annotations().get(FIXED)?).ok())
+        .or_else(|| machine.installation()?.fixed)
 }

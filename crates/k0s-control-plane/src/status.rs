@@ -33,7 +33,7 @@ use crate::{annotations, in_place, tunnel};
 pub const AVAILABLE_AFTER: SignedDuration = SignedDuration::from_mins(1);
 
 /// Reasons of Reconciled that need no user.
-const NORMAL: [Reason; 15] = [
+const NORMAL: [Reason; 17] = [
     reconciled::RECONCILED,
     reconciled::PROGRESSING,
     reconciled::WAITING_FOR_CLUSTER,
@@ -45,6 +45,8 @@ const NORMAL: [Reason; 15] = [
     reconciled::WAITING_FOR_UPDATE,
     reconciled::WAITING_FOR_RESTART,
     reconciled::WAITING_FOR_RESTORE,
+    reconciled::WAITING_FOR_ADOPTION,
+    reconciled::READY_TO_ADOPT,
     reconciled::ROLLOUT_PAUSED,
     reconciled::WAITING_FOR_REPLACEMENT,
     reconciled::WAITING_FOR_MACHINE_DELETION,

@@ -1,7 +1,9 @@
 //! An observation, and the plan that must follow from it. The rules for members are tested in their own crate.
 
+mod adoption;
 mod certificates;
 mod changes;
+mod content;
 mod providers;
 mod recovery;
 mod restored;
@@ -44,6 +46,19 @@ fn edit(observed: &mut Observed, change: Value) {
 
 fn machine(observed: &mut Observed, at: usize) -> &mut Machine {
     Arc::make_mut(&mut observed.machines[at].object)
+}
+
+/// Carries out what these effects do to the annotations of Machines.
+fn patch_machines(observed: &mut Observed, effects: &[Effect<crate::Action>]) {
+    for effect in effects {
+        let Effect::Patch { what, patch, .. } = effect else { continue };
+        let Some(at) = observed.machines.iter().position(|it| it.name() == what.name) else { continue };
+        let all = machine(observed, at).annotations_mut();
+        for (key, value) in patch["metadata"]["annotations"].as_object().unwrap() {
+            all.remove(key);
+            all.extend(value.as_str().map(|value| (key.clone(), value.to_owned())));
+        }
+    }
 }
 
 fn shown(observed: &mut Observed) -> &mut Controllers {
@@ -381,4 +396,16 @@ fn a_configuration_that_is_too_large_is_named_and_does_not_prevent_the_deletion(
     );
     object["metadata"]["deletionTimestamp"] = CREATED.into();
     assert!(read(&object).is_ok());
+}
+
+#[test]
+fn r48_a_machine_counts_in_the_failure_domain_of_its_host() {
+    let mut observed = with_controllers(1);
+    let [.., mut first] =
+        objects::of_machine(&with_controllers(0), &with_controllers(0).facts(), "m0").unwrap();
+    assert_eq!(first.data["spec"]["failureDomain"], "a");
+    first.data["status"] = json!({"failureDomain": "b"});
+    observed.machines[0].object = kept::machine(first).unwrap().unwrap();
+    let [.., second] = objects::of_machine(&observed, &observed.facts(), "m1").unwrap();
+    assert_eq!(second.data["spec"]["failureDomain"], "a");
 }

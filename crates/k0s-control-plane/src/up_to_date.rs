@@ -12,7 +12,7 @@ use serde_json::json;
 use crate::annotations::{self, CONFIG, CONFIG_HASH, CREATED_FROM, TUNNEL};
 use crate::config::Desired;
 use crate::observe::{Observed, OwnMachine};
-use crate::{in_place, tunnel};
+use crate::{content, in_place, tunnel};
 
 /// A later release that compares in another way uses another prefix, and then the two do not misread each other.
 const HASH_FORMAT: &str = "v1:";
@@ -84,6 +84,8 @@ pub fn compare(observed: &Observed) -> Vec<Comparison> {
         let differs = (found.version.is_some() && !is_curable) || found.download || !found.others.is_empty();
         let is_of_present_spec = machine.annotation(CREATED_FROM) == Some(&source);
         found.repeats = differs && is_of_present_spec;
+        // Content changes without the spec, so this is no sign of a loop.
+        found.others.extend(content::change(observed, machine));
         for (at, why) in rollout_times(observed, machine).into_iter().filter(|(at, _)| *at <= observed.now) {
             found.repeats |= why == EXPIRING
                 && !machine.has(ANNOTATION_CERTIFICATES_EXPIRY)

@@ -14,7 +14,7 @@ use crate::act::Action;
 use crate::messages::SLOW_JOIN;
 use crate::observe::Observed;
 use crate::status::AVAILABLE_AFTER;
-use crate::{certificates, refused, tunnel, up_to_date};
+use crate::{adoption, certificates, refused, tunnel, up_to_date};
 
 /// Referenced Secrets, ConfigMaps and pools are not watched, because they matter only before a Machine is created.
 const LOOK_FOR_REFERENCES: Duration = Duration::from_secs(10);
@@ -44,7 +44,8 @@ pub fn effects(observed: &Observed, facts: &Facts) -> Vec<Effect<Action>> {
             .clone()
             .filter(|action| matches!(action, keys::Action::WriteKubeconfig(_)))
             .map(Action::Keys),
-        (answers && is_due && up_to_date::is_dynamic(observed)).then_some(Action::PushConfig),
+        (answers && is_due && up_to_date::is_dynamic(observed) && !adoption::keeps_config(observed))
+            .then_some(Action::PushConfig),
         (answers && !cluster.annotations().contains_key(CLUSTER_ID)).then_some(Action::RecordClusterId),
     ];
     let effects = actions.into_iter().flatten().map(Effect::Act);
@@ -84,6 +85,7 @@ pub fn next(observed: &Observed, facts: &Facts) -> Next {
     let is_out = facts.initialized && !facts.deleting && observed.workload.why_not().is_some();
     let polls = [
         observed.missing.as_ref().map(|_| LOOK_FOR_REFERENCES),
+        observed.is_adopting().then_some(LOOK_FOR_REFERENCES),
         is_out.then_some(LOOK_AT_OUTAGE),
         tunnel::next(observed, facts),
     ];

@@ -16,6 +16,7 @@ mod controllers;
 mod download;
 mod etcd_member;
 mod features;
+mod fixed;
 mod flags;
 mod install;
 pub mod names;
@@ -42,6 +43,7 @@ pub use controllers::{
 pub use download::{ARCHITECTURES, Binary, Checksums, Download, DownloadError, binaries};
 pub use etcd_member::LeaveLevel;
 pub use features::Feature;
+pub use fixed::fixed;
 pub use flags::{Flag, config_file, data_dir, flags, is_workerish};
 pub use install::{NodeArgs, START_WORKER, install_controller, install_worker};
 pub use network::with_network;

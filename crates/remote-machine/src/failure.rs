@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 pub enum Reason {
     /// A required field is not set.
     MissingFields,
-    /// A field is set that has no effect yet.
+    /// The spec has errors.
     UnsupportedField,
     /// The Secret with the SSH key does not exist or does not contain it.
     SSHKeyMissing,
@@ -34,6 +34,8 @@ pub enum Reason {
     HostBusy,
     /// The host belongs to another RemoteMachine, or runs k0s already.
     HostNotClean,
+    /// The host to adopt has no k0s, or not the expected one.
+    AdoptionRefused,
     /// A file could not be written.
     UploadFailed,
     /// A command ended with another code than 0.
@@ -42,6 +44,8 @@ pub enum Reason {
     Timeout,
     /// All commands succeeded, but the file that tells Cluster API of the success is missing.
     SentinelMissing,
+    /// The Job of `spec.provisionJob` cannot start, or has no result.
+    JobFailed,
     /// The host could not be cleaned.
     CleanUpFailed,
     /// Something that should not happen.
@@ -65,10 +69,12 @@ impl Reason {
             Self::PrivilegeDenied => reasons::PRIVILEGE_DENIED,
             Self::HostBusy => reasons::HOST_BUSY,
             Self::HostNotClean => reasons::HOST_NOT_CLEAN,
+            Self::AdoptionRefused => reasons::ADOPTION_REFUSED,
             Self::UploadFailed => reasons::UPLOAD_FAILED,
             Self::CommandFailed => reasons::COMMAND_FAILED,
             Self::Timeout => reasons::TIMEOUT,
             Self::SentinelMissing => reasons::SENTINEL_MISSING,
+            Self::JobFailed => reasons::JOB_FAILED,
             Self::CleanUpFailed => reasons::CLEAN_UP_FAILED,
             Self::InternalError => reasons::INTERNAL_ERROR,
         }

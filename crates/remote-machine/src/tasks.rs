@@ -13,7 +13,7 @@ use tokio::sync::{Semaphore, mpsc};
 use tokio_util::sync::CancellationToken;
 
 use crate::failure::Failure;
-use crate::host::{HostFacts, Progress};
+use crate::host::{HostFacts, Probed, Progress};
 
 /// Kinds of tasks.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -24,6 +24,8 @@ pub enum Work {
     LogIn,
     /// Bootstrap the host.
     Provision,
+    /// Inspect a host that is to be adopted.
+    Probe,
     /// Ask why k0s fails.
     Check,
     /// Clean the host.
@@ -59,6 +61,13 @@ pub enum State {
         /// What it is.
         host: HostFacts,
     },
+    /// The host can be adopted.
+    Probed {
+        /// What it runs.
+        found: Box<Probed>,
+        /// When.
+        at: Timestamp,
+    },
     /// The host was asked about its k0s service.
     Checked {
         /// Why that fails; `None` if it does not, or if the host did not answer.
@@ -73,6 +82,8 @@ pub enum State {
     },
     /// The user's own commands have succeeded, but k0s or its data is still there.
     K0sLeft,
+    /// The namespace is being deleted, and accepts no Job that could clean the host.
+    NamespaceDeleted,
     /// The host belongs to somebody else, so nothing was done there.
     NotOurs {
         /// To whom.
@@ -307,6 +318,7 @@ mod tests {
             port: silent.local_addr().unwrap().port(),
             user: "root".to_owned(),
             connect: Duration::from_mins(5),
+            via: None,
         };
         let (wake, mut woken) = mpsc::unbounded_channel();
         let tasks = Tasks::new(1, wake, CancellationToken::new());

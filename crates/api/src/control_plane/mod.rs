@@ -122,8 +122,8 @@ pub struct MachineRollout {
     /// false.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub include_node_local_config: Option<bool>,
-    /// Whether a change of a Secret or ConfigMap in `contentFrom` replaces Machines. Default false; true is not supported
-    /// yet.
+    /// Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
+    /// needs the label `cluster.x-k8s.io/cluster-name`. Default false.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub include_referenced_content: Option<bool>,
 }

@@ -64,6 +64,21 @@ reasons! {
             next: "The controller creates, replaces and updates no Machine.",
             remedy: "Do what the message says, or undo the change.",
         }
+        WAITING_FOR_ADOPTION "WaitingForAdoption" {
+            meaning: "A running cluster is to be adopted, and its Machines, hosts or members are not known yet.",
+            next: "The controller changes nothing in that cluster.",
+            remedy: "If that takes long, do what the message says.",
+        }
+        ADOPTION_REFUSED "AdoptionRefused" {
+            meaning: "The CAs, the Machines or the spec do not match the running cluster.",
+            next: "The controller changes nothing in that cluster.",
+            remedy: "Correct what the message names.",
+        }
+        READY_TO_ADOPT "ReadyToAdopt" {
+            meaning: "The running cluster can be adopted; the message is the report.",
+            next: "The controller changes nothing in that cluster.",
+            remedy: "Read the report, and remove the annotation k0smotron.io/adoption-report.",
+        }
         MIXED_MANAGEMENT "MixedManagement" {
             meaning: "The Cluster has a control plane Machine that this control plane does not own.",
             next: "The controller changes no Machine, because it cannot protect the quorum of etcd.",
@@ -558,6 +573,16 @@ reasons! {
             meaning: "The controller has created a Machine.",
             next: "It waits until that has joined.",
             remedy: "",
+        }
+        ADOPTION_REPORT "AdoptionReport" {
+            meaning: "The message tells what the adoption means for a Machine or for the cluster.",
+            next: "The condition Reconciled tells whether the adoption goes ahead.",
+            remedy: "Follow its advice before you replace a controller.",
+        }
+        CONTENT_NOT_WATCHED "ContentNotWatched" {
+            meaning: "A Secret, ConfigMap or key in k0sConfigSpec is missing, or lacks the cluster label.",
+            next: "The controller treats its content as unchanged.",
+            remedy: "Create it, and give it the label cluster.x-k8s.io/cluster-name.",
         }
         MACHINE_JOINED "MachineJoined" {
             meaning: "The controller of a Machine has joined.",

@@ -6,7 +6,7 @@ use k0s::Storage;
 use crate::control_plane::{K0sControlPlaneSpec, UpdateStrategy};
 use crate::defaults::K0S_VERSION;
 
-use super::{not_yet, text};
+use super::text;
 
 impl Validate for K0sControlPlaneSpec {
     fn errors(&self) -> Vec<ValidationError> {
@@ -26,7 +26,6 @@ impl Validate for K0sControlPlaneSpec {
             .chain(timeouts(self))
             .chain(config)
             .chain(super::backup::errors(self.backup.as_ref(), self.restore.as_ref()))
-            .chain(not_yet::control_plane(self))
             .collect()
     }
 

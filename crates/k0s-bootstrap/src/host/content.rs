@@ -8,6 +8,7 @@ use kube::Client;
 use pki::SecretBytes;
 use reconcile::{Key, Reference, Referenced};
 use serde::{Deserialize, Serialize};
+use workload::ContentDigests;
 
 /// Something that a config refers to and that does not exist.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,6 +33,15 @@ pub async fn secret(client: &Client, key: &Key) -> anyhow::Result<Option<Data>> 
 /// A text in a Secret, however it was saved. Binary data stays as it is.
 pub fn text(content: &SecretBytes) -> SecretBytes {
     pki::secret_document(content.expose()).map_or_else(|| content.clone(), Into::into)
+}
+
+/// `None` if there are no contents.
+pub fn digests(salt: &str, contents: &Data) -> Option<ContentDigests> {
+    let mut all = ContentDigests::new(salt.to_owned());
+    for (field, content) in contents {
+        all.add(field, &workload::digest(content.expose()));
+    }
+    (!contents.is_empty()).then_some(all)
 }
 
 /// What the sources in a spec lead to.

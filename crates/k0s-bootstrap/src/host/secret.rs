@@ -33,6 +33,8 @@ pub struct Rendered {
     pub text: pki::SecretBytes,
     /// The value of [`INPUTS_ANNOTATION`].
     pub inputs: Option<String>,
+    /// The referenced content in it, which a control plane may follow.
+    pub content: Option<workload::ContentDigests>,
 }
 
 impl Rendered {
@@ -127,6 +129,9 @@ fn data_secret<S: Spec>(
         annotations.extend(metadata.annotations.clone());
     }
     annotations.extend(data.inputs.clone().map(|inputs| (INPUTS_ANNOTATION.to_owned(), inputs)));
+    annotations.extend(
+        data.content.as_ref().map(|it| (workload::REFERENCED_CONTENT.to_owned(), json!(it).to_string())),
+    );
     let setup = to_json(&data.setup);
     let data = [
         (SECRET_KEY_VALUE, data.text.expose()),

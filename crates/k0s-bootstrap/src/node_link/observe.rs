@@ -80,6 +80,9 @@ impl MachineFacts {
         // The Machines of a pool have no bootstrap config of their own.
         let config = pool.map_or(spec, |pool| &pool.spec.template.spec).bootstrap.config_ref.as_ref();
         let status = machine.status.as_ref();
+        // A Node's provider ID cannot be changed again, so a host that is yet to be adopted keeps its Node as it is.
+        let provisioned = status.and_then(|it| it.initialization.as_ref()?.infrastructure_provisioned);
+        let awaits_adoption = config.is_none() && provisioned != Some(true);
         let labels = meta.labels.clone().unwrap_or_default();
         Self {
             name: meta.name.clone().unwrap_or_default(),
@@ -95,7 +98,7 @@ impl MachineFacts {
                 && labels.get(WORKER_ENABLED).is_none_or(|value| value != "true"),
             deleting: machine.is_deleting(),
             paused: cluster_api::is_paused(cluster, meta),
-            provider_id: spec.provider_id.clone().filter(|id| !id.is_empty()),
+            provider_id: spec.provider_id.clone().filter(|id| !id.is_empty() && !awaits_adoption),
             addresses: status.map(addresses).unwrap_or_default(),
             node: machine.node_name().map(str::to_owned),
             node_deleted: status

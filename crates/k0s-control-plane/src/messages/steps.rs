@@ -10,7 +10,7 @@ use membership::{Cause, Facts, Trouble};
 use super::{differences, join_time, of_cause};
 use crate::decide::Step;
 use crate::observe::Observed;
-use crate::{in_place, objects, recovery};
+use crate::{adoption, in_place, objects, recovery};
 
 pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, String) {
     use membership::Step as Members;
@@ -24,6 +24,7 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
             let message = recovery::condition(observed, step).map(|it| it.message);
             return (reasons::WAITING_FOR_RESTORE, message.unwrap_or_default());
         }
+        Step::Adoption(step) => return adoption::message(observed, facts, step),
         Step::AddFinalizer => "adding the finalizer".to_owned(),
         Step::Adopt(machine) => format!("adopting Machine {}", machine.name_any()),
         Step::SetVersion(version) => format!("setting spec.version to {version}"),

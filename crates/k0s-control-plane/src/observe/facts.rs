@@ -189,7 +189,9 @@ impl Observed {
                 .deletion_timestamp
                 .as_ref()
                 .map(|time| Deletion { since: time.0, at_hook }),
-            hook: machine.has(ANNOTATION_CONTROL_PLANE_HOOK),
+            // Members are matched by address only with Machines that are held, as this one is about to be.
+            hook: machine.has(ANNOTATION_CONTROL_PLANE_HOOK)
+                || (machine.awaits_adoption() && !object.is_deleting()),
             record: match machine.record() {
                 Record::Joining(_) if machine.will_not_start() => Record::None,
                 Record::Joining(_) if machine.is_held_while_starting() => Record::Joining(self.now),
@@ -197,7 +199,10 @@ impl Observed {
             },
             join_timeout: self.join_timeout(),
             can_join: machine.can_join(),
-            addresses: addresses.map(str::to_owned).collect(),
+            addresses: addresses
+                .map(str::to_owned)
+                .chain(machine.adopted().and_then(|it| it.member))
+                .collect(),
             // This level allows the least.
             level: self.running_version(machine).map_or(LeaveLevel::L2, |version| LeaveLevel::of(&version)),
             node_unready: machine.has_kubelet() && !is_true(object.conditions(), NODE_READY),
@@ -218,7 +223,9 @@ impl Observed {
             delete_first: machine.has(ANNOTATION_DELETE_MACHINE),
             skip_leave: annotations::is_on(object.annotations(), SKIP_LEAVE),
             paused: machine.has(ANNOTATION_PAUSED),
-            failure_domain: object.spec.failure_domain.clone(),
+            // A pool gives out a host of another domain if the requested one is full.
+            failure_domain: (object.status.as_ref().and_then(|status| status.failure_domain.clone()))
+                .or_else(|| object.spec.failure_domain.clone()),
         }
     }
 }

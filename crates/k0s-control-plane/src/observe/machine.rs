@@ -132,7 +132,8 @@ impl OwnMachine {
     }
 
     pub fn version(&self) -> Option<Version> {
-        Some(self.object.spec.version.as_ref()?.parse::<Version>().ok()?.completed())
+        let given: Version = self.object.spec.version.as_ref()?.parse().ok()?;
+        Some(self.adopted_as(&given).unwrap_or_else(|| given.completed()))
     }
 
     /// The k0s configuration with which it was created.

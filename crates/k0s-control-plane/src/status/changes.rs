@@ -30,6 +30,7 @@ impl Report<'_> {
                 it.name()
             )
         });
+        let unknown = unknown.chain(self.observed.content.unwatched.iter().cloned());
         let holds = self.compared.iter().all(super::Comparison::is_up_to_date);
         let reason = if holds { current::UP_TO_DATE } else { current::NOT_UP_TO_DATE };
         Condition::new(current::TYPE, holds, reason, outdated.chain(unknown).collect::<Vec<_>>().join("; "))

@@ -13,7 +13,7 @@ use reconcile::{Condition, ConditionStatus};
 use super::{Report, problem, works};
 use crate::messages::{is_slow, lost_quorum, of_cause, why_unknown};
 use crate::observe::OwnMachine;
-use crate::{recovery, refused, tunnel, up_to_date, upkeep};
+use crate::{adoption, recovery, refused, tunnel, up_to_date, upkeep};
 
 /// A condition that has the `usual` status and reason unless there is a message.
 pub fn unless(
@@ -55,7 +55,9 @@ impl Report<'_> {
         let unready = self.those(|it| !self.is_ready(it)).map(|names| format!("not ready: {names}"));
         all.push(self.certificates());
         all.extend(tunnel::condition(observed));
-        all.extend(facts.storage.is_etcd().then(|| self.etcd()));
+        all.extend(
+            (facts.storage.is_etcd() && (facts.initialized || !observed.is_adopting())).then(|| self.etcd()),
+        );
         all.extend([
             self.components(),
             unless(ready::TYPE, (true, ready::READY), (false, ready::NOT_READY), unready),
@@ -88,7 +90,7 @@ impl Report<'_> {
     fn step(&self) -> String {
         let changing =
             self.observed.machines.iter().filter(|it| it.object.is_deleting() || !it.has(JOINED_AT));
-        let others = changing.filter_map(|machine| {
+        let others = changing.filter(|it| !it.awaits_adoption()).filter_map(|machine| {
             let name = machine.name();
             match self.controller(machine).and_then(|one| self.held(one)) {
                 Some(why) if why != self.message => Some(format!("Machine {name} is held: {why}")),
@@ -197,6 +199,9 @@ impl Report<'_> {
 
     fn synced(&self) -> Condition {
         let observed = self.observed;
+        if adoption::keeps_config(observed) {
+            return Condition::new(synced::TYPE, true, synced::SYNCED, "");
+        }
         let digest = upkeep::config_digest(observed).unwrap_or_default();
         let failure =
             observed.push.failure(&digest).map(|it| format!("spec.k0sConfigSpec.k0s: {}", it.message));

@@ -8,6 +8,7 @@
 mod actor;
 mod autopilot;
 mod changes;
+mod content;
 mod failures;
 mod leaving;
 mod lifecycle;

@@ -5,21 +5,25 @@
 //! started again.
 
 mod access;
+pub mod batch;
 mod clean_up;
 mod inspection;
 mod lock;
 mod log_in;
+mod probe;
 mod provision;
 mod remedy;
 mod script;
 mod service;
 mod shell;
+mod steps;
 mod verdict;
 
 pub use access::Access;
 pub use clean_up::{CleanUp, CleanedUp, Leave, clean_up};
 pub use inspection::{HostFacts, Inspection};
 pub use log_in::log_in;
+pub use probe::{Expected, Probed, probe};
 pub use provision::{Done, Job, Progress, present_owner, provision};
 pub use reconcile::{redact, redact_lines};
 pub use service::service_failure;

@@ -31,7 +31,7 @@ bodies! {
     WRITABLE = "writable.sh";
 }
 
-const COMMON: &str = include_str!("scripts/common.sh");
+pub(super) const COMMON: &str = include_str!("scripts/common.sh");
 
 impl Script {
     /// A body with its variables.

@@ -1,20 +1,21 @@
 //! Actions that are no Kubernetes writes: work on a host is started or cancelled. It goes on in the background.
 
-use std::collections::BTreeSet;
-
-use api::remote_machine::{HostKeyPolicy, RemoteMachine};
+use api::remote_machine::RemoteMachine;
 use reconcile::Reconcile;
 
 use super::RemoteMachines;
+use super::access::{access, target};
 use super::deletion::{is_unseen_founder, leave};
 use super::force::owner_to_replace;
 use super::observe::{MachineFacts, Observed};
+use super::route::Route;
 use crate::data::Payload;
 use crate::facts::{CleanUpFacts, Role};
 use crate::failure::Failure;
-use crate::host::{Access, CleanUp, CleanedUp, Job, Progress, clean_up, log_in, provision, service_failure};
-use crate::names::{CLEAN_UP, FORCE_PROVISION, HOST_OWNER, SSH_HOST_KEY};
-use crate::ssh::{Target, Trust, fingerprint_of};
+use crate::hop::Hop;
+use crate::host::{CleanUp, CleanedUp, Job, service_failure};
+use crate::names::{CLEAN_UP, FORCE_PROVISION, HOST_OWNER};
+use crate::ssh::{fingerprint_of, fingerprint_of_jump_host};
 use crate::tasks::{Reporter, State, Work};
 
 /// What is done.
@@ -26,6 +27,8 @@ pub enum Action {
     LogIn,
     /// Bootstrap the host.
     Provision,
+    /// Inspect a host that is to be adopted.
+    Probe,
     /// Ask the host why k0s fails.
     Check,
     /// Clean the host.
@@ -45,22 +48,27 @@ pub(super) async fn act(
     match action {
         Action::Forget => controller.tasks.cancel(&reconcile.key),
         Action::Learn => {
-            let target = target(&observed.remote);
+            let Some(hop) = super::host_keys::unknown(observed) else { return Ok(false) };
+            let Some(target) = target(controller, observed, hop).await? else { return Ok(false) };
             start(controller, reconcile, observed, Work::Learn, |_| async move {
-                Ok(State::Learned { fingerprint: fingerprint_of(&target).await? })
+                let fingerprint = match hop {
+                    Hop::Jump => fingerprint_of_jump_host(&target).await?,
+                    Hop::Host => fingerprint_of(&target).await?,
+                };
+                Ok(State::Learned { fingerprint })
             });
         }
         Action::LogIn => {
-            let Some(access) = access(controller, observed).await? else { return Ok(false) };
+            let Some(route) = Route::of(controller, observed).await? else { return Ok(false) };
             let Some(Ok(payload)) = controller.payload(observed).await? else { return Ok(false) };
             let working_dir = observed.remote.spec.effective_working_dir().to_owned();
             start(controller, reconcile, observed, Work::LogIn, |_| async move {
-                log_in(&access, &working_dir, &payload.files).await?;
+                route.log_in(&working_dir, &payload.files).await?;
                 Ok(State::LoggedIn)
             });
         }
         Action::Provision => {
-            let Some(access) = access(controller, observed).await? else { return Ok(false) };
+            let Some(route) = Route::of(controller, observed).await? else { return Ok(false) };
             let Some(Ok(payload)) = controller.payload(observed).await? else { return Ok(false) };
             let spec = &observed.remote.spec;
             let limits = spec.deadlines();
@@ -80,20 +88,28 @@ pub(super) async fn act(
             let (client, remote) = (controller.client.clone(), observed.remote.clone());
             start(controller, reconcile, observed, Work::Provision, |reporter| async move {
                 if force {
-                    job.force = Box::pin(owner_to_replace(client, &remote, &access, &job)).await?;
+                    job.force = Box::pin(owner_to_replace(client, &remote, &route, &job)).await?;
                 }
-                let done =
-                    provision(&access, &job, &|progress: &Progress| reporter.progress(progress)).await?;
+                let done = route.provision(&job, &reporter).await?;
                 Ok(State::Provisioned { host: done.host })
             });
         }
+        Action::Probe => {
+            let Some(access) = access(controller, observed).await? else { return Ok(false) };
+            let expected = super::adoption::expected(observed);
+            start(controller, reconcile, observed, Work::Probe, |_| async move {
+                let found = Box::new(crate::host::probe(&access, &expected).await?);
+                Ok(State::Probed { found, at: reconcile::clock::now() })
+            });
+        }
         Action::Check => {
-            let access = access(controller, observed).await?;
+            let access = Route::of(controller, observed).await?.and_then(Route::only_ssh);
             let payload = controller.payload(observed).await?.and_then(Result::ok);
             let (owner, dir) = (observed.owner(), observed.remote.spec.effective_working_dir().to_owned());
             start(controller, reconcile, observed, Work::Check, |_| async move {
                 let secrets = payload.as_ref().map(Payload::secret_words).unwrap_or_default();
-                let answer = match &access {
+                let is_linux = payload.as_ref().is_none_or(|payload| !payload.facts.windows);
+                let answer = match access.as_ref().filter(|_| is_linux) {
                     Some(access) => service_failure(access, &owner, &dir, &secrets).await,
                     None => Ok(None),
                 };
@@ -104,10 +120,11 @@ pub(super) async fn act(
             });
         }
         Action::CleanUp => {
-            let Some(access) = access(controller, observed).await? else { return Ok(false) };
+            let Some(route) = Route::of(controller, observed).await? else { return Ok(false) };
             let job = clean_up_job(observed);
             start(controller, reconcile, observed, Work::CleanUp, |_| async move {
-                let (state, remarks) = match clean_up(&access, &job).await? {
+                let Some(cleaned) = route.clean_up(&job).await? else { return Ok(State::NamespaceDeleted) };
+                let (state, remarks) = match cleaned {
                     CleanedUp::Clean(remarks) => (State::Cleaned { remarks: remarks.clone() }, remarks),
                     CleanedUp::K0sLeft(remarks) => (State::K0sLeft, remarks),
                     CleanedUp::NotOurs { why, in_use } => return Ok(State::NotOurs { why, in_use }),
@@ -134,32 +151,6 @@ fn start<F>(
     tracing::info!(?work, address = observed.remote.spec.wanted_address(), "work on the host begins");
     let run = observed.run().filter(|_| work == Work::Provision);
     controller.tasks.start(&reconcile.key, observed.uid(), work, &observed.input_digest(), run, what);
-}
-
-/// How to reach the host; `None` if something that it needs has gone missing since it was observed.
-async fn access(controller: &RemoteMachines, observed: &Observed) -> anyhow::Result<Option<Access>> {
-    let Ok(key) = controller.user_key(&observed.remote).await? else { return Ok(None) };
-    let Ok(pinned) = controller.host_keys(&observed.remote).await? else { return Ok(None) };
-    let spec = &observed.remote.spec;
-    let trust = match spec.effective_host_key_policy() {
-        HostKeyPolicy::Insecure => Trust::Any,
-        HostKeyPolicy::Pinned => Trust::Only(pinned),
-        HostKeyPolicy::TrustOnFirstUse => {
-            let Some(known) = observed.annotation(SSH_HOST_KEY) else { return Ok(None) };
-            Trust::Only(BTreeSet::from([known.to_owned()]))
-        }
-    };
-    let privileged = spec.needs_sudo();
-    Ok(Some(Access { target: target(&observed.remote), trust, key, privileged }))
-}
-
-fn target(remote: &RemoteMachine) -> Target {
-    Target {
-        address: remote.spec.wanted_address().unwrap_or_default().trim_matches(['[', ']']).to_owned(),
-        port: remote.spec.effective_port(),
-        user: remote.spec.effective_user().to_owned(),
-        connect: remote.spec.deadlines().connect,
-    }
 }
 
 /// The clean-up follows from the recorded facts. Hosts of the Go implementation have none, but the kind of the

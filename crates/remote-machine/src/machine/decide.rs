@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use api::PooledRemoteMachine;
-use api::remote_machine::HostKeyPolicy;
 use cluster_api::ValidationError;
 
+use super::adoption::{self, Adoption};
 use super::deletion::deletion;
 use super::observe::{DataFacts, Observed};
-use super::{pooled, retry, status};
+use super::{host_keys, namesakes, pooled, retry, status};
 use crate::failure::{Failure, Reason};
-use crate::names::{ACCEPT_NEW_HOST_KEY, CLEAN_UP, HOST_OWNER, RETRY_PROVISION, SSH_HOST_KEY};
+use crate::names::{CLEAN_UP, HOST_OWNER, RETRY_PROVISION};
 use crate::tasks::{State, Task};
 
 /// The decision of a reconcile.
@@ -73,6 +73,8 @@ pub enum Step {
     Report,
     /// The infrastructure of the Cluster is not provisioned.
     WaitForInfrastructure,
+    /// The host runs k0s already.
+    Adoption(Adoption),
     /// The Machine names no bootstrap data.
     WaitForData,
     /// The Machine of a controller is being deleted, so the bootstrap does not begin.
@@ -146,10 +148,11 @@ pub enum Step {
 /// 10. It waits for the infrastructure of the Cluster and for the bootstrap data, and reports what the user has to
 ///     correct. When the data exists, a host of the pool is reserved, and its fields are copied (`pooled.rs`). A
 ///     controller whose Machine is being deleted does not begin its bootstrap, and no host is contacted before its
-///     address is in the status.
+///     address is in the status, or if another site has its provider ID.
+///     A host that is to be adopted follows `adoption.rs` instead.
 /// 11. A host key that the user does not trust any more is removed.
 /// 12. After a failure it waits, unless something has changed or the user wants a retry.
-/// 13. The host key is recorded first, then what a clean-up will need, then the host is bootstrapped.
+/// 13. The host keys are recorded first, then what a clean-up will need, then the host is bootstrapped.
 pub fn decide(observed: &Observed) -> Step {
     if observed.deleting() { deletion(observed) } else { bootstrap(observed) }
 }
@@ -180,6 +183,9 @@ fn bootstrap(observed: &Observed) -> Step {
         let message = ValidationError::join(&observed.errors);
         return Step::Refuse(Failure::new(Reason::UnsupportedField, message));
     }
+    if adoption::is_wanted(observed) {
+        return adoption::decide(observed, machine);
+    }
     if machine.data_secret.is_none() {
         return Step::WaitForData;
     }
@@ -194,10 +200,10 @@ fn bootstrap(observed: &Observed) -> Step {
     if let Some(step) = pooled::take_host(observed) {
         return step;
     }
-    if let Some(failure) = missing_access(observed) {
+    if let Some(failure) = missing_access(observed).or_else(|| namesakes::refusal(observed)) {
         return Step::Refuse(failure);
     }
-    if observed.requested(ACCEPT_NEW_HOST_KEY) {
+    if host_keys::withdrawn(observed).is_some() {
         return Step::ForgetHostKey;
     }
     if !status::shows_address(&observed.remote) {
@@ -208,25 +214,10 @@ fn bootstrap(observed: &Observed) -> Step {
 
 /// Rules 12 and 13. Each step finds what the former one has recorded.
 fn work(observed: &Observed, data: &DataFacts) -> Step {
-    let retry = observed.requested(RETRY_PROVISION);
-    if retry && matches!(observed.task, Some(Task { state: State::Failed { .. }, .. })) {
-        return Step::RetryNow;
+    if let Some(step) = before_login(observed) {
+        return step;
     }
     let digest = observed.input_digest();
-    if let Some(Task { state: State::Failed { failure, at }, failures, input, .. }) = &observed.task
-        && *input == digest
-        && let Some(again) = remaining(observed, *failures, *at)
-    {
-        return Step::Failed { failure: failure.clone(), again: again.min(longest_wait(failure)) };
-    }
-    if trusts_first_key(observed) && observed.annotation(SSH_HOST_KEY).is_none() {
-        return match &observed.task {
-            Some(Task { state: State::Learned { fingerprint }, input, .. }) if *input == digest => {
-                Step::RecordHostKey { fingerprint: fingerprint.clone() }
-            }
-            _ => Step::LearnHostKey,
-        };
-    }
     let facts = data.facts.text();
     let owner = observed.owner();
     if observed.annotation(CLEAN_UP) != Some(facts.as_str())
@@ -242,8 +233,28 @@ fn work(observed: &Observed, data: &DataFacts) -> Step {
     Step::Provision
 }
 
-pub(super) fn trusts_first_key(observed: &Observed) -> bool {
-    observed.remote.spec.effective_host_key_policy() == HostKeyPolicy::TrustOnFirstUse
+/// The pause after a failure, and the host keys.
+pub(super) fn before_login(observed: &Observed) -> Option<Step> {
+    let retry = observed.requested(RETRY_PROVISION);
+    if retry && matches!(observed.task, Some(Task { state: State::Failed { .. }, .. })) {
+        return Some(Step::RetryNow);
+    }
+    let digest = observed.input_digest();
+    if let Some(Task { state: State::Failed { failure, at }, failures, input, .. }) = &observed.task
+        && *input == digest
+        && let Some(again) = remaining(observed, *failures, *at)
+    {
+        return Some(Step::Failed { failure: failure.clone(), again: again.min(longest_wait(failure)) });
+    }
+    if host_keys::unknown(observed).is_some() {
+        return Some(match &observed.task {
+            Some(Task { state: State::Learned { fingerprint }, input, .. }) if *input == digest => {
+                Step::RecordHostKey { fingerprint: fingerprint.clone() }
+            }
+            _ => Step::LearnHostKey,
+        });
+    }
+    None
 }
 
 /// What is missing for a connection to the host.
@@ -268,7 +279,7 @@ pub(super) fn remaining(observed: &Observed, failures: u32, at: jiff::Timestamp)
 /// has changed the next attempt starts at once.
 pub(super) fn longest_wait(failure: &Failure) -> Duration {
     match failure.reason {
-        Reason::AuthFailed | Reason::HostKeyMismatch => retry::LOOK_AGAIN,
+        Reason::AuthFailed | Reason::AdoptionRefused | Reason::HostKeyMismatch => retry::LOOK_AGAIN,
         _ => Duration::MAX,
     }
 }

@@ -3,12 +3,12 @@
 use api::remote_machine::CleanUpPolicy;
 use cluster_api::names::ANNOTATION_DELETE_FOR_MOVE;
 
-use super::decide::{Step, longest_wait, missing_access, remaining, trusts_first_key};
+use super::decide::{Step, longest_wait, missing_access, remaining};
 use super::observe::{MachineFacts, Observed};
-use super::{pooled, retry};
+use super::{host_keys, pooled, retry};
 use crate::failure::{Failure, Reason};
 use crate::host::Leave;
-use crate::names::{ACCEPT_NEW_HOST_KEY, SKIP_CLEAN_UP, SSH_HOST_KEY};
+use crate::names::SKIP_CLEAN_UP;
 use crate::tasks::{State, Task, Work};
 
 pub(super) fn deletion(observed: &Observed) -> Step {
@@ -30,7 +30,11 @@ fn on_host(observed: &Observed) -> Step {
     match observed.task.as_ref().map(|task| (&task.state, task.work)) {
         Some((State::Cleaned { .. }, _)) => return remove_finalizer("the host is clean", false),
         Some((State::K0sLeft, _)) => {
-            return remove_finalizer("spec.cleanUpCommands have left k0s or its data on the host", false);
+            return remove_finalizer("the clean-up has left k0s or its data on the host", false);
+        }
+        Some((State::NamespaceDeleted, _)) => {
+            let why = "a namespace that is being deleted accepts no clean-up Job; run `sh /var/lib/k0smotron/clean-up.sh` as root on the host";
+            return remove_finalizer(why, true);
         }
         Some((State::NotOurs { why, .. }, _)) => {
             return remove_finalizer(&format!("{why}, so it was left as it is"), false);
@@ -51,6 +55,9 @@ fn on_host(observed: &Observed) -> Step {
     {
         return Step::CleaningUp { last: last.clone() };
     }
+    if super::adoption::is_out_of_reach(observed) {
+        return remove_finalizer("the adopted host is not cleaned, because spec.sshKeyRef is not set", true);
+    }
     if skips {
         let why =
             "the host is not cleaned, because of annotation k0smotron.io/skip-clean-up or cleanUpPolicy Skip";
@@ -63,11 +70,6 @@ fn on_host(observed: &Observed) -> Step {
             true,
         );
     }
-    if spec.provision_job.is_some() || spec.jump_host.is_some() {
-        let why = "the host is not cleaned, because spec.provisionJob and spec.jumpHost have no effect in this release yet";
-        return leave_k0s(observed, why, true);
-    }
-
     clean_up(observed)
 }
 
@@ -83,7 +85,10 @@ pub(super) fn is_unseen_founder(observed: &Observed) -> bool {
 }
 
 fn may_give_up(observed: &Observed) -> bool {
-    observed.remote.spec.effective_clean_up_policy() == CleanUpPolicy::BestEffort
+    let spec = &observed.remote.spec;
+    // The Go implementation ran no clean-up Job, so the credentials in the template may be gone by now.
+    let job_of_go = spec.provision_job.is_some() && observed.annotation(crate::names::HOST_OWNER).is_none();
+    (job_of_go || spec.effective_clean_up_policy() == CleanUpPolicy::BestEffort)
         && !is_unseen_founder(observed)
 }
 
@@ -113,7 +118,7 @@ fn clean_up(observed: &Observed) -> Step {
         _ => None,
     });
     let Some((failure, attempts, at)) = failed else {
-        return if observed.requested(ACCEPT_NEW_HOST_KEY) {
+        return if host_keys::withdrawn(observed).is_some() {
             Step::ForgetHostKey
         } else {
             next_clean_up(observed)
@@ -128,7 +133,7 @@ fn clean_up(observed: &Observed) -> Step {
         return give_up(&failure);
     }
     if attempts > 0 {
-        if observed.requested(ACCEPT_NEW_HOST_KEY) {
+        if host_keys::withdrawn(observed).is_some() {
             return Step::ForgetHostKey;
         }
         match at.and_then(|at| remaining(observed, attempts, at)) {
@@ -144,11 +149,13 @@ fn clean_up(observed: &Observed) -> Step {
 
 /// If the user accepts another host key, the host is asked for it before it is cleaned.
 fn next_clean_up(observed: &Observed) -> Step {
-    if !trusts_first_key(observed) || observed.annotation(SSH_HOST_KEY).is_some() {
+    if host_keys::unknown(observed).is_none() {
         return Step::CleanUp;
     }
     match &observed.task {
-        Some(Task { state: State::Learned { fingerprint }, .. }) => {
+        Some(Task { state: State::Learned { fingerprint }, input, .. })
+            if *input == observed.input_digest() =>
+        {
             Step::RecordHostKey { fingerprint: fingerprint.clone() }
         }
         Some(Task { work: Work::Learn, state: State::Failed { failure, at }, failures, .. }) => {
@@ -165,7 +172,7 @@ fn next_clean_up(observed: &Observed) -> Step {
 
 /// The clean-up has failed too often for `cleanUpPolicy: BestEffort`.
 fn give_up(failure: &Failure) -> Step {
-    let why = format!("the host could not be cleaned ({failure}), and cleanUpPolicy is BestEffort");
+    let why = format!("the host could not be cleaned ({failure}), and its clean-up is BestEffort");
     remove_finalizer(&why, true)
 }
 

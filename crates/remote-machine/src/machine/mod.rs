@@ -7,16 +7,22 @@
 //! Work on a host takes minutes, so it runs in the background, and triggers a reconcile whenever it has got further. A
 //! reconcile only starts such work, watches it, or cancels it.
 
+mod access;
 mod act;
 mod addresses;
+mod adoption;
+mod choice;
 mod decide;
 mod deletion;
 mod force;
+mod host_keys;
+mod namesakes;
 mod objects;
 mod observe;
 mod plan;
 mod pooled;
 mod retry;
+mod route;
 mod secrets;
 mod service;
 mod status;
@@ -31,8 +37,10 @@ use reconcile::{Cache, Context, Controller, FieldManager, Key, Plan, Reconcile};
 use tokio::sync::mpsc;
 
 pub use act::Action;
+pub use adoption::Adoption;
 pub use decide::{Step, decide};
 pub use deletion::leave;
+pub use namesakes::namesake;
 pub(crate) use observe::touched_host;
 pub use observe::{ClusterFacts, Input, MachineFacts, Observed};
 pub use plan::plan;

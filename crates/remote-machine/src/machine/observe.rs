@@ -16,9 +16,10 @@ use super::pooled::{self, PoolFacts};
 use crate::facts::CleanUpFacts;
 use crate::failure::Failure;
 use crate::host::HostFacts;
-use crate::names::{CLEAN_UP, FINALIZER, HOST_OWNER, SKIP_ETCD_LEAVE, SSH_HOST_KEY};
+use crate::names::{CLEAN_UP, FINALIZER, HOST_OWNER, JUMP_HOST_KEY, SKIP_ETCD_LEAVE, SSH_HOST_KEY};
 use crate::owner::Owner;
 use crate::pool::facts;
+use crate::pool::inventory::Endpoint;
 use crate::tasks::{Run, State, Task};
 
 /// Everything that a decision looks at.
@@ -42,6 +43,12 @@ pub struct Observed {
     /// during a deletion.
     #[serde(default)]
     pub same_host: Option<String>,
+    /// See [`super::namesake`]. Only looked for before its bootstrap begins.
+    #[serde(default)]
+    pub namesake: Option<String>,
+    /// See [`crate::host::Expected::ca`]. Only read for a worker that is to be adopted.
+    #[serde(default)]
+    pub cluster_ca: Option<(String, String)>,
     /// Its pool, if it uses one.
     #[serde(default)]
     pub pool: PoolFacts,
@@ -66,8 +73,12 @@ pub struct MachineFacts {
     pub uid: String,
     /// The Secret with the bootstrap data.
     pub data_secret: Option<String>,
+    /// Its provider ID.
+    pub provider_id: Option<String>,
     /// The kind of its bootstrap config.
     pub config_kind: Option<String>,
+    /// The failure domain that it asks for.
+    pub failure_domain: Option<String>,
     /// Its host stays in the etcd cluster.
     pub skip_etcd_leave: bool,
     /// A K0sControlPlane owns it, and takes care of its member of etcd.
@@ -100,6 +111,8 @@ pub struct ClusterFacts {
     pub infrastructure_provisioned: bool,
     /// Its control plane has answered.
     pub initialized: bool,
+    /// That is a K0sControlPlane.
+    pub on_machines: bool,
     /// The Cluster as a whole is being deleted.
     pub deleting: bool,
 }
@@ -109,6 +122,11 @@ impl ClusterFacts {
         Self {
             infrastructure_provisioned: cluster.infrastructure_provisioned(),
             initialized: cluster.control_plane_initialized(),
+            on_machines: cluster
+                .spec
+                .control_plane_ref
+                .as_ref()
+                .is_some_and(|it| it.kind == "K0sControlPlane"),
             deleting: cluster.metadata.deletion_timestamp.is_some(),
         }
     }
@@ -173,6 +191,8 @@ pub(super) async fn observe(
         machine: machine.as_deref().map(machine_facts),
         cluster: cluster.map(|entry| ClusterFacts::of(&entry.fact)),
         same_host: None,
+        cluster_ca: None,
+        namesake: None,
         pool: PoolFacts::default(),
         task: controller.tasks.of(&reconcile.key, uid),
         input: None,
@@ -180,14 +200,19 @@ pub(super) async fn observe(
     };
     if observed.deleting() {
         observed.same_host = same_host(controller, &observed);
+    } else if !observed.touched_host() {
+        let remotes = controller.all_remotes.list(&reconcile.key.namespace, &[]);
+        observed.namesake = super::namesake(remote, &facts(&remotes));
     }
     if pooled::uses_pool(remote) {
         let hosts = reconcile.list_here(&controller.hosts, &[]).await?;
         let remotes = controller.all_remotes.list(&reconcile.key.namespace, &[]);
-        observed.pool = PoolFacts::of(remote, &facts(&hosts), &facts(&remotes));
+        let domain = observed.machine.as_ref().and_then(|machine| machine.failure_domain.as_deref());
+        observed.pool = PoolFacts::in_domain(domain, remote, &facts(&hosts), &facts(&remotes));
     }
     if observed.needs_input() {
         observed.input = Some(input(controller, &observed).await?);
+        observed.cluster_ca = super::adoption::cluster_ca(&controller.client, &observed).await?;
     }
     Ok(observed)
 }
@@ -195,30 +220,27 @@ pub(super) async fn observe(
 /// A copied manifest contains the provider ID of the original, and thereby says that the host of the original was
 /// provisioned for the copy.
 fn same_host(controller: &RemoteMachines, observed: &Observed) -> Option<String> {
-    let host = |remote: &RemoteMachine| {
-        Some((remote.spec.wanted_address()?.to_owned(), remote.spec.effective_port()))
-    };
-    let ours = host(&observed.remote)?;
+    let ours = Endpoint::of(&observed.remote.spec)?;
     let others = controller.remotes.all();
     let other = others.iter().find(|entry| {
         entry.uid() != observed.uid()
             && !entry.deleting()
-            && host(&entry.fact).as_ref() == Some(&ours)
+            && Endpoint::of(&entry.fact.spec).as_ref() == Some(&ours)
             && is_provisioned(&entry.fact)
     })?;
     Some(other.key().to_string())
 }
 
 async fn input(controller: &RemoteMachines, observed: &Observed) -> anyhow::Result<Input> {
-    let key = controller.user_key(&observed.remote).await?;
-    let host_keys = controller.host_keys(&observed.remote).await?;
-    let data = if observed.deleting() { None } else { controller.payload(observed).await? };
+    let [key, host_keys] = controller.key_digests(&observed.remote).await?;
+    let data = if observed.deleting() || super::adoption::is_wanted(observed) {
+        None
+    } else {
+        controller.payload(observed).await?
+    };
     Ok(Input {
-        key: key.map(|key| key.digest().to_owned()),
-        host_keys: host_keys.map(|keys| {
-            let keys: Vec<String> = keys.into_iter().collect();
-            hex::encode(&Sha256::digest(keys.join(" "))[..4])
-        }),
+        key,
+        host_keys,
         data: data.map(|data| {
             data.map(|payload| DataFacts {
                 run: payload.run_id(observed.owner().first_uid()),
@@ -236,7 +258,9 @@ fn machine_facts(entry: &Entry<Machine>) -> MachineFacts {
         name: machine.metadata.name.clone().unwrap_or_default(),
         uid: machine.metadata.uid.clone().unwrap_or_default(),
         data_secret: machine.data_secret_name().map(ToOwned::to_owned),
+        provider_id: machine.spec.provider_id.clone().filter(|id| !id.is_empty()),
         config_kind: machine.spec.bootstrap.config_ref.as_ref().map(|reference| reference.kind.clone()),
+        failure_domain: machine.spec.failure_domain.clone(),
         skip_etcd_leave: annotations.get(SKIP_ETCD_LEAVE).is_some_and(|value| value != "false"),
         of_control_plane: entry.controller("controlplane.cluster.x-k8s.io", "K0sControlPlane").is_some(),
         deleting: entry.deleting(),
@@ -309,6 +333,7 @@ impl Observed {
     pub fn host(&self) -> Option<&HostFacts> {
         match &self.task.as_ref()?.state {
             State::Provisioned { host } => Some(host),
+            State::Probed { found, .. } => Some(&found.host),
             _ => None,
         }
     }
@@ -336,14 +361,21 @@ impl Observed {
         let waiting =
             self.cluster.is_none_or(|cluster| !cluster.infrastructure_provisioned) || self.waits_for_host();
         let has_data = self.machine.as_ref().is_some_and(|machine| machine.data_secret.is_some());
-        !self.provisioned() && !running && !waiting && has_data && self.has_finalizer()
+        !self.provisioned()
+            && !running
+            && !waiting
+            && (has_data || super::adoption::is_wanted(self))
+            && self.has_finalizer()
     }
 
     /// Digest of what work on the host is started with. If it changes, work that has failed is tried again at once.
     pub fn input_digest(&self) -> String {
         let mut hasher = Sha256::new();
         hasher.update(self.remote.metadata.generation.unwrap_or_default().to_be_bytes());
-        hasher.update(self.annotation(SSH_HOST_KEY).unwrap_or_default());
+        hasher.update(
+            [SSH_HOST_KEY, JUMP_HOST_KEY].map(|key| self.annotation(key).unwrap_or_default()).join(" "),
+        );
+        hasher.update(self.cluster_ca.as_ref().map_or("", |(_, digest)| digest));
         if let Some(input) = &self.input {
             // This is plain data, which always has a JSON form.
             hasher.update(serde_json::to_vec(input).unwrap_or_default());

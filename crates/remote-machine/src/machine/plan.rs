@@ -8,11 +8,9 @@ use reconcile::{Effect, Event, Next, Plan};
 use super::act::Action;
 use super::decide::{Step, decide};
 use super::observe::Observed;
-use super::{addresses, objects, pooled, retry, service, status};
+use super::{addresses, choice, host_keys, objects, pooled, retry, service, status};
 use crate::key;
-use crate::names::{
-    ACCEPT_NEW_HOST_KEY, CLEAN_UP, FORCE_PROVISION, HOST_OWNER, RETRY_PROVISION, SSH_HOST_KEY,
-};
+use crate::names::{CLEAN_UP, FORCE_PROVISION, HOST_OWNER, RETRY_PROVISION};
 use crate::pool::{inventory, writes};
 use crate::tasks::{Task, Work};
 
@@ -102,6 +100,10 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
         Step::WaitForInfrastructure => {
             ("WaitingForInfrastructure", "the infrastructure of the Cluster is not provisioned".to_owned())
         }
+        Step::Adoption(step) => {
+            (effects, events, next) = super::adoption::plan(observed, step);
+            ("Adoption", "the host runs k0s already".to_owned())
+        }
         Step::WaitForData => ("WaitingForData", "the Machine names no bootstrap data".to_owned()),
         Step::WaitForDeletion => ("WaitingForDeletion", "the Machine is being deleted".to_owned()),
         Step::WaitForHost => ("WaitingForHost", "the pool has no free host".to_owned()),
@@ -114,6 +116,7 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
             let (address, pool) = (&host.spec.machine.address, &host.spec.pool);
             let message = format!("host {} ({address}) of pool {pool} is reserved", host.name_any());
             events.push(Event::normal(event::HOST_RESERVED, &*message));
+            events.extend(choice::other_domain(observed, host));
             ("Bind", message)
         }
         Step::PublishAddress => ("PublishAddress", "the address is written to the status".to_owned()),
@@ -123,11 +126,7 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
             ("Refused", failure.to_string())
         }
         Step::ForgetHostKey => {
-            let names = [ACCEPT_NEW_HOST_KEY, SSH_HOST_KEY];
-            effects.extend([Effect::Act(Action::Forget), objects::remove_annotations(remote, &names)]);
-            let message =
-                format!("the known host key is removed, because of annotation {ACCEPT_NEW_HOST_KEY}");
-            events.push(Event::normal(event::HOST_KEY_FORGOTTEN, message));
+            (effects, events) = host_keys::forget(observed);
             ("ForgetHostKey", "the known host key is removed".to_owned())
         }
         Step::RetryNow => {
@@ -142,13 +141,7 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
             ("LearnHostKey", "the host is asked for its SSH host key".to_owned())
         }
         Step::RecordHostKey { fingerprint } => {
-            let host = pooled::host(observed).filter(|host| inventory::is_same_host(host, remote));
-            effects.extend(host.map(|host| writes::record_host_key(host, fingerprint)));
-            let new = [(SSH_HOST_KEY, fingerprint.as_str())];
-            effects.push(Effect::apply(objects::own_fields(remote, &new, None)));
-            let message =
-                format!("the host has host key {fingerprint}; from now on no other key is accepted");
-            events.push(Event::normal(event::HOST_KEY_LEARNED, message));
+            (effects, events) = host_keys::record(observed, fingerprint);
             ("RecordHostKey", format!("the host key is {fingerprint}"))
         }
         Step::LogIn => {

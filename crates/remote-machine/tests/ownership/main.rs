@@ -9,6 +9,8 @@
     reason = "a test ends at the first surprise, and passes what it makes"
 )]
 
+mod job;
+mod adoption;
 mod remains;
 #[path = "../support/mod.rs"]
 mod support;

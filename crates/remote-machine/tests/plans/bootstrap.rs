@@ -45,14 +45,6 @@ fn whatever_is_missing_is_named() {
 }
 
 #[test]
-fn a_field_that_has_no_effect_yet_is_refused_by_name() {
-    for (field, value) in [("provisionJob", json!({})), ("jumpHost", json!({"address": "j"}))] {
-        let message = refused(json!({"remote": {"spec": {field: value}}}), "UnsupportedField");
-        assert!(message.contains(&format!("spec.{field}")), "{message}");
-    }
-}
-
-#[test]
 fn r1_the_host_key_is_learned_and_recorded_before_anything_else() {
     let new = with(annotated("k0smotron.io/ssh-host-key", &Value::Null));
     assert_eq!(plan(&new).effects, [Effect::Act(Action::Learn)]);

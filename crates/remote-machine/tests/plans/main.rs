@@ -8,12 +8,15 @@
     reason = "a test ends at the first surprise, and passes what it makes"
 )]
 
+mod adoption;
 mod bootstrap;
 mod controllers;
 mod deletion;
+mod job;
 mod keys;
 mod pool;
 mod service;
+mod sites;
 mod stored_formats;
 
 use cluster_api::Validate as _;

@@ -28,7 +28,7 @@ pub use issue::{generate_cas, issue_kubeconfig, pair_data, read_ca, secret_body}
 pub use owners::take_back_cas;
 pub use rules::{CaState, ISSUED_FOR, KubeconfigState, Purpose, check_ca, check_expiry, issued};
 pub use sealed::{conflict, other_keys, sealed_digest, sealed_pair};
-pub use verdict::{Action, KeyFacts, Verdict, check};
+pub use verdict::{Action, KeyFacts, Verdict, check, check_only};
 pub use wanted::{Route, Wanted};
 
 /// Reads and writes the Secrets for the control planes of one controller.

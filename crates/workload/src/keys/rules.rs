@@ -36,7 +36,8 @@ impl Purpose {
         cluster_api::names::ca_secret(cluster, self.suffix())
     }
 
-    pub(super) fn suffix(self) -> &'static str {
+    /// The end of that name.
+    pub fn suffix(self) -> &'static str {
         match self {
             Self::Ca => "ca",
             Self::Proxy => "proxy",

@@ -48,9 +48,14 @@ impl Verdict {
 
 /// Checks the Secrets. A problem with another CA does not keep the kubeconfig from being renewed.
 pub fn check(wanted: &Wanted, facts: &KeyFacts, now: Timestamp) -> Verdict {
+    check_only(&Purpose::ALL, wanted, facts, now)
+}
+
+/// The same for a cluster that has only these CAs.
+pub fn check_only(purposes: &[Purpose], wanted: &Wanted, facts: &KeyFacts, now: Timestamp) -> Verdict {
     let mut verdict = Verdict::default();
     let (mut missing, mut cluster_ca) = (Vec::new(), None);
-    for purpose in Purpose::ALL {
+    for &purpose in purposes {
         let name = purpose.secret(&wanted.cluster);
         let (meta, fact) = facts.0.get(&name).map(|(meta, fact)| (meta, fact)).unzip();
         if !wanted.in_use && meta.is_some_and(|meta| is_left_over(wanted, meta)) {

@@ -1,0 +1,147 @@
+//! Reads how k0s is installed on a host that is to be adopted (R-50). Nothing is written there, and no private key is read.
+
+use api::records::adoption::Installation;
+use k0s::{ClusterConfig, Storage, names};
+use serde::{Deserialize, Serialize};
+
+use super::access::Access;
+use super::inspection::{HostFacts, Inspection};
+use super::script::{INSPECT, Script};
+use super::shell::{SHORT, Shell};
+use crate::facts::{CleanUpFacts, Role, service_words};
+use crate::failure::{Failure, Reason};
+use crate::owner::{Named, Owner};
+use crate::ssh::Connection;
+
+/// What a host must be in order to be adopted.
+#[derive(Clone, Debug)]
+pub struct Expected {
+    /// No other RemoteMachine has marked it.
+    pub owner: Owner,
+    /// The directory with the state of runs.
+    pub working_dir: String,
+    /// The role of its Machine.
+    pub role: Role,
+    /// The name of the Secret with the cluster's CA, and the digest of its certificate.
+    pub ca: Option<(String, String)>,
+}
+
+/// What the probe has found.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Probed {
+    /// For the status.
+    pub host: HostFacts,
+    /// For the control plane.
+    pub k0s: Installation,
+    /// For the clean-up.
+    pub facts: CleanUpFacts,
+}
+
+/// Fails unless the host is as expected.
+pub async fn probe(access: &Access, expected: &Expected) -> Result<Probed, Failure> {
+    let connection = Connection::open(&access.target, &access.trust, &access.key).await?;
+    let shell = Shell::open(&connection, access.privileged).await?;
+    let variables = [("W", &*expected.working_dir), ("RUN", "none"), ("DATA_DIR", names::DATA_DIR)];
+    let output = shell.run(&Script::new(&variables, INSPECT), &[], SHORT).await?;
+    let found = Inspection::parse(&output.out)
+        .ok_or_else(|| Failure::new(Reason::ConnectFailed, "the inspection of the host was cut off"))?;
+    let command = found.command.as_deref().unwrap_or_default();
+    let facts = CleanUpFacts::of_service(command);
+    check(&found, facts.role, expected).map_err(refused)?;
+    let k0s = installation(&shell, &facts, &service_words(command)).await?;
+    connection.close().await;
+    let path = format!("{}/pki/ca.crt", facts.data_dir());
+    match (k0s.keys.get("ca"), &expected.ca) {
+        (None, _) => Err(refused(format!(
+            "{path} is missing or cannot be read; let k0s join its cluster first, and set spec.useSudo unless spec.user is root"
+        ))),
+        (Some(is), Some((secret, wanted))) if is != wanted => Err(refused(format!(
+            "{path} is another CA than that in Secret {secret}; correct that Secret, or spec.address if the host belongs \
+             to another cluster"
+        ))),
+        _ => Ok(Probed { host: found.host, k0s, facts }),
+    }
+}
+
+fn refused(why: String) -> Failure {
+    Failure::new(Reason::AdoptionRefused, why)
+}
+
+fn check(found: &Inspection, role: Option<Role>, expected: &Expected) -> Result<(), String> {
+    if let Some(mark) = found.foreign_mark(&expected.owner) {
+        return Err(format!(
+            "the host belongs to {}; correct spec.address, or restore that object instead",
+            Named(mark)
+        ));
+    }
+    match role {
+        Some(role) if role == expected.role => Ok(()),
+        Some(role) => Err(format!(
+            "the host is a k0s {}, but its Machine is a {}; correct spec.address, or the Machine's label \
+             cluster.x-k8s.io/control-plane",
+            role.name(),
+            expected.role.name()
+        )),
+        None => Err("the host has no service from `k0s install`, so there is nothing to adopt; correct spec.address, or give \
+                     the Machine a bootstrap config to install k0s"
+            .to_owned()),
+    }
+}
+
+async fn installation(
+    shell: &Shell<'_>,
+    facts: &CleanUpFacts,
+    words: &[String],
+) -> Result<Installation, Failure> {
+    const READ: &str = r#"cat "$FILE""#;
+    let version = ask(shell, r#""$FILE" version"#, facts.k0s.as_deref().unwrap_or("k0s")).await?;
+    let version = version.and_then(|text| text.trim().parse::<k0s::Version>().ok());
+    let flags = k0s::flags(words).into_iter().filter(|it| it.value != Some("false"));
+    let mut found = Installation {
+        version: version.map(|it| it.to_string()).unwrap_or_default(),
+        flags: flags.map(|it| it.name.to_owned()).collect(),
+        ..Installation::default()
+    };
+    for (suffix, public, _) in names::KEY_PAIRS {
+        let text = ask(shell, READ, &format!("{}/pki/{public}", facts.data_dir())).await?;
+        let digest = text.and_then(|it| pki::certificates_digest(it.as_bytes()).ok());
+        found.keys.extend(digest.map(|digest| (suffix.to_owned(), digest)));
+    }
+    if facts.role == Some(Role::Controller) {
+        let path = k0s::config_file(words).unwrap_or(names::CONFIG_PATH);
+        let text = ask(shell, READ, path).await?;
+        let has_file = text.is_some() || k0s::config_file(words).is_some();
+        let config =
+            if has_file { text.as_deref().and_then(config) } else { ClusterConfig::from_user(None).ok() };
+        found.config_file = has_file.then(|| path.to_owned());
+        found.fixed = config.map(|config| k0s::fixed(Storage::of(&config, words), &config));
+    }
+    Ok(found)
+}
+
+/// The output of a command, if it succeeds.
+async fn ask(shell: &Shell<'_>, command: &str, file: &str) -> Result<Option<String>, Failure> {
+    let script = Script::new(&[("FILE", file)], command);
+    let output = shell.run(&script, &[], SHORT).await?;
+    Ok((output.code == Some(0)).then_some(output.out))
+}
+
+/// k0s reads only the first document.
+fn config(text: &str) -> Option<ClusterConfig> {
+    let documents: Vec<serde_json::Value> =
+        serde_saphyr::from_multiple(text.trim_start_matches('\u{feff}')).ok()?;
+    ClusterConfig::from_user(documents.first()).ok()
+}
+
+#[test]
+fn a_configuration_is_read_however_it_was_saved() {
+    let plain = "spec:\n  network:\n    provider: calico\n";
+    let json = r#"{"spec": {"network": {"provider": "calico"}}}"#.to_owned();
+    for text in
+        [format!("\u{feff}{}", plain.replace('\n', "\r\n")), format!("# ours\n---\n{plain}---\n"), json]
+    {
+        assert_eq!(config(&text).unwrap().network_provider(), "calico", "{text:?}");
+    }
+    assert!(config("").is_some() && config("spec: [").is_none());
+}
