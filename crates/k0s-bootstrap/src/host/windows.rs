@@ -3,7 +3,7 @@
 use anyhow::{Context as _, ensure};
 use api::worker_config::ProvisionerType;
 use bootstrap_data::windows::{self, Source, Worker};
-use bootstrap_data::{Command, Custom, File, NodeSetup};
+use bootstrap_data::{Command, Custom, File, NodeSetup, Permissions};
 use cluster_api::ValidationError;
 use k0s::{Download, names};
 use k8s_openapi::api::apps::v1::DaemonSet;
@@ -53,6 +53,10 @@ pub fn setup(parts: &Parts<'_>, contents: &Data, ours: Ours, remote: bool) -> an
         // Only the install script goes on after the reboot.
         Some(text) if remote => commands = unpack(text.expose(), &mut files).context(CUSTOM)?,
         other => custom = other.map(|text| Custom { text }),
+    }
+    // A file has no group there, and with the ACL of its folder every user could read it.
+    for file in files.iter_mut().filter(|file| file.permissions.bits().trailing_zeros() >= 3) {
+        file.permissions = Permissions::PRIVATE;
     }
     let worker = Worker {
         files,

@@ -69,6 +69,16 @@ fn c85_paths_keep_their_backslashes_and_a_url_gets_its_placeholders_filled() {
 }
 
 #[test]
+fn c85_a_mode_that_excludes_others_limits_the_file_to_administrators() {
+    for (mode, is_private) in [("0600", true), ("0640", true), ("0440", true), ("0644", false)] {
+        let spec = json!({"files": [{"path": "/mine", "content": "a", "permissions": mode}]});
+        let (_, _, text) = render(&windows("powershell", spec), "", CLOUD).unwrap();
+        let line = text.lines().find(|line| line.starts_with(r"Write-K0sFile 'C:\mine'")).unwrap();
+        assert_eq!(line.ends_with(" -Private"), is_private, "{mode}");
+    }
+}
+
+#[test]
 fn c85_custom_user_data_is_part_of_the_install_script_unless_the_host_merges_it() {
     let (setup, ..) = render(&windows("powershell", json!({})), "\u{feff}echo mine", CLOUD).unwrap();
     assert!(script(&setup).contains("'echo mine'"));
