@@ -51,21 +51,26 @@ function Set-K0sOwner($owner, $facts) {
 }
 
 # Sets aside what a file of the bootstrap replaces, with its ACL.
-function Backup-K0sFile($index, $path) {
+function Backup-K0sFile($index, $path, $sha256) {
   if (Test-Path -LiteralPath $path) {
+    Write-K0sText "C:\bootstrap\k0smotron-sum-$index" $sha256
     [IO.File]::Move((Resolve-K0sPath $path), (Resolve-K0sPath "C:\bootstrap\k0smotron-kept-$index"))
   } else { Write-K0sFile "C:\bootstrap\k0smotron-new-$index" '' }
 }
 
-function Restore-K0sFiles([string[]]$paths) {
+function Restore-K0sFiles([string[]]$paths, $removeNew) {
   for ($index = $paths.Count - 1; $index -ge 0; $index--) {
     $kept = Resolve-K0sPath "C:\bootstrap\k0smotron-kept-$index"
     $file = Resolve-K0sPath $paths[$index]
     if (Test-Path -LiteralPath $kept) {
+      # A later edit may have revoked a key, so the former content must neither apply again nor be lost.
+      if ((Test-Path -LiteralPath $file) -and (Get-FileHash -LiteralPath $file).Hash -ne (Read-K0sRecord "sum-$index")) {
+        $file += '.before-k0smotron'
+      }
       Remove-K0sFile $file
       $null = [IO.Directory]::CreateDirectory([IO.Path]::GetDirectoryName($file))
       [IO.File]::Move($kept, $file)
-    } elseif (Test-Path "C:\bootstrap\k0smotron-new-$index") { Remove-K0sFile $file }
+    } elseif ($removeNew -and (Test-Path "C:\bootstrap\k0smotron-new-$index")) { Remove-K0sFile $file }
   }
 }
 
@@ -96,8 +101,8 @@ function Reset-K0s($program, [string[]]$words) {
   }
 }
 
-function Clear-K0sHost($program, [string[]]$paths) {
-  Restore-K0sFiles $paths
+function Clear-K0sHost($program, [string[]]$paths, $removeNew) {
+  Restore-K0sFiles $paths $removeNew
   if ((Read-K0sRecord downloaded) -and !(Get-K0sService)) { Remove-K0sFile $program }
   Remove-K0sFile C:\bootstrap.log
   Remove-K0sRecords

@@ -9,6 +9,7 @@ mod session;
 use std::time::Duration;
 
 use bootstrap_data::windows::{path, quote, quote_all, write_file};
+use sha2::{Digest as _, Sha256};
 
 use crate::facts::CleanUpFacts;
 use crate::failure::{Failure, Reason};
@@ -78,7 +79,7 @@ async fn start(session: &mut Session, job: &Job, report: Report<'_>) -> Result<H
     let verdict = found.judge(&job.owner, &job.run, job.force.as_deref())?;
     if verdict == Verdict::Redo {
         let usual = std::mem::replace(&mut session.limit, job.command_limit);
-        undo(session, &CleanUpFacts::read(&found.facts).unwrap_or_else(|| facts.clone()), None).await?;
+        undo(session, &CleanUpFacts::read(&found.facts).unwrap_or_else(|| facts.clone()), None, true).await?;
         session.limit = usual;
         inspect(session, facts).await?.judge(&job.owner, &job.run, None)?;
     }
@@ -96,7 +97,8 @@ async fn upload(session: &mut Session, job: &Job) -> Result<(), Failure> {
     let mark = format!("Set-K0sOwner {} {}", quote(job.owner.mark()), quote(&job.payload.facts.text()));
     session.run("marking the host", &mark).await?;
     for (index, file) in job.payload.files.iter().enumerate() {
-        let code = format!("Backup-K0sFile {index} {}\n{}", quote(&file.path), write_file(file));
+        let sum = hex::encode(Sha256::digest(file.content.expose()));
+        let code = format!("Backup-K0sFile {index} {} '{sum}'\n{}", quote(&file.path), write_file(file));
         session.run(&format!("writing {}", file.path), &code).await?;
     }
     session
@@ -138,11 +140,8 @@ pub(crate) async fn clean_up(access: &Access, job: &CleanUp) -> Result<CleanedUp
         if let Some(why) = found.not_ours(job) {
             return Ok(CleanedUp::NotOurs { why, in_use: found.is_in_use() });
         }
-        let mut facts = CleanUpFacts::read(&found.facts).unwrap_or_else(|| job.facts.clone());
-        if job.commands.is_some() && !job.pooled {
-            facts.files.clear();
-        }
-        undo(&mut session, &facts, job.commands.as_deref()).await?;
+        let facts = CleanUpFacts::read(&found.facts).unwrap_or_else(|| job.facts.clone());
+        undo(&mut session, &facts, job.commands.as_deref(), job.commands.is_none() || job.pooled).await?;
         let after = inspect(&mut session, &facts).await?;
         if !after.service && !after.data {
             return Ok(CleanedUp::Clean(Vec::new()));
@@ -159,11 +158,13 @@ pub(crate) async fn clean_up(access: &Access, job: &CleanUp) -> Result<CleanedUp
     })?
 }
 
-/// Removes k0s, with the user's commands if there are any, and then the files of the bootstrap.
+/// Removes k0s, with the user's commands if there are any, and restores the files that the bootstrap has replaced.
+/// Those that it has added go only with `remove_new`.
 async fn undo(
     session: &mut Session,
     facts: &CleanUpFacts,
     commands: Option<&[String]>,
+    remove_new: bool,
 ) -> Result<(), Failure> {
     session.run("stopping the bootstrap", r"Stop-K0sBootstrap; New-K0sFolder C:\bootstrap").await?;
     let program = quote(&path(facts.k0s.as_deref().unwrap_or("k0s.exe")));
@@ -181,5 +182,6 @@ async fn undo(
     if !failures.is_empty() {
         return Err(Failure::new(Reason::CleanUpFailed, failures.join("; ")));
     }
-    session.run("removing the files", &format!("Clear-K0sHost {program} {}", quote_all(&facts.files))).await
+    let clear = format!("Clear-K0sHost {program} {} ${remove_new}", quote_all(&facts.files));
+    session.run("removing the files", &clear).await
 }

@@ -38,7 +38,7 @@ async fn r53_r54_a_bootstrap_outlasts_the_reboot_and_a_failure_and_only_its_owne
     let windows = Windows::start();
     let (host, setup) = (&windows.host, worker().setup());
     let (access, ours, other) = (access(host, host.port), job("a", &setup), job("b", &setup));
-    host.sh("printf former >/opt/c/bytes; touch /opt/state/fail-start");
+    host.sh("printf former >/opt/c/bytes; printf old >/opt/c/empty; touch /opt/state/fail-start");
     let reboot = async {
         while windows.state("reboots").is_empty() {
             tokio::time::sleep(Duration::from_millis(500)).await;
@@ -63,7 +63,9 @@ async fn r53_r54_a_bootstrap_outlasts_the_reboot_and_a_failure_and_only_its_owne
     assert_installed(&windows, &setup);
     assert_eq!(windows.state("calls"), "install\nstart\nstart\n");
 
+    host.sh("printf edited, >/opt/c/empty");
     assert_eq!(clean_up(&access, &removal(&ours)).await.unwrap(), CleanedUp::Clean(Vec::new()));
+    assert_eq!(host.sh("cat /opt/c/empty /opt/c/empty.before-k0smotron; rm /opt/c/empty*"), "edited,old");
     assert_eq!(windows.args("reset"), ["reset", "--data-dir", r"C:\data"]);
     assert_eq!(host.sh("find /opt/c -type f -o -name bootstrap; cat /opt/c/bytes"), "/opt/c/bytes\nformer");
     assert_eq!(windows.state("task"), "");
@@ -94,6 +96,7 @@ async fn long_run_r53_r54_time_limit_force_and_clean_ups_that_fail() {
     let windows = Windows::start();
     let (host, setup) = (&windows.host, worker().setup());
     let (access, mut ours) = (access(host, host.port), job("b", &setup));
+    host.sh("printf old >/opt/c/empty");
     // Nobody starts the task after this reboot.
     let stuck = Job { total_limit: Duration::from_secs(30), ..job("a", &worker().setup()) };
     assert_fails(run(&access, &stuck).await, Reason::Timeout, "spec.timeouts.totalSeconds");
@@ -122,6 +125,7 @@ async fn long_run_r53_r54_time_limit_force_and_clean_ups_that_fail() {
     let left = clean_up(&access, &custom("echo a; Add-State mine 'é'")).await.unwrap();
     assert!(matches!(left, CleanedUp::K0sLeft(_)), "{left:?}");
     assert_eq!((&*windows.state("mine"), windows.file("/bytes").len()), ("é\n", 256));
+    assert_eq!(host.sh("cat /opt/c/empty"), "old");
 
     // The host now looks like one of the Go implementation. This is the annotation that the manual gives for those.
     host.sh("rm /opt/state/fail-reset");
