@@ -8,6 +8,7 @@ use kube::ResourceExt as _;
 use super::objects::provider_id;
 use super::observe::{Observed, touched_host};
 use crate::failure::{Failure, Reason};
+use crate::names::SSH_HOST_KEY;
 use crate::pool::inventory::Endpoint;
 
 /// The RemoteMachines of the same Cluster that have a host.
@@ -36,4 +37,26 @@ pub(super) fn refusal(observed: &Observed) -> Option<Failure> {
          use a DNS name or port that differs, or delete the Machine to get another host of its pool"
     );
     Some(Failure::new(Reason::UnsupportedField, message))
+}
+
+/// One host can be reached on several routes. Before a reset, only different host keys show that there are two.
+pub(super) fn may_be_same_host(one: &RemoteMachine, other: &RemoteMachine) -> bool {
+    let keys = [one, other].map(|it| it.annotations().get(SSH_HOST_KEY));
+    let keys_differ = matches!(keys, [Some(one), Some(other)] if one != other);
+    let both = Endpoint::of(&one.spec).zip(Endpoint::of(&other.spec));
+    both.is_some_and(|(one, other)| one == other || (one.is_namesake(&other) && !keys_differ))
+}
+
+#[test]
+fn r47_a_copy_with_another_jump_host_may_be_the_same_host_unless_the_keys_differ() {
+    let remote = |jump: &str, key: Option<&str>| {
+        let spec = serde_json::json!({"spec": {"address": "10.0.0.1", "jumpHost": {"address": jump}}});
+        let mut remote: RemoteMachine = serde_json::from_value(spec).unwrap();
+        remote.annotations_mut().extend(key.map(|key| (SSH_HOST_KEY.to_owned(), key.to_owned())));
+        remote
+    };
+    let east = remote("east", Some("a"));
+    let west = [None, Some("a"), Some("b")].map(|key| may_be_same_host(&east, &remote("west", key)));
+    assert_eq!(west, [true, true, false]);
+    assert!(may_be_same_host(&east, &remote("east", Some("b"))));
 }

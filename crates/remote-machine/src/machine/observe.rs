@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use api::records::adoption::ADOPT;
 use api::remote_machine::RemoteMachine;
 use cluster_api::names::{ANNOTATION_CONTROL_PLANE_HOOK, LABEL_CLUSTER_NAME};
 use cluster_api::{Cluster, Machine, ValidationError, machine_owner};
@@ -19,7 +20,6 @@ use crate::host::HostFacts;
 use crate::names::{CLEAN_UP, FINALIZER, HOST_OWNER, JUMP_HOST_KEY, SKIP_ETCD_LEAVE, SSH_HOST_KEY};
 use crate::owner::Owner;
 use crate::pool::facts;
-use crate::pool::inventory::Endpoint;
 use crate::tasks::{Run, State, Task};
 
 /// Everything that a decision looks at.
@@ -220,12 +220,11 @@ pub(super) async fn observe(
 /// A copied manifest contains the provider ID of the original, and thereby says that the host of the original was
 /// provisioned for the copy.
 fn same_host(controller: &RemoteMachines, observed: &Observed) -> Option<String> {
-    let ours = Endpoint::of(&observed.remote.spec)?;
     let others = controller.remotes.all();
     let other = others.iter().find(|entry| {
         entry.uid() != observed.uid()
             && !entry.deleting()
-            && Endpoint::of(&entry.fact.spec).as_ref() == Some(&ours)
+            && super::namesakes::may_be_same_host(&observed.remote, &entry.fact)
             && is_provisioned(&entry.fact)
     })?;
     Some(other.key().to_string())
@@ -275,7 +274,10 @@ fn machine_facts(entry: &Entry<Machine>) -> MachineFacts {
 fn is_provisioned(remote: &RemoteMachine) -> bool {
     let status = remote.status.as_ref();
     let reported = status.and_then(|status| status.initialization.as_ref()?.provisioned) == Some(true);
-    reported || remote.spec.provider_id.as_deref().is_some_and(|id| !id.is_empty())
+    // A host that is to be adopted may come with the ID of its Node.
+    let recorded = remote.annotations();
+    let is_unchecked = recorded.get(ADOPT).is_some_and(|it| it == "true") && !recorded.contains_key(CLEAN_UP);
+    reported || (remote.spec.provider_id.as_deref().is_some_and(|id| !id.is_empty()) && !is_unchecked)
 }
 
 /// Whether something may have been sent to the host. The annotation is written before the first byte is.
