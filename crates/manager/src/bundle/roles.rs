@@ -92,6 +92,11 @@ const INFRASTRUCTURE: &[Rule] = &[
     // A finalizer keeps SSH keys until their hosts are clean, if their namespace is deleted.
     ("", &["secrets"], READ_PATCH),
     ("", &["namespaces"], GET),
+    // For provisionJob. A pod has the result in its status, and only events tell why none starts.
+    ("batch", &["jobs"], &["get", "list", "watch", "create", "delete"]),
+    ("", &["secrets"], &["create", "delete"]),
+    ("", &["pods"], WATCH),
+    ("", &["events"], LIST),
     ("", &["services"], LIST),
     ("cluster.x-k8s.io", &["clusters"], WATCH),
     // Labels of a RemoteMachine are copied to its Machine.
@@ -99,7 +104,10 @@ const INFRASTRUCTURE: &[Rule] = &[
     ("cluster.x-k8s.io", &["machines/status"], PATCH),
     ("infrastructure.cluster.x-k8s.io", &["remotemachines", "pooledremotemachines"], READ_PATCH),
     ("infrastructure.cluster.x-k8s.io", &["pooledremotemachines/status"], PATCH),
-    ("infrastructure.cluster.x-k8s.io", &["remoteclusters"], READ),
+    ("infrastructure.cluster.x-k8s.io", &["remoteclusters", "remotemachinetemplates"], READ),
+    ("infrastructure.cluster.x-k8s.io", &["remotemachinetemplates/status"], PATCH),
+    // Only the failure domains of its pool can take controllers.
+    ("controlplane.cluster.x-k8s.io", &["k0scontrolplanes"], READ),
     ("infrastructure.cluster.x-k8s.io", &["remotemachines/status", "remoteclusters/status"], PATCH),
 ];
 
