@@ -35,7 +35,7 @@ pub fn effects(observed: &Observed, facts: &Facts) -> Vec<Effect<Action>> {
     let Some(cluster) = observed.cluster.as_ref().filter(|cluster| !cluster.paused()) else {
         return Vec::new();
     };
-    let answers = facts.initialized && facts.workload.is_some();
+    let answers = facts.initialized && facts.workload.is_some() && !observed.is_adopting();
     let is_due = config_digest(observed).is_some_and(|digest| observed.push.is_due(&digest, observed.now));
     let actions = [
         observed

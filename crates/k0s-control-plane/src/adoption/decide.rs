@@ -183,14 +183,11 @@ fn of_spec(observed: &Observed, facts: &Facts) -> Vec<String> {
     if let Some(replicas) = facts.replicas.filter(|it| *it < count) {
         problems.push(format!("spec.replicas: {replicas}: controllers would be deleted; set it to {count}"));
     }
-    let newest = observed.machines.iter().filter_map(|it| running_version(observed, it)).max();
-    if let Some((newest, wanted)) =
-        newest.zip(observed.object.spec.k0s_version()).filter(|(is, wanted)| is != wanted)
-    {
-        problems.push(format!(
-            "spec.version: {wanted}: the cluster runs {newest}; set it to that, and update after the adoption"
-        ));
-    }
+    let other = observed.candidates().find_map(|it| {
+let (is, wanted) = running_version(observed, it).zip(observed.object.spec.k0s_version())?;
+(is != wanted).then(|| format!("spec.version: {wanted}: Machine {} runs {is}; set it to the version that all controllers run, and update after the adoption", it.name()))
+});
+    problems.extend(other);
     for (machine, found) in observed.machines.iter().zip(up_to_date::compare(observed)) {
         if let Some(why) = found.others.first().filter(|_| machine.awaits_adoption()) {
             problems.push(format!(
@@ -218,14 +215,13 @@ pub fn keeps_config(observed: &Observed) -> bool {
     observed.object.spec.k0s_config_spec.k0s.is_none() && observed.machines.iter().any(|it| it.has(ADOPTED))
 }
 
-/// Without dynamic configuration the cluster has no stored one, so a new controller would apply the defaults when it leads.
+/// Even with dynamic configuration, only the file has settings such as the encryption of Secrets.
 pub fn would_lose_config(observed: &Observed) -> Option<String> {
-    let found = observed.machines.iter().filter_map(OwnMachine::installation);
-    let file = found.filter(|it| !it.has("--enable-dynamic-config")).find_map(|it| it.config_file)?;
+    let file = observed.machines.iter().find_map(|it| it.installation()?.config_file)?;
     keeps_config(observed).then(|| {
         format!(
-            "spec.k0sConfigSpec.k0s is not set, so a new controller would replace the cluster's configuration with the \
-             defaults; copy {file} there, without the host's own addresses"
+            "spec.k0sConfigSpec.k0s is not set, so a new controller would lack the configuration of the adopted ones; copy \
+             {file} there, without the host's own addresses"
         )
     })
 }

@@ -15,16 +15,15 @@ use crate::observe::{Observed, OwnMachine};
 const OUR_FLAGS: [&str; 4] = ["--config", "-c", "--token-file", "--enable-dynamic-config"];
 
 pub fn message(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, String) {
-    let list = |title: &str, lines: &[String]| format!("{title}:\n* {}", lines.join("\n* "));
     match step {
         Step::Begin | Step::Commit => (reconciled::PROGRESSING, "adopting the running cluster".to_owned()),
         Step::Wait(why) => (reconciled::WAITING_FOR_ADOPTION, why.clone()),
         Step::Refuse(problems) => {
-            (reconciled::ADOPTION_REFUSED, list("the cluster cannot be adopted, and is unchanged", problems))
+            (reconciled::ADOPTION_REFUSED, format!("not adopted: {}", problems.join("\nalso: ")))
         }
         Step::Report => {
             let title = format!("the cluster is adopted when you remove the annotation {REPORT}");
-            (reconciled::READY_TO_ADOPT, list(&title, &lines(observed, facts)))
+            (reconciled::READY_TO_ADOPT, format!("{title}:\n* {}", lines(observed, facts).join("\n* ")))
         }
     }
 }
@@ -49,6 +48,7 @@ fn lines(observed: &Observed, facts: &Facts) -> Vec<String> {
              Machine's annotation {ANNOTATION_CERTIFICATES_EXPIRY}"
         ));
     }
+    all.push("workers may use the address of one controller; before you replace that, check the server in their kubelet.conf".to_owned());
     if observed.adoption.secrets.get(KUBECONFIG).is_some_and(|it| it.meta.owner_references.is_none()) {
         let name = kubeconfig_secret(observed.cluster_name());
         all.push(format!("your Secret {name} is not renewed; delete it to get one that is"));
@@ -67,7 +67,6 @@ fn of_machine(observed: &Observed, facts: &Facts, machine: &OwnMachine) -> Strin
     let version = running_version(observed, machine);
     let shown = version.as_ref().map(ToString::to_string).unwrap_or_default();
     let mut parts = vec![format!("Machine {name} is {role} and runs {shown}")];
-    parts.extend((version != spec.k0s_version()).then(|| "it will be brought to spec.version".to_owned()));
     if observed.control_node(name).is_none() {
         parts.push("it has no ControlNode, so it cannot be updated in place".to_owned());
     }

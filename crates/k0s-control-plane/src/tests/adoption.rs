@@ -126,7 +126,16 @@ fn c81_what_does_not_match_is_named_and_nothing_is_changed() {
     refused("Machine m2 matches no controller", |it| shown(it).members.as_mut().unwrap().truncate(2));
     refused("Machine m2 matches the same controller as Machine m1", |it| set_host(it, 2, 1, |_| ()));
     refused("spec.replicas: 1: controllers would be deleted", |it| edit(it, json!({"replicas": 1})));
-    refused("the cluster runs v1.36.3+k0s.2", |it| edit(it, json!({"version": "v1.36.3"})));
+    refused("Machine m2 runs v1.36.2", |it| shown(it).control_nodes[2].version = "v1.36.2+k0s.0".into());
+    refused("has no Machine", |it| {
+        it.machines.truncate(2);
+        it.cluster
+            .as_mut()
+            .unwrap()
+            .annotations_mut()
+            .insert(api::records::CLUSTER_ID.into(), "known".into());
+    });
+    refused("Machine m0 runs v1.36.3+k0s.2", |it| edit(it, json!({"version": "v1.36.3"})));
     refused("would be replaced at once", |it| {
         edit(it, json!({"rollout": {"after": "2026-02-01T00:00:00Z"}}))
     });
@@ -136,9 +145,9 @@ fn c81_what_does_not_match_is_named_and_nothing_is_changed() {
 fn c82_no_controller_is_added_until_the_spec_fits_the_running_configuration() {
     let mut observed = adopted();
     edit(&mut observed, json!({"replicas": 5}));
-    assert!(plan(&observed).message.contains(r#"provider: cannot change from "calico""#));
-    set_host(&mut observed, 0, 0, |found| found.flags.clear());
     assert!(plan(&observed).message.contains("copy /etc/k0s/k0s.yaml there"));
+    edit(&mut observed, json!({"k0sConfigSpec": {"k0s": {"spec": {}}}}));
+    assert!(plan(&observed).message.contains(r#"provider: cannot change from "calico""#));
     edit(&mut observed, json!({"k0sConfigSpec": {"k0s": {"spec": {"network": {"provider": "calico"}}}}}));
     assert!(plan(&observed).message.starts_with("creating Machine"));
 }

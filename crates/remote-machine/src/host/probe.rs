@@ -51,17 +51,23 @@ pub async fn probe(access: &Access, expected: &Expected) -> Result<Probed, Failu
     check(&found, facts.role, expected).map_err(refused)?;
     let k0s = installation(&shell, &facts, &service_words(command)).await?;
     connection.close().await;
-    let path = format!("{}/pki/ca.crt", facts.data_dir());
+    let path = ca_file(&facts);
     match (k0s.keys.get("ca"), &expected.ca) {
         (None, _) => Err(refused(format!(
             "{path} is missing or cannot be read; let k0s join its cluster first, and set spec.useSudo unless spec.user is root"
         ))),
         (Some(is), Some((secret, wanted))) if is != wanted => Err(refused(format!(
-            "{path} is another CA than that in Secret {secret}; correct that Secret, or spec.address if the host belongs \
+            "{path} has another CA than Secret {secret}; correct that Secret, or spec.address if the host belongs \
              to another cluster"
         ))),
         _ => Ok(Probed { host: found.host, k0s, facts }),
     }
+}
+
+/// Recent workers store the CA only in the kubeconfig of their kubelet.
+fn ca_file(facts: &CleanUpFacts) -> String {
+    let name = if facts.role == Some(Role::Worker) { "kubelet.conf" } else { "pki/ca.crt" };
+    format!("{}/{name}", facts.data_dir())
 }
 
 fn refused(why: String) -> Failure {
@@ -95,6 +101,7 @@ async fn installation(
     words: &[String],
 ) -> Result<Installation, Failure> {
     const READ: &str = r#"cat "$FILE""#;
+    const READ_CA: &str = r#"sed -n 's/^ *certificate-authority-data: //p' "$FILE" | base64 -d"#;
     let version = ask(shell, r#""$FILE" version"#, facts.k0s.as_deref().unwrap_or("k0s")).await?;
     let version = version.and_then(|text| text.trim().parse::<k0s::Version>().ok());
     let flags = k0s::flags(words).into_iter().filter(|it| it.value != Some("false"));
@@ -103,12 +110,15 @@ async fn installation(
         flags: flags.map(|it| it.name.to_owned()).collect(),
         ..Installation::default()
     };
-    for (suffix, public, _) in names::KEY_PAIRS {
-        let text = ask(shell, READ, &format!("{}/pki/{public}", facts.data_dir())).await?;
-        let digest = text.and_then(|it| pki::certificates_digest(it.as_bytes()).ok());
-        found.keys.extend(digest.map(|digest| (suffix.to_owned(), digest)));
-    }
-    if facts.role == Some(Role::Controller) {
+    let digest = |text: Option<String>| pki::certificates_digest(text?.as_bytes()).ok();
+    if facts.role == Some(Role::Worker) {
+        let text = ask(shell, READ_CA, &ca_file(facts)).await?;
+        found.keys.extend(digest(text).map(|it| ("ca".to_owned(), it)));
+    } else {
+        for (suffix, public, _) in names::KEY_PAIRS {
+            let text = ask(shell, READ, &format!("{}/pki/{public}", facts.data_dir())).await?;
+            found.keys.extend(digest(text).map(|it| (suffix.to_owned(), it)));
+        }
         let path = k0s::config_file(words).unwrap_or(names::CONFIG_PATH);
         let text = ask(shell, READ, path).await?;
         let has_file = text.is_some() || k0s::config_file(words).is_some();

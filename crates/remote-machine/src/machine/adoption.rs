@@ -18,7 +18,7 @@ use super::act::Action;
 use super::decide::{Step, before_login, missing_access};
 use super::observe::{MachineFacts, Observed};
 use super::{host_keys, namesakes, objects};
-use crate::facts::Role;
+use crate::facts::{CleanUpFacts, Role};
 use crate::host::{Expected, Probed};
 use crate::names::CLEAN_UP;
 use crate::tasks::{State, Task};
@@ -144,17 +144,17 @@ pub(super) fn plan(observed: &Observed, step: &Adoption) -> (Vec<Effect<Action>>
         Adoption::Finish => {
             // The Node may have that of the Machine already.
             let given = observed.machine.as_ref().and_then(|it| it.provider_id.clone());
-            let id = given.unwrap_or_else(|| objects::provider_id(remote));
+            let own = remote.spec.provider_id.clone().filter(|id| !id.is_empty());
+            let id = own.or(given).unwrap_or_else(|| objects::provider_id(remote));
             let facts = match observed.task.as_ref().map(|task| &task.state) {
-                Some(State::Probed { found, .. }) => Some(found.facts.text()),
-                _ => None,
+                Some(State::Probed { found, .. }) => found.facts.text(),
+                _ => CleanUpFacts::default().text(),
             };
             events.push(Event::normal(
                 events::ADOPTED,
                 format!("the running host is adopted; its provider ID is {id}"),
             ));
-            let facts = facts.as_deref().map(|facts| (CLEAN_UP, facts));
-            Effect::apply(objects::own_fields(remote, facts.as_slice(), Some(&id)))
+            Effect::apply(objects::own_fields(remote, &[(CLEAN_UP, &facts)], Some(&id)))
         }
     };
     (vec![effect], events, Next::OnChange)

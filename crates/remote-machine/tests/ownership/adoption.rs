@@ -28,8 +28,8 @@ async fn r51_only_a_host_with_the_right_role_and_ca_and_no_other_owner_is_adopte
     refused(&right, "nothing to adopt").await;
     host.program("/usr/local/bin/k0s", "#!/bin/sh\necho v1.36.3+k0s.1\n");
     host.sh(r"mkdir -p /etc/systemd/system; printf '%s\n' 'ExecStart=/usr/local/bin/k0s worker --data-dir=/var/lib/my\x20k0s' > /etc/systemd/system/k0sworker.service");
-    refused(&right, "/var/lib/my k0s/pki/ca.crt is missing").await;
-    host.sh(&format!("mkdir -p '/var/lib/my k0s/pki'; echo '{ca}' > '/var/lib/my k0s/pki/ca.crt'"));
+    refused(&right, "/var/lib/my k0s/kubelet.conf is missing").await;
+    host.sh(&format!("mkdir -p '/var/lib/my k0s'; echo '    certificate-authority-data:' $(echo '{ca}' | base64 -w0) > '/var/lib/my k0s/kubelet.conf'"));
     refused(&Expected { role: Role::Controller, ..right.clone() }, "the host is a k0s worker").await;
     refused(&Expected { ca: Some(("c-ca".into(), "other".into())), ..right.clone() }, "Secret c-ca").await;
 

@@ -33,6 +33,7 @@ fn probed(changes: Value) -> Observed {
 fn r50_a_kubeconfig_or_the_annotation_leads_to_a_probe_and_never_to_a_bootstrap() {
     let mut by_annotation = annotated("k0smotron.io/adopt", &json!("true"));
     by_annotation["machine"] = json!({"dataSecret": "data"});
+    by_annotation["remote"]["spec"] = json!({"providerID": "of-its-node"});
     for changes in [json!({}), by_annotation, annotated("k0smotron.io/force-provision", &json!("true"))] {
         assert_eq!(decide(&hand_made(changes)), Step::Adoption(Adoption::Probe));
     }
