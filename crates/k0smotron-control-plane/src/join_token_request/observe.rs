@@ -179,6 +179,9 @@ impl JoinTokens {
     /// implementation recorded it, or the Secret has its secret half. The id alone proves nothing, because ids are
     /// public and users can write the Secret.
     pub(super) async fn is_ours(&self, observed: &Observed, found: &TokenSecret) -> anyhow::Result<bool> {
+        if super::token::exceeds_role(&observed.request, found) {
+            return Ok(false);
+        }
         if found.description == description(&observed.request) || observed.adopted() {
             return Ok(true);
         }

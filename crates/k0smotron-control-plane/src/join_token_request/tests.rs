@@ -371,3 +371,19 @@ fn h81_no_controller_token_for_local_storage_or_for_another_namespace_even_with_
         assert_eq!(decide(&with(changes.clone())), Step::Refuse(Refusal::ControllerOfOtherNamespace));
     }
 }
+
+#[test]
+fn h81_a_request_for_a_worker_cannot_claim_the_token_of_a_controller() {
+    for (role, usage, exceeds) in [
+        ("worker", "usage-controller-join", true),
+        ("worker", "usage-bootstrap-controller-join", true),
+        ("worker", "usage-bootstrap-authentication", false),
+        ("controller", "usage-controller-join", false),
+    ] {
+        let (id, secret, description) = Default::default();
+        let found =
+            workload::TokenSecret { id, secret, description, expiration: None, usages: vec![usage.into()] };
+        let request = with(json!({"request": {"spec": {"role": role}}})).request;
+        assert_eq!(super::token::exceeds_role(&request, &found), exceeds, "{role} {usage}");
+    }
+}

@@ -23,6 +23,11 @@ pub fn description(request: &RequestFacts) -> String {
 const OF_WORKER: &str = "Worker bootstrap token of JoinTokenRequest ";
 const OF_CONTROLLER: &str = "Controller bootstrap token of JoinTokenRequest ";
 
+/// A request for a worker never gets the token of a controller, whatever id its status names (H-81).
+pub fn exceeds_role(request: &RequestFacts, token: &TokenSecret) -> bool {
+    request.role() == k0s::Role::Worker && token.usages.iter().any(|usage| usage.ends_with("controller-join"))
+}
+
 /// Whether a token in this cluster was issued for a request that no longer stands for it.
 pub fn is_revoked(requests: &Cache<JoinTokenRequest>, cluster: &Key, token: &TokenSecret) -> bool {
     let issued_for = [OF_WORKER, OF_CONTROLLER]

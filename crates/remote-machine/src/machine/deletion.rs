@@ -87,7 +87,10 @@ pub(super) fn is_unseen_founder(observed: &Observed) -> bool {
 fn may_give_up(observed: &Observed) -> bool {
     let spec = &observed.remote.spec;
     // The Go implementation ran no clean-up Job, so the credentials in the template may be gone by now.
-    let job_of_go = spec.provision_job.is_some() && observed.annotation(crate::names::HOST_OWNER).is_none();
+    let job_of_go = spec.provision_job.is_some()
+        && [crate::names::HOST_OWNER, api::records::adoption::INSTALLATION]
+            .iter()
+            .all(|key| observed.annotation(key).is_none());
     (job_of_go || spec.effective_clean_up_policy() == CleanUpPolicy::BestEffort)
         && !is_unseen_founder(observed)
 }

@@ -118,7 +118,8 @@ async fn until_the_first_command(host: &Machine) -> Result<()> {
 }
 
 async fn ensure_clean(host: &Machine) -> Result<()> {
-    let traces = "ls -A /var/lib/k0s; pgrep -ax k0s; pgrep -af 'runne[r].sh'; \
+    // Hosts of the test bed start with links to programs in bin.
+    let traces = "ls -A -I bin /var/lib/k0s; find /var/lib/k0s/bin -type f; pgrep -ax k0s; pgrep -af 'runne[r].sh'; \
                   ls -d /etc/k0s.token /etc/k0smotron /var/lib/k0smotron /tmp/k0smotron* /etc/systemd/system/k0sworker.service";
     let left = host.try_exec(traces).await?.stdout;
     ensure!(left.trim().is_empty(), "left on the host: {left}");
