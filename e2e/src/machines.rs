@@ -62,7 +62,7 @@ pub async fn up(count: usize, state: &Path, k0s: &K0s) -> Result<Vec<FleetMachin
 }
 
 /// Imports what a host needs to run pods.
-pub(crate) async fn import_images(machine: &Machine, k0s: &K0s) -> Result<()> {
+pub async fn import_images(machine: &Machine, k0s: &K0s) -> Result<()> {
     for image in [testbed::image::pause()?, testbed::image::busybox()?] {
         machine.import_image(&image).await?;
     }

@@ -1,9 +1,11 @@
 //! A K0sControlPlane and a MachineDeployment on hosts of one pool, from the shipped template to the deletion.
 
+mod adoption;
 mod certificates;
 mod configuration;
 mod defaults;
 mod deletion;
+mod domains;
 pub mod downloads;
 mod edits;
 mod failures;
@@ -47,10 +49,11 @@ pub use stale_cache::a_cache_that_is_behind_causes_no_duplicate_and_keeps_the_fi
 const NAME: &str = "metal";
 
 /// The scenarios of the long run. Each has its own hosts, and a namespace of its name.
-pub const LONG: [&str; 16] = [
+pub const LONG: [&str; 18] = [
     KILLED,
     "updates",
     "rollouts",
+    "domains",
     "partitions",
     "repairs",
     "health",
@@ -60,6 +63,7 @@ pub const LONG: [&str; 16] = [
     "years",
     "single-restore",
     "k0s-backup",
+    "adoption",
     "in-place",
     "topology",
     "hcp-topology",
@@ -80,6 +84,7 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         KILLED => Box::pin(operation::a_killed_manager_repairs_updates_and_replaces_a_control_plane(run)),
         "updates" => Box::pin(updates::a_control_plane_is_updated_in_place_twice_while_a_client_writes(run)),
         "rollouts" => Box::pin(rollouts::each_strategy_replaces_all_controllers_and_keeps_the_data(run)),
+        "domains" => Box::pin(domains::controllers_stay_spread_and_a_full_domain_blocks_no_repair(run)),
         "partitions" => Box::pin(partitions::a_rollout_waits_during_partitions_and_ends_afterwards(run)),
         "repairs" => Box::pin(repairs::lost_hosts_are_replaced_and_a_lost_quorum_is_recovered(run)),
         "health" => {
@@ -95,6 +100,7 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         "k0s-backup" => {
             Box::pin(k0s_backup::the_commands_of_the_manual_restore_a_cluster_without_kubelets(run))
         }
+        "adoption" => Box::pin(adoption::a_hand_made_cluster_is_adopted_updated_and_repaired(run)),
         "single" => Box::pin(storages::a_single_node_is_updated_in_place(run)),
         "topology" => {
             Box::pin(topology::a_cluster_of_the_shipped_class_is_changed_through_its_topology(run, &versions))
