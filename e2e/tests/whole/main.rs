@@ -14,6 +14,7 @@ mod etcd;
 mod from_base;
 mod hosting;
 mod hosts;
+mod jobs;
 mod joining;
 mod machines;
 mod mistakes;
@@ -153,6 +154,7 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
             availability::NAME,
             observed::NAME,
             hosting::NAME,
+            jobs::NAME,
         ];
         for name in machines::LONG.into_iter().chain(sites::LONG).chain(recovery::LONG).chain(others) {
             long_scenarios(run, &[name]).await?;
@@ -228,6 +230,7 @@ async fn long_scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
             availability::NAME => Box::pin(availability::clusters_hibernate_surge_and_scale(run)).await,
             observed::NAME => Box::pin(observed::metrics_are_found_and_strangers_are_kept_out(run)).await,
             hosting::NAME => Box::pin(hosting::a_control_plane_runs_in_another_cluster(run)).await,
+            jobs::NAME => Box::pin(jobs::bootstrap_and_clean_a_host(run)).await,
             charts::NAME => Box::pin(charts::survive_a_restart(run)).await,
             dual_stack::NAME => Box::pin(dual_stack::a_service_is_reached_by_both_families(run)).await,
             workers_in_pods::NAME => Box::pin(workers_in_pods::run_a_deployment(run)).await,
