@@ -13,6 +13,14 @@ sections:
     place: Annotation on a K0sControlPlane or a `k0smotron.io` Cluster
     value: the target k0s version
     effect: Allows a rollback to an older minor version. **Kubernetes does not support downgrades; back up first.**
+  - name: k0smotron.io/shell-arguments
+    place: Annotation on a Cluster API Cluster; a take-over from Go sets it
+    value: "`true` or `false`"
+    effect: A [shell reads](../take-over-machines.md#arguments) `args` and `downloadURL` on new hosts, unless `shellExpansion` is `false`.
+  - name: k0smotron.io/take-over-now
+    place: Annotation on a K0sControlPlane
+    value: "`true`"
+    effect: Takes it over from Go [in the middle of a change](../take-over-machines.md#a-change-under-way), and finishes that change.
   - name: cluster.x-k8s.io/paused
     place: Annotation on any object that k0smotron reconciles
     value: any
@@ -221,6 +229,7 @@ records:
 - k0smotron.io/endpoint-settings-for
 - k0smotron.io/etcd-upgrade-from
 - k0smotron.io/finalizer
+- k0smotron.io/former-not-after
 - k0smotron.io/frpc-config
 - k0smotron.io/generated-for
 - k0smotron.io/handover
@@ -232,6 +241,7 @@ records:
 - k0smotron.io/join-token-inputs
 - k0smotron.io/joined-at
 - k0smotron.io/joining-since
+- k0smotron.io/kept-tunnel
 - k0smotron.io/key-in-use
 - k0smotron.io/last-failure
 - k0smotron.io/leave
@@ -257,6 +267,7 @@ records:
 - k0smotron.io/snapshot-record
 - k0smotron.io/storage-and-network
 - k0smotron.io/stored-form
+- k0smotron.io/taken-over
 - k0smotron.io/template-data-source
 - k0smotron.io/template-endpoint
 - k0smotron.io/template-for-new-address

@@ -53,7 +53,7 @@ fn condition<'a>(live: &'a Value, type_: &str) -> Option<&'a Value> {
 }
 
 /// The JSON merge patch that turns `live` into `wanted`; `None` if they are equal.
-pub(crate) fn merge_patch(live: &Value, wanted: &Value) -> Option<Value> {
+pub fn merge_patch(live: &Value, wanted: &Value) -> Option<Value> {
     match (live, wanted) {
         (Value::Object(live), Value::Object(wanted)) => {
             let mut patch = Map::new();

@@ -37,7 +37,8 @@ struct Kind {
 pub fn review(entry: &Entry, body: &[u8]) -> serde_json::Result<String> {
     let Review { request } = serde_json::from_slice(body)?;
     let version = Version::named(&request.written_as.version).unwrap_or(Version::V1Beta2);
-    let Verdict { refusals, warnings } = entry.review(request.object, request.old_object, version);
+    let Verdict { refusals, mut warnings } = entry.review(request.object, request.old_object, version);
+    takeover::hosted::excuse_additions(&mut warnings, request.object.get());
     let mut response = json!({"uid": request.uid, "allowed": refusals.is_empty(), "warnings": warnings});
     if !refusals.is_empty() {
         // kubectl prints the causes, other clients the message.

@@ -234,6 +234,11 @@ reasons! {
             next: "The controller starts the pods when spec.hibernate is false again.",
             remedy: "",
         }
+        PENDING_CHANGE "PendingChange" {
+            meaning: "Pods that were taken over from the Go implementation lack a change of the spec.",
+            next: "They keep running as they are.",
+            remedy: "Set the annotation k0smotron.io/restart-at as the message says.",
+        }
         OUTSIDE_WINDOW "OutsideWindow" {
             meaning: "Pods are due for a restart, but spec.rollout.window is closed.",
             next: "The controller restarts them at the time in the message.",
@@ -376,10 +381,9 @@ reasons! {
             remedy: "Correct or remove what the message names.",
         }
         NOT_TAKEN_OVER "NotTakenOver" {
-            meaning: "A StatefulSet of the cluster was not created by this manager, but for example by the Go \
-                      implementation.",
+            meaning: "The Go implementation created the cluster, and something keeps the manager from taking it over.",
             next: "The controller writes only the status. The pods keep running, and the cluster can be deleted.",
-            remedy: "Manage the cluster with the k0smotron release that created it.",
+            remedy: "Remove the obstacle that the message names.",
         }
         ROOT_OWNER_LOST "RootOwnerLost" {
             meaning: "The hosting cluster lacks the ConfigMap that owns the objects of this control plane.",
@@ -680,6 +684,16 @@ reasons! {
             meaning: "The database was on an emptyDir, and has been deleted with its pod.",
             next: "The cluster serves an empty database.",
             remedy: "Use a PVC or another storage for a cluster whose data matters.",
+        }
+        TAKEN_OVER "TakenOver" {
+            meaning: "The manager has taken over a cluster of the Go implementation.",
+            next: "Its pods stay as they are until a change reaches them.",
+            remedy: "Nothing.",
+        }
+        CONVERSION_DUE "ConversionDue" {
+            meaning: "A certificate expires that the manager cannot renew in pods of the Go implementation.",
+            next: "Nothing happens by itself.",
+            remedy: "Do what the message says before that date.",
         }
         TAKEN_BACK "TakenBack" {
             meaning: "Generated objects had lost their owner, as after a restore from a backup.",

@@ -10,6 +10,7 @@ use api::snapshot::{Database, FINAL};
 use cluster_api::names::{LABEL_CLUSTER_NAME, LABEL_CONTROL_PLANE};
 use jiff::Timestamp;
 use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::core::v1::Pod;
 use kube::api::ListParams;
 use kube::core::NamespaceResourceScope;
 use kube::{Api, Resource};
@@ -95,11 +96,12 @@ pub(super) async fn observe(taker: &Taker, reconcile: &Reconcile<Snapshot>) -> a
         && claim()
     {
         if let Some(cluster) = hosted {
+            let set = stateful_set(taker, subject, database).await?;
             let objects = Hosted {
                 cluster,
                 config_maps: list(taker, subject, &selector(subject, "cluster")).await?,
-                set: stateful_set(taker, subject, database).await?,
-                pods: list(taker, subject, &selector(subject, component(database))).await?,
+                pods: pods(taker, subject, set.as_ref()).await?,
+                set,
             };
             seen.database = Some(objects.find(database, reconcile.now));
         } else if let Some(control_plane) = on_machines {
@@ -133,6 +135,19 @@ pub(super) async fn stateful_set(
     database: Database,
 ) -> anyhow::Result<Option<StatefulSet>> {
     Ok(list(taker, subject, &selector(subject, component(database))).await?.pop())
+}
+
+/// One that was taken over may select other labels than ours, and pods of Jobs with them.
+async fn pods(taker: &Taker, subject: &Subject, set: Option<&StatefulSet>) -> anyhow::Result<Vec<Pod>> {
+    let Some(set) = set else { return Ok(Vec::new()) };
+    let labels = set.spec.iter().flat_map(|spec| spec.selector.match_labels.iter().flatten());
+    let labels: Vec<_> = labels.map(|(key, value)| format!("{key}={value}")).collect();
+    let mut pods: Vec<Pod> = list(taker, subject, &labels.join(",")).await?;
+    pods.retain(|pod| {
+        pod.metadata.name.as_ref().and_then(|name| name.rsplit_once('-')).map(|(stem, _)| stem)
+            == set.metadata.name.as_deref()
+    });
+    Ok(pods)
 }
 
 fn component(database: Database) -> &'static str {

@@ -2,6 +2,7 @@
 //! workload cluster. Everything can be repeated after a crash.
 
 mod dynamic_config;
+mod from_go;
 mod recovery;
 
 use anyhow::{Context as _, anyhow, bail};
@@ -28,6 +29,7 @@ use super::observe::database::read_credentials;
 use super::observe::targets;
 use super::rules::address::exposure::kubeconfig_server;
 use super::rules::certificates::{EtcdCertificate, kubeconfig_issued_for};
+use super::rules::from_go::keys::{FORMER_END, former_end};
 use super::rules::spec::accepted;
 use super::situation::Situation;
 
@@ -83,6 +85,8 @@ pub(super) async fn act(
         Action::RestoreKeys(snapshot) => hosted.restore_keys(reconcile, &situation, snapshot).await,
         Action::RevokeOldTokens => hosted.revoke_old_tokens(reconcile, seen).await,
         Action::ReplaceCas => recovery::replace_cas(reconcile, &situation).await,
+        Action::PrepareConversion(set) => hosted.prepare_conversion(reconcile, set).await,
+        Action::EndCronJob => hosted.end_cron_job(reconcile, seen).await,
         Action::Promote(id) => hosted.promote(&situation, id).await,
         Action::MoveLeader(from) => hosted.move_leader(&situation, from).await.map(|()| true),
         Action::Remove(id) => hosted.leader(&situation).await?.remove(id).await.map(|()| true),
@@ -123,7 +127,9 @@ impl Hosted {
         for (certificate, pair) in futures::future::join_all(issuing).await {
             let pair = pair.context("a certificate could not be issued")??;
             let issued_for = certificate.issued_for(wanted, &ca_digest);
-            let secret = secrets::pair(wanted, &certificate.secret(wanted), &pair, Some(&issued_for));
+            let mut secret = secrets::pair(wanted, &certificate.secret(wanted), &pair, Some(&issued_for));
+            let former = former_end(situation.seen, wanted, certificate);
+            secret.annotations_mut().extend(former.map(|end| (FORMER_END.to_owned(), end)));
             changed |= write_secret(reconcile, situation.seen, secret).await?;
         }
         Ok(changed)

@@ -34,7 +34,8 @@
 //! start with a CA that nobody trusts (H-9).
 //!
 //! [`deletion`] is rule 1, [`super::validation::errors`] finds what rule 2 speaks of, and [`decide`] has the others. If the
-//! pods run in another cluster, the rules in `plan/hosting.rs` come first.
+//! pods run in another cluster, the rules in `plan/hosting.rs` come first. Before all of them, `plan/from_go.rs` takes over a
+//! cluster of the Go implementation.
 
 use api::hosted::DynamicConfigStatus;
 use api::reasons::cluster::{

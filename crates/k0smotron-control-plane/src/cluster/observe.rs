@@ -8,6 +8,7 @@ pub(crate) mod database;
 mod defragmentation;
 mod expansion;
 mod foreign_objects;
+mod from_go;
 mod members;
 mod records;
 mod recovery;
@@ -33,7 +34,8 @@ use super::model::labels::{CLUSTER_UID, FINALIZER, Origin};
 use super::model::names::Names;
 use super::objects::inventory;
 use super::rules::address::exposure;
-use super::rules::adoption::{former, traces};
+use super::rules::adoption::former;
+use super::rules::from_go::recognition;
 use super::rules::recovery::request;
 use super::rules::spec::validation;
 use super::rules::storage::claims;
@@ -58,8 +60,13 @@ pub(super) async fn observe(
     if hosted.remote.is_some() {
         hosted.read_hosting(reconcile, &mut seen).await?;
     }
-    if traces::made_by_go(&seen).is_some() {
-        return Ok(seen);
+    let takes_over = recognition::is_due(&seen);
+    if takes_over {
+        if recognition::obstacle(&seen).is_some() {
+            return Ok(seen);
+        }
+        hosted.read_shared_ca(&mut seen).await?;
+        recognition::forget(&mut seen);
     }
     former::set_aside(&mut seen);
     if seen.deleting {
@@ -74,6 +81,10 @@ pub(super) async fn observe(
     }
     let names = seen.names();
     hosted.read_replaced_sets(&mut seen, &names).await?;
+    if seen.sets().any(|set| set.fact.recorded) {
+        hosted.read_by_go_labels(reconcile, &mut seen).await?;
+    }
+    recognition::read_spec(&mut seen);
     hosted.read_routes(reconcile, &mut seen).await?;
     hosted.check_prefix(&reconcile.object, &mut seen);
     hosted.choose_spec(&mut seen, reconcile).await?;
@@ -83,6 +94,9 @@ pub(super) async fn observe(
     let parts: Vec<_> = validation::wanted(&seen).iter().flat_map(inventory::needed).collect();
     hosted.read_secrets(reconcile, &mut seen, &parts).await?;
     hosted.read_foreign_objects(reconcile, &mut seen, &parts).await?;
+    if takes_over {
+        return Ok(seen);
+    }
     read_unwatched_claim(hosted, &mut seen).await?;
     hosted.try_growths(&mut seen, reconcile).await?;
     seen.missing_pods = hosted.try_missing_pods(&seen, reconcile).await;
@@ -108,6 +122,7 @@ pub(super) fn itself(hosted: &Hosted, reconcile: &Reconcile<HostedCluster>) -> O
         labels: object.labels().clone(),
         annotations: object.annotations().clone(),
         root_owner: None,
+        go: None,
     };
     let (our_finalizer, other_finalizers): (Vec<_>, Vec<_>) =
         object.finalizers().iter().cloned().partition(|one| one == FINALIZER);
@@ -157,12 +172,14 @@ async fn read_objects(
     // No disruptive step depends on them.
     seen.policies = all(hosted.policies.list(&reconcile.key.namespace, &ours));
     let pods = all(reconcile.list_here(&hosted.pods, &ours).await?);
-    let is_etcd = |pod: &Seen<_>| pod.labels.get("component").is_some_and(|component| component == "etcd");
-    (seen.etcd_pods, seen.pods) = pods.into_iter().partition(is_etcd);
+    // Other pods may have the same labels, such as those of Go's defragmentation Job.
+    let (control_plane, etcd) = (names.control_plane(), names.etcd());
+    (seen.etcd_pods, seen.pods) = pods.into_iter().partition(|pod| pod.stem() == etcd);
+    seen.pods.retain(|pod| pod.stem() == control_plane);
     let set = |name: String| async move { reconcile.get_here(&hosted.sets, &name).await };
-    seen.control_plane = set(names.control_plane()).await?.map(|entry| Seen::of(&entry));
-    seen.etcd = set(names.etcd()).await?.map(|entry| Seen::of(&entry));
-    Ok(())
+    seen.control_plane = set(control_plane).await?.map(|entry| Seen::of(&entry));
+    seen.etcd = set(etcd).await?.map(|entry| Seen::of(&entry));
+    hosted.read_by_go_labels(reconcile, seen).await
 }
 
 /// With a part of the nodes, the one whose address is in use could seem to be gone.

@@ -2,8 +2,8 @@
 
 pub(super) mod action;
 mod data;
+mod from_go;
 mod hosting;
-mod not_taken_over;
 mod objects;
 mod prune;
 mod prune_routes;
@@ -48,7 +48,7 @@ const SOON: Next = Next::In(Duration::from_secs(1));
 
 /// The plan for an observation.
 pub fn plan(seen: &Observed) -> ClusterPlan {
-    if let Some(plan) = not_taken_over::plan(seen).or_else(|| hosting::plan(seen)) {
+    if let Some(plan) = from_go::plan(seen).or_else(|| hosting::plan(seen)) {
         return plan;
     }
     if seen.deleting {

@@ -23,7 +23,10 @@ use super::rules::adoption::restore;
 use super::rules::certificates::{self, Certificates};
 use super::rules::etcd::defragment;
 use super::rules::etcd::membership::Membership;
-use super::rules::pods::rollout::Rollout;
+use super::rules::from_go::conversion::{self, Conversion};
+use super::rules::from_go::kept;
+use super::rules::from_go::keys;
+use super::rules::pods::rollout::{Expiry, Rollout};
 use super::rules::pods::{correction, hibernation, surge, upgrade, window};
 use super::rules::recovery::phases::Recovery;
 use super::rules::recovery::{new_cas, request};
@@ -60,6 +63,8 @@ pub struct Situation<'a> {
     pub etcd_template: Option<Template>,
     /// Pods get no new templates for now, whatever the spec says.
     pub templates_held_back: bool,
+    /// Whether the control plane keeps a pod template of the Go implementation.
+    pub conversion: Conversion,
     /// The config Secret that the pod template of the control plane refers to.
     pub config_secret: Option<String>,
     /// How many control plane pods there should be now.
@@ -118,6 +123,7 @@ impl<'a> Situation<'a> {
             template: None,
             etcd_template: None,
             templates_held_back: false,
+            conversion: Conversion::Done,
             config_secret: None,
             replicas: seen.spec.effective_replicas(),
             membership: None,
@@ -208,10 +214,15 @@ impl<'a> Situation<'a> {
             || hibernation::applies(self.seen)
             // The pods mount the Secrets of all CAs, so none can start before those exist.
             || self.certificates.digest.is_none();
-        self.templates_held_back = held_back;
+        if let Some(endpoint) =
+            self.discovered().filter(|_| !held_back && self.seen.origin.go.is_some()).map(|it| it.digest())
+        {
+            self.conversion = conversion::of_control_plane(self.seen, &self.wanted, &endpoint);
+        }
+        self.templates_held_back = held_back || matches!(self.conversion, Conversion::NeedsConsent(_));
         let trusted_cas = self.certificates.digest.clone().unwrap_or_default();
         let live = self.seen.control_plane.as_ref();
-        let chosen = match self.discovered() {
+        let chosen = match self.discovered().filter(|_| self.conversion == Conversion::Done) {
             Some(discovered) => {
                 let name = self.config_name(&discovered)?;
                 let mut body = objects::control_plane::template(&self.wanted, &discovered, &name);
@@ -245,7 +256,9 @@ impl<'a> Situation<'a> {
         };
         self.config_secret = chosen.as_ref().and_then(|template| config_secret(&template.body["spec"]));
         self.template = chosen;
-        if self.wanted.runs_etcd() {
+        if conversion::etcd_stays(self.seen, &self.wanted) {
+            self.etcd_template = self.seen.etcd.as_ref().map(Template::of);
+        } else if self.wanted.runs_etcd() {
             let (inputs, mut body) = (inputs::etcd(&self.wanted), objects::etcd::template(&self.wanted));
             if let Some(set) = &self.seen.etcd
                 && set.fact.replicas > 0
@@ -289,7 +302,10 @@ impl<'a> Situation<'a> {
             return;
         }
         let server = kubeconfig_server(&self.wanted, endpoint);
-        let state = certificates::check_kubeconfig(&self.wanted, found, &server, &ca, self.seen.now);
+        let state =
+            keys::kubeconfig(self.seen, self.certificates.digest.as_deref(), &server).unwrap_or_else(|| {
+                certificates::check_kubeconfig(&self.wanted, found, &server, &ca, self.seen.now)
+            });
         if let KubeconfigState::UpToDate(timer) = &state {
             self.sooner(*timer);
         }
@@ -309,6 +325,7 @@ impl<'a> Situation<'a> {
     fn derive_replicas(&mut self) {
         let seen = self.seen;
         if hibernation::applies(seen)
+            || self.conversion == Conversion::Stopping
             || hibernation::waits_for_data_source(seen, self.template.as_ref())
             || self.membership.as_ref().is_some_and(|etcd| hibernation::waits_for_etcd(seen, etcd))
         {
@@ -332,12 +349,15 @@ impl<'a> Situation<'a> {
         let set = self.seen.control_plane.as_ref()?;
         let after = self.wanted.spec.rollout.as_ref().and_then(|rollout| Some(rollout.after.as_ref()?.0));
         // If the data is deleted with the pod, its script restarts the container instead (H-12).
-        let keeps_data = !self.wanted.loses_data_with_its_pod() && !script::restarts_itself(set);
+        let keeps_data = !self.wanted.loses_data_with_its_pod() && !script::restarts_itself(set)
+// Go's script does not tell where the data is while the data source cannot be read.
+&& !(kept::is(set) && self.seen.source.missing().is_some());
         Some(Rollout {
             set,
             pods,
             replicas: self.replicas,
             expires: keeps_data,
+            expiry: keys::expiry(self.seen, &self.wanted),
             after: after.filter(|_| keeps_data),
             remount: &self.remounts,
             last: None,
@@ -359,6 +379,7 @@ impl<'a> Situation<'a> {
             pods,
             replicas: set.fact.replicas,
             expires: false,
+            expiry: Expiry::default(),
             after: None,
             remount: &self.remounts,
             last: leader.map(|leader| leader.name.as_str()),

@@ -1,8 +1,7 @@
 //! What to do about a K0smotronControlPlane: the rules, in their order.
 
-use api::reasons::cluster::reconciled::NOT_TAKEN_OVER;
-
-use super::observe::{HostedFacts, Observed};
+use super::from_go;
+use super::observe::Observed;
 
 /// The decision of a reconcile.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -26,7 +25,7 @@ pub enum Step {
     WaitForFormerHosted,
     /// The control plane was restored from a backup before its `k0smotron.io` Cluster.
     WaitForRestore,
-    /// The Go implementation created the `k0smotron.io` Cluster, so only conditions are written.
+    /// The Go implementation created the `k0smotron.io` Cluster, which is not taken over, so only conditions are written.
     LeaveAlone,
     /// Apply everything that should exist.
     Declare,
@@ -48,7 +47,7 @@ pub enum Step {
 ///    is ours (K-38).
 /// 6. It is being deleted, or belongs to a former control plane of this name: wait until it is gone. It has not been
 ///    restored yet: wait for it.
-/// 7. The Go implementation created it: do not write it, because back there any change would restart its pods.
+/// 7. The Go implementation created it, and it is not taken over yet: do not write it (T-11).
 /// 8. Apply everything that should exist (H-44).
 pub fn decide(observed: &Observed) -> Step {
     let ours = observed.hosted.as_ref().filter(|hosted| hosted.ours);
@@ -74,14 +73,7 @@ pub fn decide(observed: &Observed) -> Step {
         Some(hosted) if hosted.former => Step::WaitForFormerHosted,
         Some(hosted) if !(hosted.ours || (hosted.ownerless && has_declared)) => Step::RejectForeign,
         Some(hosted) if hosted.deleting => Step::WaitForFormerHosted,
-        Some(hosted) if is_not_taken_over(hosted) => Step::LeaveAlone,
+        Some(_) if from_go::obstacle(observed).is_some() => Step::LeaveAlone,
         _ => Step::Declare,
     }
-}
-
-/// The annotation decides until the controller of that Cluster has seen the StatefulSets, which may be in a hosting
-/// cluster that does not answer.
-fn is_not_taken_over(hosted: &HostedFacts) -> bool {
-    hosted.status.conditions.iter().any(|it| it.reason == NOT_TAKEN_OVER)
-        || (hosted.annotated_by_go && hosted.status.template.is_none())
 }

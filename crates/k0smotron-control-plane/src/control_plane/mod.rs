@@ -9,6 +9,7 @@
 //! depend on its workers.
 
 mod decide;
+mod from_go;
 mod infrastructure;
 mod objects;
 mod observe;

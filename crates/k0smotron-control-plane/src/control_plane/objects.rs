@@ -2,7 +2,7 @@
 
 use anyhow::Context as _;
 use api::FreeForm;
-use api::hosted::HostedCluster;
+use api::hosted::{HostedCluster, HostedControlPlaneSpec};
 use api::records::CLUSTER_ID;
 use cluster_api::cluster::ApiEndpoint;
 use cluster_api::contract;
@@ -16,18 +16,24 @@ use super::{GROUP, KIND};
 use crate::cluster::Storage;
 
 /// The reason in the annotation that holds back `clusterctl move` (K-28).
-const DATA_STAYS: &str =
+pub const DATA_STAYS: &str =
     "the data of this control plane is in volumes of this cluster, which clusterctl does not move";
 
-/// The `k0smotron.io` Cluster (H-44).
-pub fn hosted(observed: &Observed, cluster: &ClusterFacts) -> anyhow::Result<DynamicObject> {
+/// The spec of the `k0smotron.io` Cluster.
+pub fn spec(observed: &Observed, cluster: &ClusterFacts) -> HostedControlPlaneSpec {
     let mut spec = observed.spec.clone();
     if let Some(network) = &cluster.network
         && let Some(merged) = k0s::with_network(&spec.k0s_config.clone().unwrap_or_default(), network)
     {
         spec.k0s_config = Some(FreeForm(merged));
     }
-    let mut object = HostedCluster::new(&cluster.name, spec);
+    super::from_go::keep_address(observed, &mut spec);
+    spec
+}
+
+/// The `k0smotron.io` Cluster (H-44).
+pub fn hosted(observed: &Observed, cluster: &ClusterFacts) -> anyhow::Result<DynamicObject> {
+    let mut object = HostedCluster::new(&cluster.name, spec(observed, cluster));
     object.metadata.namespace = Some(observed.namespace.clone());
     object.labels_mut().insert(cluster_api::names::LABEL_CLUSTER_NAME.into(), cluster.name.clone());
     if let Some(filter) = &observed.watch_filter {
@@ -37,7 +43,7 @@ pub fn hosted(observed: &Observed, cluster: &ClusterFacts) -> anyhow::Result<Dyn
     for (key, value) in &observed.confirmations {
         object.annotations_mut().insert(key.clone(), value.clone());
     }
-    if keeps_data_here(observed) && !super::recovery::record_guards_move(observed) {
+    if blocks_move(observed) {
         object.annotations_mut().insert(cluster_api::names::ANNOTATION_BLOCK_MOVE.into(), DATA_STAYS.into());
     }
     let mut value = serde_json::to_value(&object).context("cannot serialise a k0smotron.io Cluster")?;
@@ -46,6 +52,11 @@ pub fn hosted(observed: &Observed, cluster: &ClusterFacts) -> anyhow::Result<Dyn
         "apiVersion": format!("{GROUP}/v1beta2"), "kind": KIND, "name": observed.name, "uid": observed.uid,
     }]);
     serde_json::from_value(value).context("cannot make a k0smotron.io Cluster")
+}
+
+/// Whether an annotation must hold back `clusterctl move`.
+pub fn blocks_move(observed: &Observed) -> bool {
+    keeps_data_here(observed) && !super::recovery::record_guards_move(observed)
 }
 
 /// Whether the data is in volumes of this management cluster, and not in an external database or another cluster.

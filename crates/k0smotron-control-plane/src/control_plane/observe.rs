@@ -16,6 +16,7 @@ use kube::ResourceExt;
 use reconcile::{Controller, Key, Lookup, Reconcile};
 use serde::{Deserialize, Serialize};
 
+use super::from_go::{self, GoFacts};
 use super::recovery::MachineFact;
 use super::{ControlPlanes, KIND};
 use crate::cluster::Storage;
@@ -23,8 +24,6 @@ use crate::cluster::observe::{Source, database::read_source};
 
 /// On a K0smotronControlPlane: delete it although its Cluster still has workers (H-57).
 const DELETE_WITHOUT_WORKERS: &str = "k0smotron.io/delete-without-workers";
-/// On each `k0smotron.io` Cluster that the Go implementation creates for a control plane.
-const GO_SPEC_HASH: &str = "k0smotron.io/cluster-spec-hash";
 
 /// The facts of a reconcile.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -74,7 +73,10 @@ impl Observed {
     /// The address of the API, once it has one.
     pub(super) fn endpoint(&self) -> Option<ApiEndpoint> {
         let endpoint = self.hosted.as_ref()?.status.endpoint.as_ref()?;
-        Some(ApiEndpoint { host: endpoint.host.clone(), port: endpoint.port })
+        // Go may have chosen another name of the same Service.
+        let of_go =
+            self.cluster.as_ref().filter(|_| from_go::is_kept(self)).and_then(|it| it.endpoint.clone());
+        of_go.or_else(|| Some(ApiEndpoint { host: endpoint.host.clone(), port: endpoint.port }))
     }
 }
 
@@ -97,6 +99,8 @@ pub struct ClusterFacts {
     /// It comes from a ClusterClass.
     #[serde(default)]
     pub in_topology: bool,
+    /// It says whether a shell reads the `args` of its workers, as under the Go implementation.
+    pub has_shell_arguments: bool,
     /// Its endpoint, if set.
     pub endpoint: Option<ApiEndpoint>,
     /// Its infrastructure object.
@@ -144,8 +148,8 @@ pub struct HostedFacts {
     pub former: bool,
     /// It has the label of the Cluster, and neither a control plane nor a controller among its owners.
     pub ownerless: bool,
-    /// It has the annotation of the Go implementation.
-    pub annotated_by_go: bool,
+    /// More of one that the Go implementation has created.
+    pub go: Option<Box<GoFacts>>,
     /// Whether it deletes the PVC with its data, and the PVCs of its etcd, when it is deleted.
     pub auto_delete: (bool, bool),
     /// `spec.replicas`, if it is not that of this control plane.
@@ -190,7 +194,7 @@ pub(super) async fn observe(
                 former: !ours && owners.next().is_some(),
                 ownerless: entry.label(LABEL_CLUSTER_NAME) == Some(&cluster.name)
                     && entry.owners().iter().all(|it| it.kind != KIND && it.controller != Some(true)),
-                annotated_by_go: entry.fact.annotations().contains_key(GO_SPEC_HASH),
+                go: GoFacts::of(&entry.fact, object),
                 auto_delete: auto_delete(&entry.fact.spec),
                 other_replicas: Some(entry.fact.spec.effective_replicas())
                     .filter(|it| *it != object.spec.effective_replicas()),
@@ -273,6 +277,7 @@ async fn cluster(
         exists: true,
         deleting: entry.deleting(),
         network: spec.cluster_network.clone(),
+        has_shell_arguments: entry.fact.annotations().contains_key(takeover::args::MARK),
         in_topology: entry.fact.topology_version().is_some(),
         endpoint: entry.fact.endpoint().cloned(),
         infrastructure_unknown: infrastructure.as_ref().err().cloned(),

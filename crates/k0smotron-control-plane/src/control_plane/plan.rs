@@ -9,10 +9,17 @@ use serde_json::json;
 
 use super::decide::{Step, decide};
 use super::observe::{ClusterFacts, Observed, auto_delete};
-use super::{objects, status};
+use super::{from_go, objects, status};
 
 pub(super) fn plan(observed: &Observed) -> Plan<K0smotronControlPlaneStatus> {
     let step = decide(observed);
+    if step == Step::LeaveAlone && step.message(observed).is_empty() {
+        // The conditions that Go has left hold for that moment.
+        return Plan::nothing(
+            step_name(&step, observed),
+            "waiting for the take-over of its k0smotron.io Cluster",
+        );
+    }
     let conditions = status::conditions(observed, &step);
     let mut events: Vec<Event> = Vec::new();
     if let Some(available) = conditions.iter().find(|condition| condition.type_ == available::TYPE) {
@@ -96,8 +103,9 @@ fn declare(observed: &Observed, events: &mut Vec<Event>) -> Vec<Effect> {
         );
         events.push(Event::warning(events::REPLICAS_RESTORED, message));
     }
-    let hosted = observed.cluster.as_ref().map(|cluster| apply(objects::hosted(observed, cluster), events));
-    [Effect::AddFinalizer].into_iter().chain(hosted.flatten()).collect()
+    let cluster = observed.cluster.as_ref().filter(|_| !from_go::skips_apply(observed));
+    let hosted = cluster.map(|cluster| apply(objects::hosted(observed, cluster), events));
+    [Effect::AddFinalizer].into_iter().chain(from_go::effects(observed)).chain(hosted.flatten()).collect()
 }
 
 /// Writes the endpoint to the infrastructure object and to the Cluster (K-25).

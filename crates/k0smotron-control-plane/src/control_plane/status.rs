@@ -59,10 +59,7 @@ impl Step {
                  annotation {} from Cluster {cluster}",
                 api::records::CLUSTER_ID
             ),
-            Self::LeaveAlone => format!(
-                "k0smotron.io Cluster {cluster} was not created by this manager, which leaves it alone; manage it \
-                 with the k0smotron release that created it"
-            ),
+            Self::LeaveAlone => super::from_go::obstacle(observed).unwrap_or_default(),
             Self::Declare => String::new(),
         }
     }

@@ -150,15 +150,15 @@ fn the_hosted_cluster_of_a_former_control_plane_of_this_name_is_waited_for() {
 #[test]
 fn a_hosted_cluster_of_the_go_implementation_is_left_alone_until_it_is_deleted() {
     let (mut annotated, mut reported) = (serving(), serving());
-    annotated.hosted.as_mut().unwrap().annotated_by_go = true;
+    annotated.hosted.as_mut().unwrap().go = Some(Box::default());
     let condition = json!({"type": "Reconciled", "status": "False", "reason": "NotTakenOver",
-        "message": "", "lastTransitionTime": "2026-01-01T00:00:00Z"});
+        "message": "why", "lastTransitionTime": "2026-01-01T00:00:00Z"});
     reported.hosted.as_mut().unwrap().status.conditions = vec![serde_json::from_value(condition).unwrap()];
     for mut observed in [annotated.clone(), reported] {
         observed.status.version = Some("v1.33.1+k0s.0".into());
         let plan = plan(&observed);
         assert_eq!((plan.step, plan.all_effects().count()), ("NotTakenOver", 0));
-        assert_eq!(plan.status.as_ref(), Some(&observed.status));
+        assert!(plan.status.is_none_or(|status| status == observed.status));
         observed.deleting = true;
         assert_eq!(decide(&observed), Step::DeleteHosted);
     }

@@ -52,6 +52,8 @@ const STANDALONE: &[Rule] = &[
     // A restore creates the PVC that it fills.
     ("", &["persistentvolumeclaims"], &["list", "watch", "create", "patch", "delete"]),
     ("batch", &["jobs"], &["get", "list", "watch", "create", "delete"]),
+    // The Go implementation defragments etcd with one, which ends when its cluster is converted.
+    ("batch", &["cronjobs"], &["get", "delete"]),
     ("k0smotron.io", &["snapshots"], OWN),
     ("k0smotron.io", &["snapshots/status"], PATCH),
     ("", &["nodes"], WATCH),

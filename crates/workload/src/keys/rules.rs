@@ -126,7 +126,7 @@ impl KubeconfigState {
     }
 
     /// A kubeconfig is renewed when half of the lifetime of its certificate is left.
-    pub(super) fn by_age(found: &SecretFact, now: Timestamp) -> Self {
+    pub fn by_age(found: &SecretFact, now: Timestamp) -> Self {
         let Some((from, until)) = found.validity else { return Self::Due };
         match until.checked_sub(until.duration_since(from) / 2) {
             Ok(half) if half > now => Self::UpToDate(Some(half)),

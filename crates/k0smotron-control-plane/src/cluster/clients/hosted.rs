@@ -100,8 +100,8 @@ impl Hosted {
                 .by(&hosted.policies, owner)
                 .by(&hosted.budgets, of_budget(management.clusters.clone()))
                 .by(&hosted.secrets, |change| labelled(change, LABEL_CLUSTER_NAME))
-                .by(&hosted.pods, |change| labelled(change, "cluster"))
-                .by(&hosted.claims, |change| labelled(change, "cluster")),
+                .by(&hosted.pods, of_set(hosted.sets.clone()))
+                .by(&hosted.claims, of_set(hosted.sets.clone())),
         );
         hosted
     }
@@ -184,6 +184,20 @@ fn labelled<F: PartialEq + Clone>(change: &Change<F>, label: &str) -> Vec<Key> {
     }
     let name = change.entry().and_then(|entry| entry.label(label));
     name.map(|name| Key::new(&*change.key.namespace, name)).into_iter().collect()
+}
+
+/// The cluster of a changed pod or PVC. If Go has created its StatefulSet, the label may be one of the user.
+fn of_set<F: PartialEq + Clone>(sets: Cache<SetFact>) -> impl Fn(&Change<F>) -> Vec<Key> {
+    move |change| {
+        let Key { namespace, name } = &change.key;
+        let mut keys = labelled(change, "cluster");
+        let stem = name.rsplit_once('-').filter(|_| !keys.is_empty()).map_or("", |(stem, _)| stem);
+        let sets =
+            stem.match_indices("kmc-").filter_map(|(at, _)| sets.get(&Key::new(&**namespace, &stem[at..])));
+        keys.extend(sets.filter_map(|set| Some(Key::new(&**namespace, set.label("cluster")?))));
+        keys.dedup();
+        keys
+    }
 }
 
 /// The clusters to reconcile when a budget changes otherwise than in its status.

@@ -13,6 +13,7 @@ use kube::ResourceExt as _;
 use kube::api::DynamicObject;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use takeover::hosted::{LAYOUT, Set, TAKEN_OVER};
 
 use super::data_record::DataRecord;
 use super::labels::{CLUSTER_UID, OURS};
@@ -39,6 +40,9 @@ pub struct SetFact {
     pub deletes_claims: bool,
     /// It does not exist: this is the record of one that is being replaced.
     pub recorded: bool,
+    /// More of one that the Go implementation may have created.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub go: Option<Box<Set>>,
 }
 
 impl SetFact {
@@ -80,6 +84,7 @@ pub fn set(object: DynamicObject) -> anyhow::Result<SetFact> {
     let mut template = spec["template"].to_string();
     // It is the largest thing that is kept of a cluster.
     template.shrink_to_fit();
+    let is_ours = object.annotations().contains_key(LAYOUT) && !object.annotations().contains_key(TAKEN_OVER);
     Ok(SetFact {
         replicas: number(&spec["replicas"]),
         template,
@@ -88,6 +93,8 @@ pub fn set(object: DynamicObject) -> anyhow::Result<SetFact> {
         update_revision: text(&status["updateRevision"]),
         deletes_claims: spec["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] == "Delete",
         recorded: false,
+        go: (!is_ours)
+            .then(|| Box::new(Set::of(&object.name_any(), object.metadata.generation, &object.data))),
     })
 }
 
@@ -374,6 +381,11 @@ impl<F> Seen<F> {
     /// Its ordinal, if it is a pod or PVC of a StatefulSet.
     pub fn ordinal(&self) -> Option<i32> {
         ordinal(&self.name)
+    }
+
+    /// Its name without that.
+    pub fn stem(&self) -> &str {
+        self.name.rsplit_once('-').map_or("", |(stem, _)| stem)
     }
 
     /// The value of one of our annotations.

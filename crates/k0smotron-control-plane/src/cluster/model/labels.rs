@@ -86,6 +86,20 @@ pub struct Origin {
     /// The uid of the ConfigMap that owns its objects in a hosting cluster (H-50).
     #[serde(default)]
     pub root_owner: Option<String>,
+    /// The Go implementation has created the cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub go: Option<Box<FromGo>>,
+}
+
+/// What a cluster has from Go. Selectors cannot change, so they take the place of ours.
+#[derive(Clone, Debug, Default, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
+pub struct FromGo {
+    /// The selector of the control plane.
+    pub control_plane: Option<BTreeMap<String, String>>,
+    /// That of etcd.
+    pub etcd: Option<BTreeMap<String, String>>,
+    /// The digest of the CAs at the take-over.
+    pub authorities: Option<String>,
 }
 
 impl Origin {
@@ -111,6 +125,9 @@ impl Origin {
 
     /// Selects control plane pods. It contains no label of the user, because a change of that would restart pods (H-5).
     pub fn control_plane_selector(&self) -> BTreeMap<String, String> {
+        if let Some(selector) = self.go.as_ref().and_then(|go| go.control_plane.clone()) {
+            return selector;
+        }
         let mut labels = self.selector("cluster");
         labels.insert("cluster.x-k8s.io/control-plane".to_owned(), "true".to_owned());
         labels
@@ -119,20 +136,20 @@ impl Origin {
     /// Labels of control plane pods.
     pub fn control_plane_pod(&self) -> BTreeMap<String, String> {
         let mut labels = self.control_plane_selector();
-        labels.insert(COMPONENT.to_owned(), "control-plane".to_owned());
-        labels.insert(LABEL_CLUSTER_NAME.to_owned(), self.name.clone());
+        labels.entry(COMPONENT.to_owned()).or_insert_with(|| "control-plane".to_owned());
+        labels.entry(LABEL_CLUSTER_NAME.to_owned()).or_insert_with(|| self.name.clone());
         labels
     }
 
     /// Selects etcd pods.
     pub fn etcd_selector(&self) -> BTreeMap<String, String> {
-        self.selector("etcd")
+        self.go.as_ref().and_then(|go| go.etcd.clone()).unwrap_or_else(|| self.selector("etcd"))
     }
 
     /// Labels of etcd pods.
     pub fn etcd_pod(&self) -> BTreeMap<String, String> {
         let mut labels = self.etcd_selector();
-        labels.insert(COMPONENT.to_owned(), "etcd".to_owned());
+        labels.entry(COMPONENT.to_owned()).or_insert_with(|| "etcd".to_owned());
         labels
     }
 

@@ -93,6 +93,10 @@ pub struct Observed {
     /// Snapshots and their Jobs.
     #[serde(skip)]
     pub recovery: RecoveryFacts,
+    /// `spec` has the recorded address in place of the user's, because pods get no new template.
+    pub holds_address: bool,
+    /// During the take-over of a control plane in a hosting cluster: its CA, if the kubeconfig here has the same one.
+    pub shared_ca: Option<k8s_openapi::ByteString>,
     /// Why PVCs may not grow.
     pub refused_expansions: Vec<RefusedExpansion>,
     /// The answer of etcd, if it was asked.

@@ -157,7 +157,16 @@ impl<'a> Wanted<'a> {
         errors.extend(routing.and_then(|routing| routing.version_error(&version)));
         // It would point the Service `kubernetes` at the gateway instead of the proxy on each worker.
         let disabled = routing.map(|_| "endpoint-reconciler");
-        let flags = k0s::controller_flags(&spec.control_plane_flags, disabled.as_slice())
+        // An item that the start script expands passes as one word.
+        let item = |item: &String| {
+            if origin.go.is_some() && takeover::hosted::expands(item) {
+                item.chars().flat_map(|letter| ['\\', letter]).collect()
+            } else {
+                item.clone()
+            }
+        };
+        let items: Vec<String> = spec.control_plane_flags.iter().map(item).collect();
+        let flags = k0s::controller_flags(&items, disabled.as_slice())
             .map_err(|error| errors.push(flag_error(spec, &error)))
             .unwrap_or_default();
         let config = config(spec).map_err(|error| errors.push(error)).ok();

@@ -115,8 +115,11 @@ pub fn stateful_set(
 
 /// The pod template. It does not depend on the number of members, because scaling must not restart pods (H-28).
 pub fn template(wanted: &Wanted<'_>) -> Value {
+    let from_go = wanted.origin.go.as_ref().and(wanted.spec.etcd());
+    // The kubelet expands variables in it, as it does in Go's script.
+    let prologue = from_go.map(|etcd| takeover::hosted::etcd_prologue(&etcd.args, &arguments(wanted)));
     // A member talks only to other members.
-    let script = additions::without_proxy("*") + SCRIPT;
+    let script = additions::without_proxy("*") + &prologue.unwrap_or_default() + SCRIPT;
     let mut args = vec![json!("/bin/sh"), json!("-ec"), json!(script), json!("etcd")];
     args.extend(arguments(wanted).into_iter().map(Value::from));
     let health = json!({"command": [

@@ -77,6 +77,12 @@ fn limited_exec() -> String {
 /// The command that runs the script. One that a patch has replaced needs the time limit too.
 pub fn command(wanted: &Wanted<'_>) -> Vec<String> {
     let mut script = wanted.script.clone().unwrap_or_else(|| generated(wanted));
+    if wanted.origin.go.is_some() {
+        let lines =
+            takeover::hosted::prologue(&wanted.origin.name, &wanted.spec.control_plane_flags, &wanted.flags);
+        // The kubelet would expand variables in them.
+        script.insert_str(0, &lines.replace('$', "$$"));
+    }
     if wanted.runs_etcd() {
         script.insert_str(0, &additions::without_proxy(&storage::etcd_host(wanted)));
     }

@@ -13,6 +13,7 @@ use crate::cluster::model::names::Names;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::rules::adoption::handover;
 use crate::cluster::rules::adoption::root_owner::{own_root_owner, root_owner};
+use crate::cluster::rules::from_go::recognition;
 use crate::cluster::rules::spec::{accepted, validation};
 use crate::cluster::rules::storage::replacement;
 use crate::cluster::situation::Situation;
@@ -30,7 +31,7 @@ impl Hosted {
         if is_readable {
             seen.source = read_source(client, &reconcile.key.namespace, &seen.spec).await?;
         }
-        if accepted::record_of(seen).is_none() {
+        if accepted::record_of(seen).is_none() || recognition::is_due(seen) {
             return Ok(());
         }
         let mut errors = validation::errors(seen);
@@ -64,7 +65,9 @@ impl Hosted {
         let held_back = accepted::is_changing(seen)
             && Situation::of(seen).is_ok_and(|situation| situation.templates_held_back);
         if held_back && let Some(accepted) = self.recorded_spec(reconcile).await? {
+            let asked = inputs_of_address(&seen.spec);
             accepted::keep_address(&mut seen.spec, accepted);
+            seen.holds_address = asked != inputs_of_address(&seen.spec);
         }
         Ok(())
     }
@@ -122,4 +125,15 @@ impl Hosted {
         }
         Ok(())
     }
+}
+
+fn inputs_of_address(spec: &HostedControlPlaneSpec) -> serde_json::Value {
+    let routes = spec.routing().map(|it| (it.api_host, it.konnectivity_host, it.port));
+    serde_json::json!([
+        spec.pinned_address(),
+        routes,
+        spec.service_type(),
+        spec.api_port(),
+        spec.konnectivity_port()
+    ])
 }

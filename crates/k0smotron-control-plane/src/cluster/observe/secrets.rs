@@ -39,8 +39,9 @@ impl Hosted {
             Part::Ca if seen.spec.restore.is_some() => true,
             Part::Ca | Part::EtcdCertificate | Part::NatsCertificate => may_exist,
             // It does not matter before a replica is Ready, and the reconcile that sees the first one creates it.
-            Part::Kubeconfig => is_ready && (was_ready || is_taken),
+            Part::Kubeconfig => (is_ready && (was_ready || is_taken)) || seen.origin.go.is_some(),
             Part::ConfigRevision | Part::AcceptedSpec => false,
+            Part::WorkerProxy if seen.origin.go.is_some() => true,
             _ => item.kind == Kind::Secret && is_taken,
         });
         let needed: Vec<_> = needed.map(|item| item.name.clone()).collect();

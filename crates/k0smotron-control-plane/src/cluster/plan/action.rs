@@ -51,4 +51,8 @@ pub enum Action {
     RevokeOldTokens,
     /// Generate the CAs again.
     ReplaceCas,
+    /// Make this StatefulSet of the Go implementation ready for our apply.
+    PrepareConversion(String),
+    /// Delete its CronJob that defragments etcd.
+    EndCronJob,
 }

@@ -9,7 +9,7 @@ use workload::keys::KubeconfigState;
 
 use super::action::Action;
 use super::prune::{prune, switched_off};
-use super::{ClusterPlan, prune_routes};
+use super::{ClusterPlan, from_go, prune_routes};
 use crate::cluster::decide::Step;
 use crate::cluster::model::facts::{ClaimFact, Seen};
 use crate::cluster::model::labels::CLUSTER_UID;
@@ -19,6 +19,7 @@ use crate::cluster::model::record::Record;
 use crate::cluster::objects::inventory::{self, Item, Part};
 use crate::cluster::objects::{etcd, manifests, routes, script, service};
 use crate::cluster::rules::etcd::membership::{MemberStep, Membership};
+use crate::cluster::rules::from_go::kept;
 use crate::cluster::rules::pods::{budgets, hibernation};
 use crate::cluster::rules::spec::accepted;
 use crate::cluster::rules::storage::{claims, retention, volumes};
@@ -39,10 +40,14 @@ pub(super) fn open(situation: &Situation<'_>) -> Vec<Effect<Action>> {
 pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Step) {
     let (seen, wanted) = (situation.seen, &situation.wanted);
     plan.effects = open(situation);
-    plan.effects.extend(inventory::needed(wanted).filter_map(|item| write(situation, step, &item)));
+    plan.effects.extend(from_go::prepare(situation));
+    let templates = [situation.template.as_ref(), situation.etcd_template.as_ref()];
+    let is_written = |part| !kept::is_frozen(seen, part, templates);
+    let parts = inventory::needed(wanted).filter(|item| is_written(item.part));
+    plan.effects.extend(parts.filter_map(|item| write(situation, step, &item)));
     plan.effects.extend(prune(situation));
     let endpoint = situation.endpoint().map(|endpoint| manifests::endpoint(wanted, endpoint));
-    match endpoint {
+    match endpoint.filter(|_| is_written(Part::Endpoint)) {
         // The first pod must not mount a ConfigMap of somebody else, which is only found when this one is created.
         Some(endpoint) if seen.lacks(&endpoint) && !seen.has_run() => {
             let after_finalizer = 1;
@@ -55,7 +60,9 @@ pub(super) fn declare(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &
     plan.independent.extend(prune_routes::prune(situation));
     plan.independent.extend(switched_off(situation));
     plan.independent.extend(super::hosting::record_handover(seen));
-    let templates = [situation.template.as_ref(), situation.etcd_template.as_ref()];
+    from_go::accompany(plan, situation);
+    // Go knows no budgets, and would leave ours behind.
+    let templates = templates.map(|template| template.filter(|it| !kept::stays(it)));
     plan.independent.extend(budgets::effects(seen, wanted, situation.record(), templates));
     if !matches!(step, Step::Replace(..)) {
         plan.independent.extend(retention::release(seen));
@@ -92,6 +99,9 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
     let act = |is_due: bool, action| is_due.then_some(Effect::Act(action));
     let build = || part.build(wanted, situation.discovered().as_ref());
     let set = |replicas, template| {
+        if kept::stays(template) {
+            return from_go::resize(seen, seen.sets().find(|set| set.name == *name)?, replicas);
+        }
         Some(Effect::apply(volumes::stateful_set(seen, wanted, *part, replicas, template)))
     };
     let record = match step {
@@ -129,7 +139,10 @@ fn write(situation: &Situation<'_>, step: &Step, Item { part, name, .. }: &Item)
         Part::EtcdMembers => Some(Effect::apply(etcd::members(wanted, record?))),
         Part::Etcd => set(etcd_replicas(situation, step, record)?, situation.etcd_template.as_ref()?),
         Part::ControlPlane => {
-            let template = situation.config_secret.as_ref().and(situation.template.as_ref())?;
+            let template = situation
+                .template
+                .as_ref()
+                .filter(|it| situation.config_secret.is_some() || kept::stays(it))?;
             set(if *step == Step::Surge { 2 } else { situation.replicas }, template)
         }
         Part::AcceptedSpec => {

@@ -14,6 +14,7 @@ use crate::cluster::model::labels::{CLUSTER_UID, Component, Origin};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::{nats, worker_proxy};
+use crate::cluster::rules::from_go::{kept, keys};
 
 pub use crate::cluster::model::etcd_certificates::{ETCD_CERTIFICATES, EtcdCertificate};
 
@@ -154,6 +155,7 @@ impl Certificates {
         let Some(name) = nats::secret_name(&seen.spec, &seen.origin.name) else { return };
         match seen.secret(&name) {
             None if seen.pods.is_empty() => self.nats_due = Some(name),
+            None if kept::has_go_pods(seen) => {}
             None => self.report(
                 reasons::CA_LOST,
                 format!("Secret {name} is gone; restore it, or hibernate and wake the cluster for a new one"),
@@ -218,6 +220,19 @@ impl Certificates {
                     let whose = found.controller_name.unwrap_or_default();
                     let message = format!("Secret {name} belongs to {whose}; rename this cluster");
                     self.report(reasons::NOT_OURS, message);
+                }
+                Some(found)
+                    if !own && wanted.origin.controls(&found) && !found.labels.contains_key(CLUSTER_UID) =>
+                {
+                    let has_same_ca = wanted
+                        .origin
+                        .go
+                        .as_ref()
+                        .is_some_and(|go| keys::have_same_cas(go, self.digest.as_deref()));
+                    match keys::renewal(certificate, &found).filter(|at| *at > now && has_same_ca) {
+                        Some(at) => self.sooner(Some(at)),
+                        None => self.due.push(certificate),
+                    }
                 }
                 // The Secret of a user is used as it is.
                 Some(found) if own || !found.labels.contains_key(CLUSTER_UID) => {}

@@ -23,6 +23,14 @@ pub mod etcd {
     pub mod membership;
 }
 
+/// Clusters that the Go implementation has created.
+pub mod from_go {
+    pub mod conversion;
+    pub mod kept;
+    pub mod keys;
+    pub mod recognition;
+}
+
 /// When pods start, stop and restart.
 pub mod pods {
     pub mod budgets;

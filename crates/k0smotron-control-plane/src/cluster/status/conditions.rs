@@ -24,6 +24,7 @@ use crate::cluster::objects::script;
 use crate::cluster::rules::address::exposure::Exposure;
 use crate::cluster::rules::address::routing;
 use crate::cluster::rules::etcd::membership::{MemberStep, Membership, Pod};
+use crate::cluster::rules::from_go::{conversion, keys};
 use crate::cluster::rules::pods::hibernation;
 use crate::cluster::rules::pods::rollout::{Restart, Rollout};
 use crate::cluster::rules::spec::{accepted, preview, validation};
@@ -278,6 +279,9 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
         let message = format!("pods restart when spec.rollout.window opens, at {opening}");
         return Condition::new(up_to_date::TYPE, false, up_to_date::OUTSIDE_WINDOW, message);
     }
+    if let Some(message) = conversion::pending(situation.seen, &situation.wanted, &situation.conversion) {
+        return Condition::new(up_to_date::TYPE, false, up_to_date::PENDING_CHANGE, message);
+    }
     let wanted = situation.wanted.spec.effective_replicas();
     let (updated, all) = (situation.updated_replicas(), count(pods.len()));
     let [_, etcd] = &rollouts;
@@ -430,6 +434,8 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
     remarks.extend(volumes::larger(situation.seen, &situation.wanted));
     remarks.extend(validation::warnings(&situation.wanted).iter().map(ToString::to_string));
     remarks.extend(cautions(situation).map(str::to_owned));
+    let warnings = keys::warnings(situation.seen, &situation.wanted).into_iter();
+    remarks.extend(warnings.filter(|(from, _)| *from <= situation.seen.now).map(|(_, text)| text));
     Condition::new(type_, true, reconciled::RECONCILED, remarks.join("; "))
 }
 

@@ -10,13 +10,15 @@ use reconcile::{Condition, ConditionStatus, Effect, Event, PublishWhen};
 
 use crate::cluster::model::facts::{Seen, SetFact};
 use crate::cluster::objects::template::Template;
+use crate::cluster::rules::from_go::kept;
 use crate::cluster::situation::Situation;
 
 /// Events that repeat a condition when it changes. While a cluster is being created some conditions are not true yet,
 /// which needs no warning.
 pub fn of_conditions(conditions: &[Condition]) -> Vec<Event> {
     /// Reasons that mean that something has failed or that a user must act.
-    const WARNINGS: [Reason; 26] = [
+    const WARNINGS: [Reason; 27] = [
+        control_plane_up_to_date::PENDING_CHANGE,
         reconciled::DATA_MISSING,
         certificates_available::CA_LOST,
         certificates_available::SIGNING_KEY_MISSING,
@@ -130,7 +132,7 @@ pub fn of_changes(situation: &Situation<'_>, conditions: &[Condition]) -> Vec<Ev
     let up_to_date = conditions
         .iter()
         .any(|condition| condition.reason == control_plane_up_to_date::ALL_REPLICAS_UP_TO_DATE);
-    if up_to_date && seen.status.version.is_some() {
+    if up_to_date && seen.status.version.is_some() && !seen.sets().all(kept::is) {
         let publish = PublishWhen::ConditionChanged(control_plane_up_to_date::TYPE);
         let finished = Event::normal(event::ROLLOUT_FINISHED, "all replicas are up to date");
         events.push(Event { publish, ..finished });

@@ -8,7 +8,7 @@ use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::plan::plan;
 use crate::cluster::rules::adoption::root_owner::TAKE_OVER;
-use crate::cluster::rules::adoption::traces;
+use crate::cluster::rules::from_go::recognition;
 
 fn unmark(set: &mut Seen<SetFact>) {
     set.annotations.clear();
@@ -51,6 +51,6 @@ fn statefulsets_of_others_and_damaged_ones_of_ours_are_left_to_the_other_rules()
     without_annotations.control_plane.as_mut().unwrap().annotations.clear();
     without_labels.control_plane.as_mut().unwrap().labels.clear();
     for seen in [&without_annotations, &without_labels, &of_go(Some("another"))] {
-        assert_eq!(traces::made_by_go(seen), None);
+        assert!(!recognition::is_due(seen));
     }
 }

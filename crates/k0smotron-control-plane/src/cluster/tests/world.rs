@@ -42,6 +42,7 @@ pub fn created(yaml: &str) -> Observed {
             labels: cluster.labels().clone(),
             annotations: cluster.annotations().clone(),
             root_owner: None,
+            go: None,
         },
         generation: Some(1),
         has_finalizer: true,
@@ -144,6 +145,7 @@ pub fn after(mut seen: Observed, plan: &ClusterPlan) -> Observed {
                             == "Delete",
                         update_revision: digest(&object.data["spec"]["template"]),
                         recorded: false,
+                        go: None,
                     },
                 );
                 set.annotations = object.annotations().clone();

@@ -13,6 +13,7 @@ use crate::cluster::model::ownership::Ownership;
 use crate::cluster::model::record::Record;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::inventory::{self, AnyObject, Item, Kind, Part};
+use crate::cluster::rules::from_go::kept;
 use crate::cluster::rules::recovery::copies;
 use crate::cluster::rules::storage::claims;
 
@@ -100,6 +101,8 @@ pub fn patches<Action>(seen: &Observed, wanted: &Wanted<'_>) -> Vec<Effect<Actio
         for object in item.kind.observed(seen).into_iter().filter(|it| item.is(it) && !it.deleting) {
             let owner = origin.owner(&object.name);
             let is_due = match origin.ownership(object) {
+                // Go 1.10 names its owner in v1beta1, which is corrected when the object is next applied.
+                Ownership::Ours if origin.go.is_some() && seen.sets().any(kept::is) => false,
                 Ownership::Ours => Tie::of(&object.owners, &owner) == Tie::Outdated,
                 Ownership::Orphaned => true,
                 // A user may have kept it from another cluster, and it must outlive this one too.

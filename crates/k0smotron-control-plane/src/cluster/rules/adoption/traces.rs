@@ -2,13 +2,10 @@
 
 use cluster_api::names::FINALIZER_ORPHAN;
 
-use super::root_owner::root_owner;
-use crate::cluster::model::facts::{SecretFact, Seen, SetFact};
+use crate::cluster::model::facts::{SecretFact, Seen};
 use crate::cluster::model::hosting::Hosting;
-use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::ownership::Ownership;
-use crate::cluster::objects::template::LAYOUT;
 use crate::cluster::rules::spec::accepted;
 use crate::cluster::rules::storage::{claims, replacement};
 
@@ -57,16 +54,4 @@ impl Observed {
     pub fn is_new(&self) -> bool {
         !self.has_run() && self.claims.is_empty()
     }
-}
-
-/// A StatefulSet of this cluster that we have not written, unless the cluster is being deleted.
-pub fn made_by_go(seen: &Observed) -> Option<&Seen<SetFact>> {
-    let belongs = |set: &Seen<SetFact>| {
-        seen.origin.ownership(set).is_writable()
-            || root_owner(seen).is_some_and(|root| set.controller.as_ref() == Some(&root.uid))
-    };
-    // Either mark is enough, so that one of ours is still repaired after somebody has removed the other.
-    let is_marked =
-        |set: &Seen<SetFact>| set.annotation(LAYOUT).is_some() || set.labels.contains_key(CLUSTER_UID);
-    seen.control_plane.iter().chain(&seen.etcd).find(|set| !seen.deleting && belongs(set) && !is_marked(set))
 }

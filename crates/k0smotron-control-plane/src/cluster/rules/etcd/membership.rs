@@ -75,6 +75,8 @@ pub struct Membership {
     pub pods: Vec<Pod>,
     /// The PVCs.
     pub claims: Vec<Claim>,
+    /// The pods are those of the Go implementation, which add and remove members themselves (T-6).
+    pub is_kept: bool,
     /// The member that a user wants to be replaced: the name of its pod, or its id.
     pub replace: Option<String>,
     /// The time.

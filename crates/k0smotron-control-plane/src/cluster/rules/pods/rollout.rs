@@ -8,6 +8,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use crate::cluster::model::facts::{PodFact, Seen, SetFact};
 use crate::cluster::objects::template::MOVED;
+use crate::cluster::rules::from_go::kept;
 
 /// How long a restarted pod must be Ready before the next one restarts, in case it fails at once.
 const READY_FOR: SignedDuration = SignedDuration::from_secs(5);
@@ -23,6 +24,18 @@ const BROKEN_AFTER: SignedDuration = SignedDuration::from_mins(1);
 
 const REMOUNT: &str = "its file system grows only when it is mounted again";
 
+/// A pod restarts so long before a certificate expires of which it has a copy; it is urgent after half of that.
+const BEFORE_END_OF_COPY: SignedDuration = SignedDuration::from_hours(30 * 24);
+
+/// Exceptions for pods of the Go implementation (T-8).
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Expiry {
+    /// Until then only an urgent restart is due.
+    pub not_before: Option<Timestamp>,
+    /// Pods from before the first time have a copy of a certificate that expires at the second.
+    pub copied: Option<(Timestamp, Timestamp)>,
+}
+
 /// What decides about restarts of the pods of one StatefulSet.
 pub struct Rollout<'a> {
     /// The StatefulSet.
@@ -33,6 +46,8 @@ pub struct Rollout<'a> {
     pub replicas: i32,
     /// Pods must be restarted before their certificates expire.
     pub expires: bool,
+    /// What moves these restarts.
+    pub expiry: Expiry,
     /// Pods that were created before this time are restarted once it has passed (`spec.rollout.after`).
     pub after: Option<Timestamp>,
     /// The same for single pods, by their name, whose file system grows only when it is mounted again (H-35).
@@ -74,9 +89,9 @@ pub enum Restart {
 }
 
 impl Rollout<'_> {
-    /// Whether a pod runs the current revision.
+    /// Whether a pod runs the current revision. Revisions of a kept StatefulSet are left to Kubernetes.
     pub fn is_current(&self, pod: &Seen<PodFact>) -> bool {
-        pod.fact.revision == self.set.fact.update_revision
+        pod.fact.revision == self.set.fact.update_revision || kept::is(self.set)
     }
 
     /// The next restart. The rules, in order:
@@ -240,14 +255,14 @@ impl Rollout<'_> {
 
     /// Whether a pod has run for that time, if its certificates matter.
     pub fn due(&self, pod: &Seen<PodFact>, after: SignedDuration) -> bool {
-        self.expires && due_at(pod, after).is_some_and(|at| at <= self.now)
+        self.expires && self.expiry.due_at(pod, after).is_some_and(|at| at <= self.now)
     }
 
     /// The announcement of the next restart because of certificates, fourteen days before.
     pub fn announcement(&self) -> Option<String> {
         let soon = |pod: &&&Seen<PodFact>| self.due(pod, RESTART_DUE - ANNOUNCED_BEFORE);
         let pod = self.pods.iter().filter(soon).min_by_key(|pod| pod.fact.running_since)?;
-        let at = due_at(pod, RESTART_DUE)?;
+        let at = self.expiry.due_at(pod, RESTART_DUE)?;
         Some(format!("{} restarts on {}, before its certificates expire", pod.name, at.strftime("%F")))
     }
 
@@ -256,7 +271,8 @@ impl Rollout<'_> {
     pub fn timer(&self) -> Option<Timestamp> {
         let steps = [RESTART_DUE - ANNOUNCED_BEFORE, RESTART_DUE, RESTART_AT_LATEST];
         let expiring = self.pods.iter().filter(|_| self.expires);
-        let due = expiring.flat_map(|pod| steps.into_iter().filter_map(|after| due_at(pod, after)));
+        let due =
+            expiring.flat_map(|pod| steps.into_iter().filter_map(|after| self.expiry.due_at(pod, after)));
         let waiting = self.pods.iter().filter(|pod| pod.fact.ready_since.is_none());
         let late = waiting.flat_map(|pod| {
             let after = |time| pod.fact.unready_since?.checked_add(time).ok();
@@ -283,6 +299,23 @@ fn without_image(pod: &Seen<PodFact>) -> bool {
     REASONS.iter().any(|reason| problem.starts_with(reason))
 }
 
-fn due_at(pod: &Seen<PodFact>, after: SignedDuration) -> Option<Timestamp> {
-    pod.fact.running_since?.checked_add(after).ok()
+impl Expiry {
+    /// When a pod reaches the stage for which one without exceptions has to run for this time.
+    fn due_at(self, pod: &Seen<PodFact>, after: SignedDuration) -> Option<Timestamp> {
+        let started = pod.fact.running_since?;
+        let copied =
+            self.copied.filter(|(renewed, _)| pod.fact.config.is_none() && pod.created < Some(*renewed));
+        let earlier = |after, before| {
+            let own = started.checked_add(after).ok()?;
+            // A successor from before the renewal would have to restart again.
+            let of_copy = copied.and_then(|(renewed, end)| Some(end.checked_sub(before).ok()?.max(renewed)));
+            Some(of_copy.map_or(own, |at| at.min(own)))
+        };
+        let latest = earlier(RESTART_AT_LATEST, BEFORE_END_OF_COPY / 2)?;
+        if after == RESTART_AT_LATEST {
+            return Some(latest);
+        }
+        let due = earlier(RESTART_DUE, BEFORE_END_OF_COPY).max(self.not_before)?.min(latest);
+        due.checked_add(after - RESTART_DUE).ok()
+    }
 }

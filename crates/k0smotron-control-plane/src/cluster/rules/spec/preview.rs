@@ -17,7 +17,13 @@ use crate::cluster::rules::storage::volumes;
 pub fn objects(seen: &Observed, wanted: &Wanted<'_>) -> Result<Vec<Customised>, ValidationError> {
     with_address(wanted, |discovered| config::config(wanted, discovered, None))?;
     let set = |part, target, replicas| {
-        Some(volumes::stateful_set(seen, wanted, part, replicas, &as_new(template(wanted, target))))
+        let mut set = volumes::stateful_set(seen, wanted, part, replicas, &as_new(template(wanted, target)));
+        let live = seen.sets().find(|live| Some(&live.name) == set.metadata.name.as_ref());
+        if live.and_then(|live| live.fact.go.as_ref()).is_some_and(|go| go.rolls_itself) {
+            // Ours is refused until the conversion has begun.
+            set.data["spec"]["updateStrategy"]["type"] = "RollingUpdate".into();
+        }
+        Some(set)
     };
     let build = |part: Part| with_address(wanted, |discovered| part.build(wanted, Some(discovered)));
     let parts = inventory::needed(wanted).filter_map(|Item { part, .. }| match part {

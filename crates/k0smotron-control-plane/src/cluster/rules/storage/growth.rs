@@ -18,6 +18,7 @@ use crate::cluster::model::facts::{ClaimFact, Seen, SetFact};
 use crate::cluster::model::observed::{Observed, RefusedExpansion};
 use crate::cluster::model::quantity::{differ, is_less};
 use crate::cluster::model::wanted::Wanted;
+use crate::cluster::rules::from_go::kept;
 
 /// How long the kubelet gets to grow a file system that is in use. Most storage drivers can, but the kubelet finds out
 /// only when it syncs the pod, at most a minute and a half later. Until then the PVC looks like one that needs a restart.
@@ -61,8 +62,11 @@ pub fn of<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<Growth<'a>> {
         let small: Vec<_> = claims_of(seen, &size.template, &size.set.name).filter(too_small).collect();
         (!small.is_empty() || size.differs()).then_some(Growth { size, small })
     };
-    let mut all: Vec<_> =
-        sizes(seen, wanted).into_iter().filter(|size| !size.shrinks(seen)).filter_map(growth).collect();
+    let mut all: Vec<_> = sizes(seen, wanted)
+        .into_iter()
+        .filter(|size| !size.shrinks(seen) && !kept::is(size.set))
+        .filter_map(growth)
+        .collect();
     // The successor of a StatefulSet gets the sizes of all its volumes, and one that no provider has could not be corrected then.
     let growing: Vec<_> = all.iter().filter(|it| !it.small.is_empty()).map(|it| &it.set().name).collect();
     all.retain(|it| {

@@ -16,6 +16,7 @@ use crate::cluster::model::wanted::{DataVolume, Wanted};
 use crate::cluster::objects::inventory::Part;
 use crate::cluster::objects::template::Template;
 use crate::cluster::objects::{control_plane, etcd, nats};
+use crate::cluster::rules::from_go::kept;
 
 /// Where a claim template has its size.
 const SIZE: &str = "/spec/resources/requests/storage";
@@ -277,8 +278,11 @@ pub(crate) fn stateful_set(
 ) -> DynamicObject {
     if part == Part::Etcd {
         let claims = live_or_new(seen, wanted, seen.etcd.as_ref(), etcd::claims(wanted));
-        return etcd::stateful_set(wanted, replicas, &claims, template);
+        return kept::inherit(seen.etcd.as_ref(), etcd::stateful_set(wanted, replicas, &claims, template));
     }
     let claims = live_or_new(seen, wanted, seen.control_plane.as_ref(), control_plane::claims(wanted));
-    control_plane::stateful_set(wanted, replicas, &claims, template)
+    kept::inherit(
+        seen.control_plane.as_ref(),
+        control_plane::stateful_set(wanted, replicas, &claims, template),
+    )
 }

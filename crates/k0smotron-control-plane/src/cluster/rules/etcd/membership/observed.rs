@@ -6,6 +6,7 @@ use super::{Claim, Membership, Pod};
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::record::Record;
 use crate::cluster::model::wanted::Wanted;
+use crate::cluster::rules::from_go::kept;
 use crate::cluster::rules::pods::window;
 use crate::cluster::rules::storage::claims::claims_of;
 
@@ -48,6 +49,7 @@ impl Membership {
                 .cloned(),
             wanted: wanted.spec.etcd_replicas(),
             may_shrink: delay.is_zero() || since.is_some_and(|at| at <= seen.now),
+            is_kept: kept::etcd(seen),
             now: seen.now,
             set,
         }

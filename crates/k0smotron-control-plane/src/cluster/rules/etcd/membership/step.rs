@@ -73,6 +73,7 @@ impl Membership {
     /// 2. There is data but no record: record the members that etcd lists. If it does not answer, change nothing.
     ///    Neither is anything changed if members have vanished that may have newer data than the others.
     /// 3. A new cluster starts: record it as running once a quorum has started.
+    ///    The StatefulSet is kept as Go has made it: only record what etcd lists.
     /// 4. There is a learner: record it, give it a pod, and promote it. Remove it if it has not caught up after ten
     ///    minutes or is not needed any more.
     /// 5. The record differs from the member list: correct it.
@@ -90,6 +91,10 @@ impl Membership {
         }
         if let Some(step) = self.vanished(record, live) {
             return step;
+        }
+        if self.is_kept {
+            let listed = self.new_record(live, Some(record), None);
+            return if listed == *record { MemberStep::Nothing } else { MemberStep::Record(listed) };
         }
         if let Some(learner) = live.members.iter().find(|member| member.learner) {
             return self.learner(record, live, learner);
@@ -112,7 +117,7 @@ impl Membership {
     }
 
     fn without_record(&self) -> MemberStep {
-        if self.claims.is_empty() {
+        if self.claims.is_empty() && !self.is_kept {
             return MemberStep::Record(Record::of_new_cluster(&self.set, self.wanted));
         }
         match &self.live {

@@ -1,0 +1,69 @@
+//! The writes for a cluster from the Go implementation that need more of an object than the caches keep.
+
+use anyhow::Context as _;
+use api::HostedCluster;
+use k8s_openapi::api::apps::v1::StatefulSet;
+use k8s_openapi::api::batch::v1::CronJob;
+use kube::api::{DynamicObject, PartialObjectMeta};
+use kube::{Api, ResourceExt as _};
+use reconcile::{FieldManager, ObjectId, Reconcile};
+use serde_json::json;
+use takeover::hosted::{self, Record, TAKEN_OVER};
+
+use crate::cluster::clients::hosted::Hosted;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::rules::from_go::recognition;
+
+impl Hosted {
+    /// Makes a StatefulSet ready for our apply, which restarts nothing.
+    pub(super) async fn prepare_conversion(
+        &self,
+        reconcile: &Reconcile<HostedCluster>,
+        set: &str,
+    ) -> anyhow::Result<bool> {
+        let what = ObjectId::of::<StatefulSet>(&reconcile.key.namespace, set);
+        let Some(live) = self.read_metadata(&what).await? else { return Ok(false) };
+        let fields =
+            hosted::with_one_template_owner(&json!(live.managed_fields()), FieldManager::OPERATOR.name());
+        let patch = json!({
+            "metadata": {"resourceVersion": live.resource_version(), "managedFields": fields},
+            // An apply cannot remove the defaulted `rollingUpdate`, beside which `OnDelete` is refused.
+            "spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}},
+        });
+        reconcile.patch(&what, &live.uid().unwrap_or_default(), &patch).await
+    }
+
+    /// Deletes Go's CronJob, and then records that.
+    pub(super) async fn end_cron_job(
+        &self,
+        reconcile: &Reconcile<HostedCluster>,
+        seen: &Observed,
+    ) -> anyhow::Result<bool> {
+        let Some((set, record)) = seen.etcd.as_ref().zip(recognition::record(seen.etcd.as_ref())) else {
+            return Ok(false);
+        };
+        let origin = &seen.origin;
+        let what = ObjectId::of::<CronJob>(&origin.namespace, &hosted::cron_job(&origin.name));
+        let found = self.read_metadata(&what).await?;
+        if let Some(job) = found.filter(|it| it.owner_references().iter().any(|owner| origin.is(&owner.uid)))
+        {
+            reconcile.delete(&what, &job.uid().unwrap_or_default()).await?;
+        }
+        let patch =
+            json!({"metadata": {"annotations": {TAKEN_OVER: Record { cron_job: None, ..record }.text()}}});
+        reconcile.patch(&ObjectId::of::<StatefulSet>(&origin.namespace, &set.name), &set.uid, &patch).await
+    }
+
+    async fn read_metadata(
+        &self,
+        what: &ObjectId,
+    ) -> anyhow::Result<Option<PartialObjectMeta<DynamicObject>>> {
+        let ObjectId { resource, namespace, name } = what;
+        let api = Api::<DynamicObject>::namespaced_with(
+            self.context.client().clone(),
+            namespace.as_deref().unwrap_or_default(),
+            resource,
+        );
+        api.get_metadata_opt(name).await.with_context(|| format!("cannot read {} {name}", resource.kind))
+    }
+}

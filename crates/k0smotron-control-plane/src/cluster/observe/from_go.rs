@@ -1,0 +1,81 @@
+//! The further reads for a cluster that the Go implementation has created.
+
+use api::HostedCluster;
+use api::hosted::CertificateType;
+use cluster_api::names::SECRET_KEY_VALUE;
+use k8s_openapi::ByteString;
+use k8s_openapi::api::core::v1::Secret;
+use reconcile::Reconcile;
+
+use super::all;
+use crate::cluster::clients::hosted::Hosted;
+use crate::cluster::model::facts::Seen;
+use crate::cluster::model::labels::CLUSTER_UID;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::rules::adoption::root_owner::{TAKE_OVER, root_owner};
+use crate::cluster::rules::from_go::recognition;
+
+impl Hosted {
+    /// Go lets the labels of a Cluster replace `app` and `cluster`, by which we find objects. Several clusters may have
+    /// the same ones, so names and owners decide.
+    pub(super) async fn read_by_go_labels(
+        &self,
+        reconcile: &Reconcile<HostedCluster>,
+        seen: &mut Observed,
+    ) -> anyhow::Result<()> {
+        seen.origin.go = recognition::inherited(seen);
+        if seen.origin.go.is_none() {
+            return Ok(());
+        }
+        let (name, names) = (&reconcile.key.name, seen.names());
+        let sets = [
+            (names.control_plane(), seen.origin.control_plane_selector(), &mut seen.pods),
+            (names.etcd(), seen.origin.etcd_selector(), &mut seen.etcd_pods),
+        ];
+        for (set, selector, pods) in sets {
+            let labels = ["app", "cluster"].map(|key| (key, selector.get(key).map_or("", String::as_str)));
+            if labels == [("app", "k0smotron"), ("cluster", &**name)] {
+                continue;
+            }
+            let is_own = |owner: Option<&String>| owner == Some(name);
+            let suffix = format!("-{set}");
+            add(pods, all(reconcile.list_here(&self.pods, &labels).await?), |it| it.stem() == set);
+            let claims = all(reconcile.list_here(&self.claims, &labels).await?);
+            add(&mut seen.claims, claims, |it| it.stem().ends_with(&suffix));
+            let services = all(reconcile.list_here(&self.services, &labels).await?);
+            add(&mut seen.services, services, |it| is_own(it.cluster.as_ref()));
+            let maps = all(reconcile.list_here(&self.config_maps, &labels).await?);
+            add(&mut seen.config_maps, maps, |it| is_own(it.cluster.as_ref()));
+        }
+        Ok(())
+    }
+
+    /// Go's root owner does not say whose it is. It is this cluster's if the kubeconfig here has the CA there (T-10).
+    pub(super) async fn read_shared_ca(&self, seen: &mut Observed) -> anyhow::Result<()> {
+        let Some(root) = root_owner(seen).filter(|_| self.remote.is_some()).cloned() else { return Ok(()) };
+        let (namespace, name) = (&seen.origin.namespace, &seen.origin.name);
+        let value = |secret: Option<Secret>, key: &str| Some(secret?.data?.remove(key)?.0);
+        let management = self.management.context.client();
+        let here = reconcile::read_secret(management, namespace, &seen.names().secret("kubeconfig")).await?;
+        let here = value(here, SECRET_KEY_VALUE).and_then(|it| pki::Kubeconfig::parse(&it).ok());
+        let there =
+            self.read_secret(namespace, &seen.spec.certificate_secret(name, CertificateType::Ca)).await?;
+        let digest = |pem: &[u8]| pki::certificates_digest(pem).ok();
+        let trusted = here.and_then(|it| digest(&it.ca));
+        seen.shared_ca =
+            value(there, "tls.crt").filter(|ca| trusted.is_some() && digest(ca) == trusted).map(ByteString);
+        let is_named = seen.origin.annotations.get(TAKE_OVER) == Some(&root.uid);
+        if !root.labels.contains_key(CLUSTER_UID) && (seen.shared_ca.is_some() || is_named) {
+            seen.origin.root_owner = Some(root.uid);
+        }
+        Ok(())
+    }
+}
+
+fn add<F>(known: &mut Vec<Seen<F>>, found: Vec<Seen<F>>, belongs: impl Fn(&Seen<F>) -> bool) {
+    for object in found {
+        if belongs(&object) && known.iter().all(|it| it.name != object.name) {
+            known.push(object);
+        }
+    }
+}

@@ -1,0 +1,217 @@
+//! The writes for clusters that the Go implementation has created; the rules are in `rules/from_go`.
+//!
+//! Go's objects have the names of ours, but other content. With our configuration its pods would not find their data at
+//! their next start. So until a cluster is taken over, no other rule applies to it.
+
+use std::time::Duration;
+
+use api::reasons::cluster::{available, events as event, reconciled};
+use api::records::KUBECONFIG_CA_KEY;
+use cluster_api::ValidationError;
+use cluster_api::names::LABEL_CLUSTER_NAME;
+use reconcile::{Condition, ConditionStatus, Effect, Event, Guard, Next, Plan, PublishWhen};
+use serde_json::{Value, json};
+use takeover::hosted::{KEPT, Record, TAKEN_OVER};
+
+use super::action::Action;
+use super::{ClusterPlan, objects, until};
+use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::hosting::Hosting;
+use crate::cluster::model::labels::{CLUSTER_UID, Component, clean};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::objects::inventory::Kind;
+use crate::cluster::objects::template::{
+    DATA_SOURCE, ENDPOINT, INPUTS, LAYOUT, NETWORK, TRUSTED_CAS, Template,
+};
+use crate::cluster::objects::{customise, service};
+use crate::cluster::rules::adoption::root_owner::{TAKE_OVER, root_owner};
+use crate::cluster::rules::from_go::{conversion, kept, keys, recognition};
+use crate::cluster::rules::pods::hibernation;
+use crate::cluster::rules::spec::validation;
+use crate::cluster::rules::storage::claims;
+use crate::cluster::situation::Situation;
+use crate::cluster::status;
+
+/// The plan for a cluster that is still to be taken over.
+pub fn plan(seen: &Observed) -> Option<ClusterPlan> {
+    if !recognition::is_due(seen) {
+        return None;
+    }
+    let outcome = check(seen).and_then(|situation| take_over(&situation));
+    let message = outcome.as_ref().map_or_else(
+        |obstacle| format!("the cluster is left as the Go implementation has made it: {obstacle}"),
+        |_| "taking the cluster over from the Go implementation".to_owned(),
+    );
+    let reason = reconciled::NOT_TAKEN_OVER;
+    let refusal = Condition::new(reconciled::TYPE, false, reason, &message);
+    let mut plan = Plan::nothing(reason.name, &message);
+    if let Ok(effects) = outcome {
+        (plan.step, plan.effects) = ("TakeOver", effects);
+        let message = "the pods of the Go implementation stay until a change reaches them";
+        plan.events.push(Event::normal(event::TAKEN_OVER, message));
+    } else {
+        plan.events.push(Event::of(&refusal, true));
+    }
+    let available = Condition::new(available::TYPE, ConditionStatus::Unknown, reason, message);
+    (plan.status, plan.conditions) = status::of_unobserved(seen, vec![available, refusal]);
+    // The deletion of a StatefulSet without an owner triggers nothing.
+    plan.next = Next::In(Duration::from_mins(1));
+    Some(plan)
+}
+
+/// Everything that stands in the way is found before the first write (T-2).
+fn check(seen: &Observed) -> Result<Situation<'_>, String> {
+    if let Some(obstacle) = recognition::obstacle(seen) {
+        return Err(obstacle.to_string());
+    }
+    if let Hosting::Unusable(_, why) = &seen.hosting {
+        return Err(why.clone());
+    }
+    if seen.hosting != Hosting::Here && seen.origin.root_owner.is_none() {
+        let name = seen.names().root_owner();
+        let root =
+            root_owner(seen).ok_or(format!("the hosting cluster has no ConfigMap {name}; restore it"))?;
+        return Err(format!(
+            "neither ConfigMap {name} nor the CA in the hosting cluster shows that the control plane there is this \
+             one; check the kubeconfig, or take it with the annotation {TAKE_OVER}: {}",
+            root.labels.get(CLUSTER_UID).unwrap_or(&root.uid)
+        ));
+    }
+    if let Some(object) = seen.former.first().or(seen.foreign.first().map(|it| &it.object)) {
+        return Err(format!("{object} has a name that it needs, but another owner; delete or rename that"));
+    }
+    if let errors @ [_, ..] = &validation::errors(seen)[..] {
+        return Err(ValidationError::join(errors));
+    }
+    let situation = Situation::of(seen).map_err(|errors| ValidationError::join(&errors))?;
+    let problem = situation.certificates.problem.as_ref().map(|it| &*it.message);
+    match problem.or(seen.source.missing()) {
+        Some(why) => Err(why.to_owned()),
+        None => Ok(situation),
+    }
+}
+
+/// The Service comes last, because its label says that all the rest is done.
+fn take_over(situation: &Situation<'_>) -> Result<Vec<Effect<Action>>, String> {
+    let Situation { seen, wanted, certificates, .. } = situation;
+    let discovered = situation.discovered().ok_or_else(|| {
+        format!("Service {} is missing or has no address; let Go finish the cluster", wanted.service_name())
+    })?;
+    let mut service = service::service(wanted);
+    customise::declared(wanted, &mut service).map_err(|error| error.to_string())?;
+
+    let mut effects = vec![Effect::AddFinalizer];
+    if let Some(secret) = seen.secret(&wanted.names.secret("kubeconfig"))
+        && (seen.shared_ca.is_some()
+            || (seen.origin.controls(secret) && !secret.labels.contains_key(LABEL_CLUSTER_NAME)))
+    {
+        // Secrets are watched by this label.
+        let labels = json!({LABEL_CLUSTER_NAME: seen.origin.name});
+        let body = json!({"metadata": {"labels": labels}, "data": {KUBECONFIG_CA_KEY: seen.shared_ca}});
+        effects.push(patch(seen, Kind::Secret, secret, clean(body)));
+    }
+    if let Some(root) = root_owner(seen).filter(|it| seen.origin.is(&it.uid) && !seen.origin.has_labelled(it))
+    {
+        let labels = seen.origin.labels(Component::ControlPlane);
+        effects.push(patch(seen, Kind::ConfigMap, root, json!({"metadata": {"labels": labels}})));
+    }
+    // Without the label they would count as empty substitutes (H-73).
+    effects.extend(
+        claims::unlabelled(seen, wanted).into_iter().map(|it| Effect::apply(objects::label(seen, it))),
+    );
+    for set in recognition::unclaimed(seen) {
+        let mut annotations = json!({
+            LAYOUT: KEPT,
+            INPUTS: conversion::inputs(seen, wanted, set),
+            TRUSTED_CAS: certificates.digest,
+            ENDPOINT: "",
+            TAKEN_OVER: record(situation, set).text(),
+        });
+        let component = if set.name == wanted.names.etcd() {
+            // Go may have changed the members since we recorded them.
+            let members = seen.config_map(&wanted.names.etcd_members());
+            effects.extend(members.map(|it| delete(seen, Kind::ConfigMap, it)));
+            Component::Etcd
+        } else {
+            annotations[ENDPOINT] = discovered.digest().into();
+            annotations[NETWORK] = wanted.config.network().to_string().into();
+            annotations[DATA_SOURCE] = hibernation::data_source(seen).into();
+            Component::ControlPlane
+        };
+        let metadata = json!({"labels": seen.origin.labels(component), "annotations": annotations});
+        effects.push(patch(seen, Kind::StatefulSet, set, json!({"metadata": metadata})));
+    }
+    if !certificates.due.is_empty() {
+        effects
+            .push(Effect::Act(Action::MakeKeys { cas: Vec::new(), certificates: certificates.due.clone() }));
+    }
+    effects.extend([Effect::Act(Action::RecordSpec), Effect::apply(service)]);
+    Ok(effects)
+}
+
+fn record(Situation { seen, wanted, certificates, .. }: &Situation<'_>, set: &Seen<SetFact>) -> Record {
+    let former = recognition::record(Some(set));
+    let proxy = wanted.spec.routing().and(seen.secret(&wanted.names.worker_proxy()));
+    let cron_job = wanted.spec.defragmentation().filter(|_| set.name == wanted.names.etcd());
+    Record {
+        at: former.as_ref().map_or(seen.now, |it| it.at),
+        members: recognition::members(seen),
+        authorities: certificates.digest.clone().unwrap_or_default(),
+        restart_at: wanted.restart_at().0.map(str::to_owned),
+        cron_job: cron_job.map(|(schedule, rule)| (schedule.to_owned(), rule.to_owned())),
+        proxy_until: proxy.and_then(|it| former.and_then(|it| it.proxy_until).or(Some(it.fact.validity?.1))),
+    }
+}
+
+/// The write for a StatefulSet that stays kept.
+pub(super) fn resize(seen: &Observed, set: &Seen<SetFact>, replicas: i32) -> Option<Effect<Action>> {
+    let is_etcd = set.name == seen.names().etcd();
+    let deletes_claims =
+        if is_etcd { seen.spec.auto_delete_etcd_claims() } else { seen.spec.auto_delete_claims() };
+    Some(patch(seen, Kind::StatefulSet, set, kept::patch(set, replicas, deletes_claims)?))
+}
+
+/// What comes before the apply that converts a StatefulSet.
+pub(super) fn prepare(situation: &Situation<'_>) -> Vec<Effect<Action>> {
+    let seen = situation.seen;
+    let prepare = |(set, template): (&Option<Seen<SetFact>>, &Option<Template>)| {
+        let (set, template) = set.as_ref().zip(template.as_ref())?;
+        // Somebody may have prepared a converted one for the way back, and then stayed with us.
+        let is_due = kept::is(set) || set.fact.go.as_ref()?.rolls_itself;
+        (is_due && !kept::stays(template)).then(|| Effect::Act(Action::PrepareConversion(set.name.clone())))
+    };
+    let sets = [(&seen.etcd, &situation.etcd_template), (&seen.control_plane, &situation.template)];
+    sets.into_iter().filter_map(prepare).collect()
+}
+
+/// Removes what a conversion has left, and warns of what needs one.
+pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>) {
+    let seen = situation.seen;
+    if seen.origin.go.is_none() {
+        return;
+    }
+    if situation.is_rolled_out() {
+        plan.independent
+            .extend(kept::leftovers(seen).into_iter().map(|it| delete(seen, Kind::ConfigMap, it)));
+    }
+    if kept::cron_job_ends(seen) {
+        plan.independent.push(Effect::Act(Action::EndCronJob));
+    }
+    for (from, message) in keys::warnings(seen, &situation.wanted) {
+        if from > seen.now {
+            plan.next = plan.next.or_sooner(until(seen, from));
+        } else {
+            plan.events
+                .push(Event { publish: PublishWhen::New, ..Event::warning(event::CONVERSION_DUE, message) });
+        }
+    }
+}
+
+fn patch<F>(seen: &Observed, kind: Kind, object: &Seen<F>, patch: Value) -> Effect<Action> {
+    let what = kind.id(&seen.origin.namespace, &object.name);
+    Effect::Patch { what, guard: Guard::Version(object.version.clone()), patch }
+}
+
+fn delete<F>(seen: &Observed, kind: Kind, object: &Seen<F>) -> Effect<Action> {
+    Effect::Delete { what: kind.id(&seen.origin.namespace, &object.name), uid: object.uid.clone() }
+}

@@ -1,0 +1,138 @@
+//! When a kept StatefulSet gets our pod template (T-5, T-7).
+
+use api::hosted::CertificateType;
+use k0s::digest;
+use serde_json::json;
+use takeover::hosted::{self, KEPT};
+
+use super::{kept, recognition};
+use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::wanted::Wanted;
+use crate::cluster::objects::inputs;
+use crate::cluster::objects::template::{ENDPOINT, INPUTS};
+use crate::cluster::rules::certificates;
+use crate::cluster::rules::storage::volumes;
+
+/// Where the StatefulSet of the control plane stands.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Conversion {
+    /// It has our template, or gets it now.
+    Done,
+    /// Nothing has changed that reaches its pods.
+    NotDue,
+    /// Something has, but the conversion would do this harm, so it waits for `restart-at`.
+    NeedsConsent(String),
+    /// All its pods stop first.
+    Stopping,
+}
+
+/// The digest of what converts a kept StatefulSet when it changes. It has the effective images and no address, so a
+/// manifest without the values that Go has filled in changes nothing.
+pub fn inputs(seen: &Observed, wanted: &Wanted<'_>, set: &Seen<SetFact>) -> String {
+    let mut spec = wanted.spec.clone();
+    (spec.image, spec.version, spec.external_address) = (None, None, None);
+    spec.storage.get_or_insert_default().etcd.get_or_insert_default().image = None;
+    let plain = Wanted { spec: &spec, ..wanted.clone() };
+    let own = if set.name == wanted.names.etcd() {
+        let replaced = seen.origin.annotations.get("k0smotron.io/replace-etcd-member");
+        json!([inputs::etcd(&plain), wanted.etcd_image, spec.etcd_replicas(), replaced])
+    } else {
+        json!([inputs::control_plane(&plain, seen.source.digest()), wanted.image])
+    };
+    let sizes = volumes::sizes(seen, wanted).into_iter().filter(|it| it.set.name == set.name && it.grows());
+    format!("{KEPT}:{}", digest(&json!([own, sizes.map(|it| it.wanted).collect::<Vec<_>>()])))
+}
+
+/// Whether etcd keeps Go's template. One that wakes up has no pod that would restart.
+pub fn etcd_stays(seen: &Observed, wanted: &Wanted<'_>) -> bool {
+    seen.etcd.as_ref().is_some_and(|set| {
+        kept::is(set) && set.fact.replicas > 0 && set.annotation(INPUTS) == Some(&inputs(seen, wanted, set))
+    })
+}
+
+/// The same for the control plane. `endpoint` is the digest of its address.
+pub fn of_control_plane(seen: &Observed, wanted: &Wanted<'_>, endpoint: &str) -> Conversion {
+    let Some(set) = seen.control_plane.as_ref().filter(|set| kept::is(set)) else { return Conversion::Done };
+    if set.fact.replicas == 0 {
+        return if seen.pods.is_empty() && set.fact.current {
+            Conversion::Done
+        } else {
+            Conversion::Stopping
+        };
+    }
+    let is_same = set.annotation(INPUTS) == Some(&inputs(seen, wanted, set))
+        && set.annotation(ENDPOINT) == Some(endpoint);
+    let former = recognition::record(Some(set)).and_then(|record| record.restart_at);
+    let has_consent = wanted.restart_at().0.is_some_and(|value| Some(value) != former.as_deref());
+    match harm(wanted).filter(|_| !has_consent) {
+        Some(harm) if !is_same || seen.holds_address => Conversion::NeedsConsent(harm),
+        _ if is_same => Conversion::NotDue,
+        _ if has_peers(wanted) => Conversion::Stopping,
+        _ => Conversion::Done,
+    }
+}
+
+/// Go's replicas of NATS know each other by a password, and ours by a certificate.
+fn has_peers(wanted: &Wanted<'_>) -> bool {
+    wanted.runs_nats() && wanted.spec.effective_replicas() > 1
+}
+
+fn harm(wanted: &Wanted<'_>) -> Option<String> {
+    if wanted.loses_data_with_its_pod() {
+        Some("the database is on an emptyDir, and is lost with the pod".to_owned())
+    } else if has_peers(wanted) {
+        Some("all replicas of NATS must stop together, which interrupts the API".to_owned())
+    } else if wanted.runs_etcd() && certificates::is_named(wanted, CertificateType::EtcdServer) {
+        Some(format!(
+            "new pods reach etcd only if the certificate in Secret {} has the name {}.{}.svc",
+            wanted.certificate_secret(CertificateType::EtcdServer),
+            wanted.names.etcd_clients(),
+            wanted.origin.namespace
+        ))
+    } else {
+        None
+    }
+}
+
+/// What the kept pods lack, and how they get it.
+pub fn pending(seen: &Observed, wanted: &Wanted<'_>, conversion: &Conversion) -> Option<String> {
+    let remedy = |prefix: &str| {
+        format!(
+            "kubectl annotate clusters.k0smotron.io -n {} {} --overwrite k0smotron.io/restart-at={prefix}$(date +%s)",
+            seen.origin.namespace, seen.origin.name
+        )
+    };
+    if let Conversion::NeedsConsent(harm) = conversion {
+        return Some(format!("a change needs new pods, but {harm}; to go on all the same: {}", remedy("")));
+    }
+    let message = |set: &Seen<SetFact>, mut fields: Vec<&str>, harm: Option<String>, prefix| {
+        let sizes =
+            volumes::sizes(seen, wanted).into_iter().filter(|it| it.set.name == set.name && it.grows());
+        for size in sizes {
+            fields.push(size.field);
+        }
+        let harm = harm.map(|harm| format!(", although {harm}")).unwrap_or_default();
+        (!fields.is_empty()).then(|| {
+            format!(
+                "the Go implementation had not applied {} to StatefulSet {}; to restart its pods with that{harm}: {}",
+                fields.join(", "),
+                set.name,
+                remedy(prefix)
+            )
+        })
+    };
+    let control_plane = seen.control_plane.as_ref().filter(|_| *conversion == Conversion::NotDue);
+    let of_control_plane = control_plane.and_then(|set| {
+        message(set, hosted::pending_in_control_plane(wanted.spec, &set.fact.template()), harm(wanted), "")
+    });
+    of_control_plane.or_else(|| {
+        let set = seen.etcd.as_ref().filter(|_| etcd_stays(seen, wanted))?;
+        message(
+            set,
+            hosted::pending_in_etcd(wanted.spec, &set.fact.template(), set.fact.replicas),
+            None,
+            "etcd/",
+        )
+    })
+}

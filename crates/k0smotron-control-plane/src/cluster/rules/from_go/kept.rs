@@ -1,0 +1,111 @@
+//! StatefulSets that still have Go's pod template, and the objects on which their pods depend (T-3).
+
+use kube::ResourceExt as _;
+use kube::api::DynamicObject;
+use serde_json::{Value, json};
+use takeover::hosted::{self, KEPT, TAKEN_OVER};
+
+use super::recognition;
+use crate::cluster::model::facts::{ConfigMapFact, Seen, SetFact};
+use crate::cluster::model::names;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::objects::inventory::Part;
+use crate::cluster::objects::template::{LAYOUT, Template};
+
+/// Whether a StatefulSet is kept.
+pub fn is(set: &Seen<SetFact>) -> bool {
+    set.annotation(LAYOUT) == Some(KEPT)
+}
+
+/// Whether it still is with this template.
+pub fn stays(template: &Template) -> bool {
+    template.annotations.get(LAYOUT).is_some_and(|layout| layout == KEPT)
+}
+
+/// Whether that of the control plane is. Its Cluster then gets no annotation, because Go would copy it to the pod
+/// template if it came back.
+pub fn control_plane(seen: &Observed) -> bool {
+    seen.control_plane.as_ref().is_some_and(is)
+}
+
+/// Whether that of etcd is.
+pub fn etcd(seen: &Observed) -> bool {
+    seen.etcd.as_ref().is_some_and(is)
+}
+
+/// Whether a control plane pod has Go's template, or may get it.
+pub fn has_go_pods(seen: &Observed) -> bool {
+    let has_go_template = |set: &Seen<SetFact>| set.fact.go.as_ref().is_some_and(|go| go.has_go_template);
+    seen.origin.go.is_some()
+        && (seen.control_plane.as_ref().is_some_and(|set| is(set) || has_go_template(set))
+            || seen.pods.iter().any(|pod| pod.fact.config.is_none()))
+}
+
+/// Whether a part is left as Go has written it, given the templates of the control plane and of etcd.
+pub fn is_frozen(seen: &Observed, part: Part, templates: [Option<&Template>; 2]) -> bool {
+    let [control_plane, etcd] = templates.map(|template| template.is_some_and(stays));
+    match part {
+        // A container that restarted with our configuration would not find its database.
+        Part::Config => has_go_pods(seen),
+        Part::Monitoring | Part::MetricsClient | Part::Konnectivity | Part::EtcdClients => control_plane,
+        Part::Endpoint => control_plane && !is_missed(seen, &seen.names().endpoint()),
+        Part::Telemetry => control_plane && !is_missed(seen, &seen.names().telemetry()),
+        Part::NatsPeers => control_plane && seen.service(&seen.names().nats_peers()).is_some(),
+        Part::EtcdPeers => etcd && seen.service(&seen.names().etcd_peers()).is_some(),
+        _ => false,
+    }
+}
+
+/// Whether the pods mount a ConfigMap that somebody has deleted.
+fn is_missed(seen: &Observed, map: &str) -> bool {
+    seen.absent.iter().any(|(_, name)| name == map)
+        && seen.control_plane.as_ref().is_some_and(|set| set.fact.template.contains(&format!("{map:?}")))
+}
+
+/// The only changes of a kept StatefulSet, as a merge patch. An apply would replace Go's fields, which have the same
+/// field manager as ours.
+pub fn patch(set: &Seen<SetFact>, replicas: i32, deletes_claims: bool) -> Option<Value> {
+    let mut spec = Value::Null;
+    if replicas != set.fact.replicas {
+        spec["replicas"] = replicas.into();
+    }
+    if set.fact.deletes_claims && !deletes_claims {
+        spec["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] = "Retain".into();
+    }
+    (!spec.is_null()).then(|| json!({"spec": spec}))
+}
+
+/// Gives a generated StatefulSet what stays for ever of the one that was taken over.
+pub fn inherit(live: Option<&Seen<SetFact>>, mut set: DynamicObject) -> DynamicObject {
+    if let Some((go, record)) = live.and_then(|live| live.fact.go.as_ref().zip(live.annotation(TAKEN_OVER))) {
+        set.data["spec"]["serviceName"] = json!(go.service_name);
+        set.data["spec"]["podManagementPolicy"] = json!(go.pod_management);
+        set.annotations_mut().insert(TAKEN_OVER.to_owned(), record.to_owned());
+    }
+    set
+}
+
+/// Whether Go's CronJob defragments etcd, so that we must not.
+pub fn has_cron_job(seen: &Observed) -> bool {
+    recognition::record(seen.etcd.as_ref()).is_some_and(|record| record.cron_job.is_some())
+}
+
+/// Whether that ends now. It knows nothing of restarts, and our client Service would select its pods.
+pub fn cron_job_ends(seen: &Observed) -> bool {
+    let settings = recognition::record(seen.etcd.as_ref()).and_then(|record| record.cron_job);
+    settings.is_some_and(|(schedule, rule)| {
+        !seen.sets().all(is) || seen.spec.defragmentation() != Some((&schedule, &rule))
+    })
+}
+
+/// The objects that only Go's pods have used, once the last of these is gone.
+pub fn leftovers(seen: &Observed) -> Vec<&Seen<ConfigMapFact>> {
+    if seen.origin.go.is_none() || has_go_pods(seen) {
+        return Vec::new();
+    }
+    let names = hosted::leftovers(&seen.origin.name).map(|name| names::label(&name));
+    seen.config_maps
+        .iter()
+        .filter(|it| names.contains(&it.name) && !it.deleting && seen.origin.controls(it))
+        .collect()
+}

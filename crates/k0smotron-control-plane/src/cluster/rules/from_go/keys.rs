@@ -1,0 +1,95 @@
+//! Certificates and the kubeconfig that Go has issued and never renews (T-8).
+
+use jiff::{SignedDuration, Timestamp};
+use workload::keys::{ISSUED_FOR, KubeconfigState};
+
+use super::{kept, recognition};
+use crate::cluster::model::etcd_certificates::EtcdCertificate;
+use crate::cluster::model::facts::{SecretFact, Seen};
+use crate::cluster::model::labels::FromGo;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::wanted::Wanted;
+use crate::cluster::rules::pods::rollout::Expiry;
+
+/// Annotation of the Secret with the etcd client certificate: when its predecessor expires. Go's pods copy the
+/// certificate at their start, so they still have that one.
+pub const FORMER_END: &str = "k0smotron.io/former-not-after";
+
+/// For this time after the take-over no pod restarts for its certificates, unless that is urgent.
+const GRACE: SignedDuration = SignedDuration::from_hours(7 * 24);
+/// Our certificates are backdated by five minutes, and a kubelet may take another one to learn of them.
+const UNTIL_MOUNTED: SignedDuration = SignedDuration::from_mins(6);
+/// Users get as much notice of what only they can do as of a restart for certificates.
+const NOTICE: SignedDuration = SignedDuration::from_hours(60 * 24);
+
+/// When a certificate of etcd that Go has issued is renewed; `None` if at once. That of the server lacks the name of our
+/// client Service, and etcd must have loaded the new one before a conversion.
+pub fn renewal(certificate: EtcdCertificate, found: &Seen<SecretFact>) -> Option<Timestamp> {
+    let (from, until) = found.fact.validity.filter(|_| certificate != EtcdCertificate::EtcdServer)?;
+    until.checked_sub(until.duration_since(from) / 3).ok()
+}
+
+/// Whether the CAs are still those with which Go has issued its certificates. `cas` is their digest.
+pub fn have_same_cas(go: &FromGo, cas: Option<&str>) -> bool {
+    go.authorities.as_deref().zip(cas).is_none_or(|(former, present)| former == present)
+}
+
+/// The value of [`FORMER_END`] for the successor of a certificate.
+pub fn former_end(seen: &Observed, wanted: &Wanted<'_>, certificate: EtcdCertificate) -> Option<String> {
+    let is_copied = certificate == EtcdCertificate::ApiserverEtcdClient && kept::has_go_pods(seen);
+    Some(seen.secret(&certificate.secret(wanted)).filter(|_| is_copied)?.fact.validity?.1.to_string())
+}
+
+/// What changes the time at which control plane pods restart for their certificates.
+pub fn expiry(seen: &Observed, wanted: &Wanted<'_>) -> Expiry {
+    let Some(record) = recognition::record(seen.control_plane.as_ref()).filter(|_| kept::has_go_pods(seen))
+    else {
+        return Expiry::default();
+    };
+    let copied = || {
+        let secret = seen.secret(&EtcdCertificate::ApiserverEtcdClient.secret(wanted))?;
+        let renewed = secret.fact.validity?.0.checked_add(UNTIL_MOUNTED).ok()?;
+        Some((renewed, secret.annotation(FORMER_END)?.parse().ok()?))
+    };
+    Expiry { not_before: record.at.checked_add(GRACE).ok(), copied: copied() }
+}
+
+/// The state of Go's kubeconfig, if it stays until half of its lifetime is over.
+pub fn kubeconfig(seen: &Observed, cas: Option<&str>, server: &str) -> Option<KubeconfigState> {
+    let go = seen.origin.go.as_ref()?;
+    let found = seen.secret(&seen.names().secret("kubeconfig"))?;
+    let metadata = seen.spec.kubeconfig_secret_metadata.iter();
+    let stays = seen.origin.controls(found)
+        && found.annotation(ISSUED_FOR).is_none()
+        && have_same_cas(go, cas)
+        && seen.spec.kubeconfig.is_none()
+        && metadata.flat_map(|it| it.labels.keys()).all(|key| found.labels.contains_key(key))
+        // A new address converts the control plane.
+        && (kept::control_plane(seen) || found.fact.server.as_deref() == Some(server));
+    stays.then(|| KubeconfigState::by_age(&found.fact, seen.now))
+}
+
+/// Certificates that expire unless the user acts: from when to warn, and the warning.
+pub fn warnings(seen: &Observed, wanted: &Wanted<'_>) -> Vec<(Timestamp, String)> {
+    let Some(record) = recognition::record(seen.control_plane.as_ref().filter(|set| kept::is(set))) else {
+        return Vec::new();
+    };
+    let started =
+        seen.pods.first().filter(|_| wanted.loses_data_with_its_pod()).and_then(|it| it.fact.running_since);
+    let all = [
+        (
+            record.proxy_until,
+            "the certificate of the proxy on workers expires",
+            "set the annotation k0smotron.io/restart-at, after which the manager renews it",
+        ),
+        (
+            started.and_then(|at| at.checked_add(SignedDuration::from_hours(365 * 24)).ok()),
+            "the certificates of k0s expire",
+            "restart its container, but not the pod, which has the data",
+        ),
+    ];
+    let warning = |(end, what, remedy): (Option<Timestamp>, &str, &str)| {
+        Some((end?.checked_sub(NOTICE).ok()?, format!("{what} on {}; {remedy}", end?.strftime("%F"))))
+    };
+    all.into_iter().filter_map(warning).collect()
+}

@@ -1,0 +1,119 @@
+//! Which clusters are still to be taken over, and how the spec of one from Go is read (T-1 to T-4).
+
+use api::defaults::{Backend, MOST_MEMBERS};
+use cluster_api::ValidationError;
+use takeover::hosted::{self, Obstacle, Record, Set, TAKEN_OVER};
+
+use super::kept;
+use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::labels::{CLUSTER_UID, FromGo};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::objects::template::LAYOUT;
+use crate::cluster::rules::adoption::root_owner::root_owner;
+
+/// The StatefulSets of this cluster that Go has managed last, unless the cluster is being deleted.
+pub fn unclaimed(seen: &Observed) -> impl Iterator<Item = &Seen<SetFact>> {
+    let belongs = |set: &Seen<SetFact>| {
+        seen.origin.ownership(set).is_writable()
+            || root_owner(seen).is_some_and(|root| set.controller.as_ref() == Some(&root.uid))
+    };
+    let is_unclaimed = |set: &Seen<SetFact>| {
+        if kept::is(set) {
+            // Go leaves our annotations when it comes back, but removes this label.
+            let service = seen.service(&seen.names().service(seen.spec.service_type()));
+            return service.is_some_and(|it| !it.labels.contains_key(CLUSTER_UID));
+        }
+        // Either mark is enough, so that one of ours is still repaired after somebody has removed the other.
+        let is_marked = set.annotation(LAYOUT).is_some() || set.labels.contains_key(CLUSTER_UID);
+        !is_marked || set.fact.go.as_ref().is_some_and(|go| go.has_go_template)
+    };
+    seen.control_plane
+        .iter()
+        .chain(&seen.etcd)
+        .filter(move |set| !seen.deleting && belongs(set) && is_unclaimed(set))
+}
+
+/// Whether there are any.
+pub fn is_due(seen: &Observed) -> bool {
+    unclaimed(seen).next().is_some()
+}
+
+/// What their shape or state has against the take-over.
+pub fn obstacle(seen: &Observed) -> Option<Obstacle> {
+    let [control_plane, etcd] = [&seen.control_plane, &seen.etcd].map(|set| {
+        let set = set.as_ref().filter(|set| set.cluster.as_ref().is_none_or(|it| *it == seen.origin.name))?;
+        Some(
+            set.fact
+                .go
+                .as_deref()
+                .cloned()
+                .unwrap_or_else(|| Set { name: set.name.clone(), ..Set::default() }),
+        )
+    });
+    let is_ours = |set: &Set| unclaimed(seen).all(|it| it.name != set.name);
+    hosted::obstacle(&seen.spec, control_plane.as_ref(), etcd.as_ref(), is_ours)
+}
+
+/// The record of the take-over of a StatefulSet.
+pub fn record(set: Option<&Seen<SetFact>>) -> Option<Record> {
+    Record::parse(set?.annotation(TAKEN_OVER)?)
+}
+
+/// What the cluster has from Go, if it has created any of the StatefulSets.
+pub fn inherited(seen: &Observed) -> Option<Box<FromGo>> {
+    let [control_plane, etcd] = [&seen.control_plane, &seen.etcd].map(|set| {
+        let set = set.as_ref().filter(|set| set.cluster.as_ref().is_none_or(|it| *it == seen.origin.name))?;
+        let go =
+            set.fact.go.as_ref().filter(|go| go.has_go_template || set.annotation(TAKEN_OVER).is_some())?;
+        Some(go.selector.clone())
+    });
+    let authorities = seen.sets().find_map(|set| record(Some(set))).map(|it| it.authorities);
+    (control_plane.is_some() || etcd.is_some()).then(|| Box::new(FromGo { control_plane, etcd, authorities }))
+}
+
+/// Forgets what we have recorded before a stay with Go, during which anything may have changed.
+pub fn forget(seen: &mut Observed) {
+    let names: Vec<_> = unclaimed(seen).map(|set| set.name.clone()).collect();
+    for set in seen.control_plane.iter_mut().chain(&mut seen.etcd).filter(|set| names.contains(&set.name)) {
+        set.annotations.retain(|key, _| key == TAKEN_OVER);
+    }
+    seen.status.external_address = None;
+    if let Some(go) = &mut seen.origin.go {
+        go.authorities = None;
+    }
+}
+
+/// Takes Go's additions out of the observed spec. A spec with Go's manifests has never been valid for us, so a copy of
+/// one gets the same treatment, and no digest of our own clusters changes.
+pub fn read_spec(seen: &mut Observed) {
+    let origin = &seen.origin;
+    if origin.go.is_none()
+        && !seen.spec.manifests.iter().any(|it| hosted::is_added_manifest(it, &origin.name))
+    {
+        return;
+    }
+    let cluster_ips = || seen.services.iter().flat_map(|service| &service.fact.cluster_ips);
+    hosted::remove_sans(&mut seen.spec, |san| cluster_ips().any(|ip| ip == san));
+    seen.spec = hosted::without_additions(&seen.spec, &origin.namespace, &origin.name);
+    seen.errors.retain(|error| !error.path.starts_with("spec."));
+    seen.errors = ValidationError::merge(hosted::errors(&seen.spec), std::mem::take(&mut seen.errors));
+
+    let members = (members(seen) | 1).min(MOST_MEMBERS);
+    if seen.spec.backend() == Backend::Members && members > seen.spec.etcd_replicas() {
+        seen.spec
+            .storage
+            .get_or_insert_default()
+            .etcd
+            .get_or_insert_default()
+            .replicas
+            .get_or_insert(members);
+    }
+}
+
+/// The size that Go gave etcd, which stays its least one until `storage.etcd.replicas` is set (T-6).
+pub fn members(seen: &Observed) -> i32 {
+    match unclaimed(seen).find(|set| set.name == seen.names().etcd()) {
+        Some(etcd) => etcd.fact.replicas,
+        None => record(seen.etcd.as_ref()).map_or(0, |record| record.members),
+    }
+}
