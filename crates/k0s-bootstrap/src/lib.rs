@@ -9,6 +9,7 @@
 //! This crate does not know how a host is reached, nor when it is safe to add a controller.
 
 pub mod controller;
+mod from_go;
 mod host;
 pub mod node_link;
 pub mod worker;

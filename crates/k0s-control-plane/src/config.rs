@@ -62,6 +62,9 @@ impl Desired {
             // For tools that ignore `tls-server-name` in a kubeconfig.
             config.add_sans([tunnel.server.address.to_ascii_lowercase()]);
         }
+        if let Some(tunnel) = tunnel::kept::record(observed) {
+            config.add_sans([tunnel.server_address]);
+        }
         if let Some(network) = &cluster.spec.cluster_network {
             config.fill_network(network, &version);
         }

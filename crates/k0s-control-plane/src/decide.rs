@@ -22,6 +22,8 @@ pub enum Step<'a> {
     /// A restore holds everything else up.
     Recovery(recovery::Step),
     GenerateCas,
+    /// Record what the Go implementation has left.
+    TakeOver,
     Members(membership::Step),
     Wait(Reason, String),
 }
@@ -29,7 +31,7 @@ pub enum Step<'a> {
 /// The next step:
 ///
 /// 1. The control plane is being deleted: that needs nothing but its Machines. With `--cascade=orphan` they stay.
-/// 2. No Cluster refers to it: wait.
+/// 2. No Cluster refers to it: wait. The Go implementation has created it: follow `take_over`.
 /// 3. It has no finalizer: add it.
 /// 4. A Machine has another owner: change nothing. One lacks our current owner reference or hook: adopt it.
 /// 5. The spec has no version: write one. A Snapshot is being restored: follow `recovery`. A new cluster has no CAs:
@@ -52,6 +54,9 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     let obstacle = spec_obstacle(observed);
     if let (None, Some((reason, message))) = (&observed.cluster, &obstacle) {
         return Step::Wait(*reason, message.clone());
+    }
+    if let Some(step) = crate::take_over::step(observed, facts) {
+        return step;
     }
     if !has_finalizer(FINALIZER) {
         return Step::AddFinalizer;

@@ -23,6 +23,7 @@ mod recovery;
 mod refused;
 mod restore;
 mod status;
+mod take_over;
 mod tunnel;
 mod up_to_date;
 mod upkeep;

@@ -21,7 +21,7 @@ use crate::observe::{Observed, OwnMachine};
 use crate::status::Report;
 use crate::{
     certificates, config, health_paths, in_place, label, machine_template, messages, objects, recovery,
-    restore, tunnel, up_to_date, upkeep,
+    restore, take_over, tunnel, up_to_date, upkeep,
 };
 
 type OwnPlan = Plan<K0sControlPlaneStatus, Action>;
@@ -46,8 +46,12 @@ pub fn plan(observed: &Observed) -> OwnPlan {
             effects(observed, &facts, step).unwrap_or_default()
         }
         Step::Recovery(step) => recovery::effects(observed, step),
+        Step::TakeOver => take_over::effects(observed),
         Step::Wait(..) => Vec::new(),
     };
+    if take_over::is_due(observed) {
+        return before_take_over(plan, observed, &facts, reason);
+    }
     // Records are decided on live reads too, because later steps rely on them.
     let harmless = matches!(step, Step::AddFinalizer | Step::Members(membership::Step::EndCreation));
     plan.disruptive = !plan.effects.is_empty() && !harmless;
@@ -83,6 +87,23 @@ pub fn plan(observed: &Observed) -> OwnPlan {
         // Their messages may differ between caches and live reads, which would hold up the step.
         if !plan.disruptive {
             plan.independent.extend(report.machine_conditions());
+        }
+    }
+    plan
+}
+
+/// The take-over itself writes no status, because the cluster may answer only through a tunnel that is not in use yet.
+fn before_take_over(mut plan: OwnPlan, observed: &Observed, facts: &Facts, reason: Reason) -> OwnPlan {
+    plan.disruptive = !plan.effects.is_empty();
+    if plan.disruptive {
+        plan.events = take_over::events(observed);
+    } else {
+        let (compared, message) = (up_to_date::compare(observed), plan.message.clone());
+        let report = Report { observed, facts, members: Members::of(facts), compared, reason, message };
+        if !report.is_premature() {
+            plan.status = Some(report.status());
+            plan.conditions = report.conditions();
+            plan.events = report.events(&plan.conditions);
         }
     }
     plan

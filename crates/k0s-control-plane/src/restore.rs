@@ -12,12 +12,16 @@ use crate::act::Action;
 use crate::objects;
 use crate::observe::Observed;
 
-/// Repairs the owners of what is created only once: the CAs and the init lock.
+/// Repairs the owners of what is created only once: the CAs, the init lock and kubeconfigs that were taken over.
 pub fn effects(observed: &Observed) -> Vec<Effect<Action>> {
     let cluster =
         observed.cluster.as_ref().filter(|it| !it.paused() && it.metadata.deletion_timestamp.is_none());
     let Some(cluster) = cluster else { return Vec::new() };
     let mut effects = keys::take_back_cas(&objects::wanted_keys(observed, cluster), &observed.secrets);
+    let plain = objects::wanted_keys(observed, cluster);
+    for wanted in crate::tunnel::for_users(observed, plain.clone()).into_iter().chain([plain]) {
+        effects.extend(keys::mend_kubeconfigs(&wanted, &observed.secrets));
+    }
     if let Some((lock, owner)) = observed.cached_lock.as_ref().zip(cluster.owner_ref(&())) {
         let what = ObjectId::of::<ConfigMap>(lock.namespace(), lock.name());
         effects.extend(reconcile::take_back(what, &lock.meta(), &owner));

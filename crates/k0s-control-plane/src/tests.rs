@@ -6,6 +6,7 @@ mod providers;
 mod recovery;
 mod restored;
 mod stored_formats;
+mod take_over;
 mod tunnel;
 
 use std::sync::Arc;

@@ -97,7 +97,7 @@ fn are_flags(words: &[Word]) -> bool {
 }
 
 /// Splits as a shell does, but keeps expansions and Jinja tags as they are. `None` if a quote is not closed.
-pub(crate) fn shell_words(line: &str) -> Option<Vec<Word>> {
+pub fn shell_words(line: &str) -> Option<Vec<Word>> {
     let mut words = Vec::new();
     let mut rest = line.trim_start();
     while !rest.is_empty() {

@@ -27,7 +27,9 @@ mod token;
 mod upgrade;
 mod version;
 
-pub use args::{Word, arg_words, has_blanks, has_expansion, hides_flags, read_args, split_at_expansion};
+pub use args::{
+    Word, arg_words, has_blanks, has_expansion, hides_flags, read_args, shell_words, split_at_expansion,
+};
 pub use autopilot::{
     PLAN_NAME, PlanFact, Signal, UPDATE_TIMEOUT, Update, WorkerFact, control_plane_prefix, force,
 };

@@ -12,6 +12,7 @@ pub mod diagnostics;
 pub mod extension;
 pub mod flags;
 mod gates;
+mod go_manager;
 mod log;
 pub mod mode;
 pub mod operator_flags;

@@ -72,6 +72,12 @@ impl Mode {
         matches!(self, Self::Everything | Self::All | Self::Infrastructure)
     }
 
+    /// The modes that have a controller in common with this one, including itself.
+    pub fn overlapping(self) -> impl Iterator<Item = Self> {
+        let groups = [Self::bootstrap, Self::hosted, Self::infrastructure];
+        Self::EVERY.into_iter().filter(move |other| groups.iter().any(|runs| runs(self) && runs(*other)))
+    }
+
     /// The kinds whose CRDs are installed together with a manager of this mode.
     pub fn kinds(self) -> impl Iterator<Item = &'static Kind> {
         KINDS.iter().filter(move |kind| match kind.component {

@@ -96,10 +96,12 @@ async fn serve(flags: &Flags, level: Level) -> anyhow::Result<()> {
             let _ = can_be_called.wait_for(|yes| *yes).await;
         }
         if let Some(options) = lease {
+            let namespace = options.namespace.clone();
             // Without the Lease another process may lead, so this one must not write anything any more.
             let election = election.insert(Election::stand(&context, options, fence, || process::exit(1)));
             election.stands_by().await;
             ready.yes();
+            crate::go_manager::until_stopped(&context, flags.enable_controller, &namespace).await;
             election.won().await;
         }
         if can_be_called.is_some() {

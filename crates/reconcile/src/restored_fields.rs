@@ -11,11 +11,7 @@ use serde_json::{Map, Value, json};
 use crate::field_manager::FieldManager;
 
 /// The `managedFields` with which `manager` alone owns what `wanted` names in `live`; `None` if it does already.
-pub(crate) fn taken_back(
-    live: &DynamicObject,
-    wanted: &DynamicObject,
-    manager: FieldManager,
-) -> Option<Vec<Value>> {
+pub fn taken_back(live: &DynamicObject, wanted: &DynamicObject, manager: FieldManager) -> Option<Vec<Value>> {
     let mut wanted = json!(wanted);
     // The lists in the metadata are shared by design.
     wanted["metadata"].as_object_mut()?.retain(|name, _| name == "labels" || name == "annotations");

@@ -310,7 +310,7 @@ impl WorkloadCluster {
                 )
                 .await
             {
-                Ok(_) => Ok(Ok(())),
+                Ok(live) => Box::pin(crate::from_go::take_fields(&api, live, &object)).await.map(Ok),
                 Err(kube::Error::Api(status)) if let Some(why) = rejection::of(&status, &object.data) => {
                     Ok(Err(why))
                 }

@@ -87,7 +87,10 @@ impl WorkloadClusters {
     /// open, the Secret has not changed and the workload cluster answers. After a failure the Service is looked up
     /// again, because it has another name if its type was changed. An error comes from the management cluster.
     pub async fn of(&self, cluster: &Key, hosted: bool) -> anyhow::Result<Reach<WorkloadCluster>> {
-        let name = format!("{}-kubeconfig", cluster.name);
+        let name = match crate::kept_tunnel(&self.0.secrets, cluster) {
+            Some(tunnel) if tunnel.for_managers => tunnel.kubeconfig_secret(&cluster.name),
+            _ => format!("{}-kubeconfig", cluster.name),
+        };
         let secret = Key::new(&*cluster.namespace, &*name);
         let watched =
             self.0.secrets.get(&secret).and_then(|entry| entry.fact.digests.get("value").map(str::to_owned));

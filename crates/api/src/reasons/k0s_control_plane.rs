@@ -64,6 +64,11 @@ reasons! {
             next: "The controller creates, replaces and updates no Machine.",
             remedy: "Do what the message says, or undo the change.",
         }
+        NOT_TAKEN_OVER "NotTakenOver" {
+            meaning: "The Go implementation was stopped in the middle of a change.",
+            next: "The controller writes only the status.",
+            remedy: "Let the Go manager finish, or set the annotation k0smotron.io/take-over-now to finish the change here.",
+        }
         MIXED_MANAGEMENT "MixedManagement" {
             meaning: "The Cluster has a control plane Machine that this control plane does not own.",
             next: "The controller changes no Machine, because it cannot protect the quorum of etcd.",
@@ -426,9 +431,19 @@ reasons! {
             remedy: "Delete or rename that object.",
         }
         NOT_TAKEN_OVER "NotTakenOver" {
-            meaning: "The Go implementation created the tunnel.",
+            meaning: "The Go implementation created the tunnel, and it has not been taken over.",
             next: "The controller leaves its objects alone, and creates no Machine while the tunnel is enabled.",
-            remedy: "Manage the cluster with the k0smotron release that created it.",
+            remedy: "See the Reconciled condition. If nothing uses the tunnel, delete the objects that the message names.",
+        }
+        KEPT "Kept" {
+            meaning: "The tunnel runs as the Go implementation created it.",
+            next: "The controller renews its kubeconfig and changes nothing else.",
+            remedy: "",
+        }
+        CHANGE_REFUSED "ChangeRefused" {
+            meaning: "The spec asks for a change that a tunnel of the Go implementation cannot follow.",
+            next: "The tunnel stays as it is, and no Machine is created.",
+            remedy: "Undo the change.",
         }
         CREDENTIALS_LOST "CredentialsLost" {
             meaning: "The Secret lacks the token or the certificates that the controllers have.",
@@ -638,6 +653,16 @@ reasons! {
             meaning: "Existing controllers answer health checks without credentials, and new ones will not.",
             next: "A load balancer with HTTPS checks will not use the new ones.",
             remedy: "Use TCP checks, or allow the health paths in your own authentication settings.",
+        }
+        TAKEN_OVER "TakenOver" {
+            meaning: "The Machines of the Go implementation were taken over as they are.",
+            next: "Later changes to the spec replace them.",
+            remedy: "",
+        }
+        PENDING_CHANGE "PendingChange" {
+            meaning: "A Machine that was taken over was created from a different k0sConfigSpec.",
+            next: "It counts as up to date, so that the take-over replaces nothing.",
+            remedy: "Set spec.rollout.after to replace it.",
         }
         TUNNEL_CHOSEN "TunnelChosen" {
             meaning: "Only the tunnel answers, so the kubeconfig of Cluster API leads through it.",

@@ -48,7 +48,8 @@ async fn make_data(
     let secrets = Secrets {
         keys: keys(hosts, &host.cluster_key(), start).await?,
         token: token.as_ref().map(|token| token.join.encode()).transpose()?,
-        tunnel: match host.config.spec.config.tunnel() {
+        tunnel: match host.config.spec.config.tunnel().filter(|_| !hosts.has_kept_tunnel(&host.cluster_key()))
+        {
             Some(_) => Some(tunnel_manifest(hosts, &host.cluster_key()).await?),
             None => None,
         },

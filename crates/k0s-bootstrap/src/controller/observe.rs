@@ -114,7 +114,7 @@ pub async fn observe(hosts: &Hosts, reconcile: &Reconcile<K0sControllerConfig>) 
     let start = start(&observed);
     hosts.observe_content(&mut observed.host).await?;
     observed.missing_keys = missing_keys(hosts, reconcile, &cluster.name, start).await?;
-    if observed.host.config.spec.config.tunnel().is_some() {
+    if observed.host.config.spec.config.tunnel().is_some() && !hosts.has_kept_tunnel(&cluster) {
         let secret = hosts.key_secret(reconcile, &tunnel_secret(&cluster.name)).await?;
         observed.lacks_tunnel = secret.is_none_or(|secret| !secret.digests.contains_key(TUNNEL_MANIFEST));
     }

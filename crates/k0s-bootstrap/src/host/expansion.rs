@@ -9,7 +9,7 @@ use super::parts::Parts;
 pub fn expand_install(parts: &Parts<'_>, steps: &mut [Step]) -> Option<Vec<String>> {
     let step = steps.iter_mut().find(|step| step.phase == Phase::Install && parts.shell_expansion)?;
     let Command::Run(argv) = step.command.clone() else { return None };
-    let given = k0s::read_args(parts.spec.args);
+    let given = &parts.given;
     let for_shell = |word: &String| {
         // These are put together from our values and the user's.
         let is_joined =

@@ -124,6 +124,9 @@ pub struct ClusterFacts {
     /// That control plane is hibernated.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub hibernated: bool,
+    /// It was taken over, so a shell reads the arguments. Known only while data may have to be made.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub shell_arguments: bool,
 }
 
 /// What matters of the Secret with the data.
@@ -175,6 +178,7 @@ impl From<&Cluster> for ClusterFacts {
             endpoint: cluster.endpoint().map(ToString::to_string),
             control_plane_initialized: cluster.control_plane_initialized(),
             hosted: crate::is_hosted(cluster),
+            shell_arguments: false,
             // Cluster API copies the reason from the condition `Available` of the control plane.
             hibernated: cluster.status.iter().flat_map(|status| &status.conditions).any(|condition| {
                 condition.type_ == "ControlPlaneAvailable" && condition.reason == HIBERNATED
@@ -215,6 +219,11 @@ impl<S: Default> HostFacts<S> {
         self.cluster.as_ref()?.endpoint.as_deref()
     }
 
+    /// See [`ClusterFacts::shell_arguments`].
+    pub fn shell_arguments(&self) -> bool {
+        self.cluster.as_ref().is_some_and(|cluster| cluster.shell_arguments)
+    }
+
     /// Whether the control plane runs in pods of this management cluster.
     pub fn hosted(&self) -> bool {
         self.cluster.as_ref().is_some_and(|cluster| cluster.hosted)
@@ -230,7 +239,11 @@ impl Hosts {
             Some(owner) => reconcile.get_here(&self.clusters, &owner.cluster).await?,
             None => None,
         };
-        let cluster = cluster.map(|entry| ClusterFacts::from(&entry.fact));
+        let may_need_data = owner.as_ref().is_some_and(|owner| !owner.joined);
+        let shell_arguments =
+            may_need_data && cluster.as_ref().is_some_and(|it| self.has_shell_arguments(it));
+        let cluster =
+            cluster.map(|entry| ClusterFacts { shell_arguments, ..ClusterFacts::from(&entry.fact) });
         let data = reconcile.get_here(&self.secrets, &config.name).await?;
         let data = data.map(|entry| DataFacts::new(&entry, &as_owner(&config)));
         let status = S::of(&reconcile.object).1.cloned().unwrap_or_default();
@@ -245,7 +258,7 @@ impl Hosts {
             data,
             missing: None,
             too_large: None,
-            shell_expansion: self.shell_expansion,
+            shell_expansion: self.shell_expansion || shell_arguments,
         };
         self.tokens.remember(&reconcile.key, &facts);
         Ok(facts)

@@ -25,6 +25,8 @@ pub struct Parts<'a> {
     pub machine: Option<&'a str>,
     /// The user's arguments of `k0s install`.
     pub words: Vec<String>,
+    /// The same as they were written.
+    pub given: Vec<k0s::Word>,
     /// The host's shell expands them, and the URL of the download.
     pub shell_expansion: bool,
     /// The bootstrap stops when a command of the user fails.
@@ -48,6 +50,10 @@ impl<'a> Parts<'a> {
     /// The parts with the manager's defaults, unless the host could not fill in what is left to it.
     pub fn of<S: Spec>(facts: &'a HostFacts<S>, owner: &'a OwnerFacts) -> Result<Self, Vec<ValidationError>> {
         let mut parts = Self::new(&facts.config.spec, owner)?;
+        if facts.shell_arguments() && parts.spec.shell_expansion != Some(false) {
+            parts.given = takeover::args::read(parts.spec.args);
+            parts.words = parts.given.iter().map(|word| word.text.clone()).collect();
+        }
         parts.shell_expansion = parts.spec.shell_expansion.unwrap_or(facts.shell_expansion);
         let errors = super::expansion::errors(&parts, S::ROLE, owner.remote);
         if errors.is_empty() { Ok(parts) } else { Err(errors) }
@@ -88,6 +94,7 @@ impl<'a> Parts<'a> {
                 install_dir,
                 machine: (!owner.pool).then_some(owner.name.as_str()),
                 words: spec.words(),
+                given: k0s::read_args(spec.args),
                 shell_expansion: spec.shell_expansion == Some(true),
                 // A RemoteMachine reports a failure and tries again. Elsewhere nobody would see why the host never
                 // joins, so the bootstrap goes on, as cloud-init does (C-29).

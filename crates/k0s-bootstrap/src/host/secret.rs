@@ -126,6 +126,7 @@ fn data_secret<S: Spec>(
         labels.extend(metadata.labels.clone());
         annotations.extend(metadata.annotations.clone());
     }
+    annotations.extend(facts.shell_arguments().then(|| (takeover::args::MARK.to_owned(), "true".to_owned())));
     annotations.extend(data.inputs.clone().map(|inputs| (INPUTS_ANNOTATION.to_owned(), inputs)));
     let setup = to_json(&data.setup);
     let data = [

@@ -44,8 +44,14 @@ async fn make_data(
         None => false,
     };
     let join = token.join.encode()?;
-    let mut data =
-        hosts.render(host, |parts| Ok(ours(parts, &taint::args(parts, profile_has_taints), join))).await?;
+    let proxy_files = hosts.proxy_files(host).await?;
+    let taint_might_stay = hosts.has_kept_tunnel(&host.cluster_key());
+    let rendered = hosts.render(host, |parts| {
+        let args =
+            if taint_might_stay { parts.words.clone() } else { taint::args(parts, profile_has_taints) };
+        Ok(crate::from_go::with_proxy_files(ours(parts, &args, join), proxy_files))
+    });
+    let mut data = rendered.await?;
     data.inputs = pool::inputs(host);
     let record = token.activate(host).await?;
     match write {

@@ -94,7 +94,7 @@ fn after_reads(observed: &Observed) -> Result<Step, HostStep> {
     has_content(host)?;
     let served = answered(observed.served.as_ref())?;
     let owner = host.owner.as_ref().ok_or(HostStep::Ownerless)?;
-    let parts = Parts::new(&host.config.spec, owner).map_err(HostStep::Reject)?;
+    let parts = Parts::of(host, owner).map_err(HostStep::Reject)?;
     Ok(match worker_configuration(&parts) {
         Some(_) if served.is_empty() => Step::Wait(Wait::WorkerConfiguration),
         Some(wanted) if !served.contains(&wanted) => {

@@ -7,6 +7,7 @@ mod control_plane;
 mod controller_host;
 mod controllers;
 mod failures;
+mod from_go;
 mod lifecycle;
 mod pools;
 mod repeated;

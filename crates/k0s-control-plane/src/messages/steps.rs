@@ -28,6 +28,7 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
         Step::Adopt(machine) => format!("adopting Machine {}", machine.name_any()),
         Step::SetVersion(version) => format!("setting spec.version to {version}"),
         Step::GenerateCas => "generating the CAs".to_owned(),
+        Step::TakeOver => "taking over from the Go manager".to_owned(),
         Step::Members(step) => match step {
             Members::Wait(cause) => return of_cause(observed, cause),
             Members::Settled => return (reasons::RECONCILED, "all controllers have joined".to_owned()),

@@ -24,6 +24,8 @@ use crate::{KIND, annotations};
 pub struct Config {
     pub k0s: Option<ClusterConfig>,
     pub storage: Storage,
+    /// Its tunnel, in case the Go implementation has created it.
+    pub tunnel: Option<takeover::tunnel::Kept>,
     /// Why it is not ready.
     pub problem: Option<String>,
 }
@@ -49,7 +51,9 @@ pub fn machine(mut object: DynamicObject) -> anyhow::Result<Option<Arc<Machine>>
         return Ok(None);
     }
     // The rest is compared by its digest, and can be large.
-    if let Some(config) = object.annotations_mut().get_mut(annotations::CONFIG) {
+    if object.annotations().contains_key(annotations::CONFIG_HASH)
+        && let Some(config) = object.annotations_mut().get_mut(annotations::CONFIG)
+    {
         let mut fields: Map<String, Value> = serde_json::from_str(config).unwrap_or_default();
         fields.retain(|key, _| key.starts_with("download"));
         *config = Value::from(fields).to_string();
@@ -62,7 +66,7 @@ pub fn config(object: DynamicObject) -> anyhow::Result<Config> {
     let spec = reconcile::typed::<K0sControllerConfig>(object)?.spec.config;
     let k0s = spec.cluster_config().ok();
     let storage = k0s.as_ref().map(|config| Storage::of(config, &spec.words())).unwrap_or_default();
-    Ok(Config { k0s, storage, problem })
+    Ok(Config { k0s, storage, tunnel: takeover::tunnel::Kept::of(&spec), problem })
 }
 
 pub fn infrastructure(object: DynamicObject) -> anyhow::Result<Infrastructure> {

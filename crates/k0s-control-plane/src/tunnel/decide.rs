@@ -13,7 +13,7 @@ use serde_json::json;
 use super::record::{Record, Server};
 use super::server::INPUTS;
 use super::status::is_overdue;
-use super::{CLIENT_PAIR, FIELD, SERVER, SERVER_PAIR, TOKEN, kubeconfigs, name, service};
+use super::{CLIENT_PAIR, FIELD, SERVER, SERVER_PAIR, TOKEN, kept, kubeconfigs, name, service};
 use crate::annotations::{TUNNEL, TUNNEL_ENDPOINT};
 use crate::observe::{Observed, OwnMachine};
 
@@ -36,7 +36,7 @@ pub enum Step<'a> {
 /// The rules, in order:
 ///
 /// 1. The spec is invalid, the Cluster has no endpoint, or either is being deleted: keep everything. A tunnel of the Go
-///    implementation is kept too, and no Machine is created while it is enabled.
+///    implementation has its rules in `kept`. Until it is taken over, no Machine is created while it is enabled.
 /// 2. The tunnel is disabled: refuse that while the managers use it. Remove it when no Machine has a client any more.
 /// 3. One of its names belongs to an object of somebody else: refuse.
 /// 4. Controllers have credentials that the Secret has lost or changed: refuse, because others would lock their clients out.
@@ -50,6 +50,9 @@ pub fn decide(observed: &Observed) -> Step<'_> {
     let Some(endpoint) = endpoint.filter(|_| observed.errors.is_empty() && !observed.is_deleting()) else {
         return Step::Keep;
     };
+    if let Some(record) = kept::record(observed) {
+        return kept::decide(observed, &record);
+    }
     if not_taken_over(observed).is_some() {
         return Step::Keep;
     }
@@ -120,7 +123,7 @@ pub(super) fn not_taken_over(observed: &Observed) -> Option<String> {
             && facts.secret.as_ref().is_some_and(|it| is_ours(observed, &it.meta()))
             && !has_key(observed, TUNNEL_MANIFEST)
     };
-    (is_of_go && facts.record.is_none() && !has_clients(observed)).then(|| {
+    (is_of_go && facts.record.is_none() && kept::record(observed).is_none() && !has_clients(observed)).then(|| {
         format!(
             "the tunnel was not created by this manager, which leaves it alone; manage the cluster with the k0smotron \
              release that created it, or if nothing uses the tunnel, delete Deployment {} and Secret {}",
@@ -181,6 +184,9 @@ pub(super) fn deleted_behind_tunnel<'a>(
 
 /// Why the Machine that this step would delete has to stay.
 pub fn holds_back(observed: &Observed, step: &membership::Step) -> Option<String> {
+    if let Some(record) = kept::record(observed) {
+        return kept::holds_back(observed, &record, step);
+    }
     let leaving = deleted_behind_tunnel(observed, step)?;
     let stays = |node: &String| match observed.machines.iter().find(|it| it.object.node_name() == Some(node))
     {

@@ -9,12 +9,12 @@ use workload::Reach;
 use workload::keys::{Action, Route, Wanted};
 
 use super::decide::{has_clients, in_use, is_ours};
-use super::{API_PORT, service};
+use super::{API_PORT, kept, service};
 use crate::observe::Observed;
 
 /// On `<cluster>-kubeconfig`: how the API has first answered since that Secret was created.
-const REACHED_THROUGH: &str = "k0smotron.io/reached-through";
-const TUNNEL: &str = "tunnel";
+pub(super) const REACHED_THROUGH: &str = "k0smotron.io/reached-through";
+pub(super) const TUNNEL: &str = "tunnel";
 const ENDPOINT: &str = "endpoint";
 
 /// What stands between the name of the Cluster and `kubeconfig` in the names of Secrets. The Go implementation has created
@@ -33,6 +33,9 @@ pub fn rival_of(cluster: &str) -> Option<&str> {
 
 /// Those of the present mode. A name is left to another Cluster that needs it for its own kubeconfig.
 pub(super) fn wanted_names(observed: &Observed) -> Vec<String> {
+    if let Some(record) = kept::record(observed) {
+        return vec![record.kubeconfig_secret(observed.cluster_name())];
+    }
     let mode = observed.object.spec.k0s_config_spec.tunnel().map(|it| it.mode.unwrap_or_default());
     let words =
         WORDS.iter().filter(|(of, word)| Some(*of) == mode && !observed.tunnel.taken_words.contains(word));
@@ -41,6 +44,9 @@ pub(super) fn wanted_names(observed: &Observed) -> Vec<String> {
 
 /// The kubeconfigs that lead through the public Service, once that has its port. `plain` leads to the endpoint.
 pub fn for_users(observed: &Observed, plain: Wanted) -> Option<Wanted> {
+    if let Some(record) = kept::record(observed) {
+        return Some(kept::routed(&record, record.kubeconfig_secret(&plain.cluster), plain));
+    }
     let tunnel = observed.object.spec.k0s_config_spec.tunnel().filter(|_| observed.errors.is_empty())?;
     let socket = in_use(observed)?.server.at(service::open_ports(observed, tunnel)?.1);
     let (server, proxy_url) = match tunnel.mode.unwrap_or_default() {
@@ -56,6 +62,9 @@ pub fn for_users(observed: &Observed, plain: Wanted) -> Option<Wanted> {
 pub fn for_cluster_api(observed: &Observed, mut wanted: Wanted) -> Wanted {
     let Some(way) = way(observed) else { return wanted };
     wanted.annotations.insert(REACHED_THROUGH.to_owned(), way.to_owned());
+    if let Some(record) = kept::record(observed) {
+        return kept::routed(&record, kubeconfig_secret(&wanted.cluster), wanted);
+    }
     if way == TUNNEL {
         match internal_server(observed) {
             Some(server) => {
@@ -81,6 +90,9 @@ pub(super) fn internal_server(observed: &Observed) -> Option<String> {
 /// The Secret begins with the endpoint, and keeps it if that answers. If a client connects first, it leads through the
 /// tunnel from then on. The choice is not revised after a failure, because each change disconnects those who use it.
 fn way(observed: &Observed) -> Option<&'static str> {
+    if let Some(record) = kept::record(observed) {
+        return kept::is_for_cluster_api(observed, &record).then_some(TUNNEL);
+    }
     let is_enabled = observed.object.spec.k0s_config_spec.tunnel().is_some();
     let is_connected = observed.tunnel.server.as_ref().is_some_and(|server| server.fact);
     match (observed.tunnel.kubeconfig.as_ref()?.annotation(REACHED_THROUGH), &observed.workload) {

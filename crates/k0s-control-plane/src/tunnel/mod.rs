@@ -10,6 +10,7 @@
 mod act;
 mod client;
 mod decide;
+pub mod kept;
 mod kubeconfigs;
 mod observe;
 mod plan;

@@ -84,15 +84,17 @@ impl Watches {
         let key = |name: String| Key::new(observed.namespace(), name);
         let secret = find(&self.secrets, key(tunnel_secret(cluster)), tunnel.is_some()).await?;
         let record = secret.as_ref().and_then(|it| serde_json::from_str(it.annotation(TUNNEL)?).ok());
+        let is_kept = secret.as_ref().is_some_and(|it| it.annotation(takeover::tunnel::KEPT).is_some());
+        let (has_server, is_own) = (tunnel.is_some() || is_kept, tunnel.is_some() && !is_kept);
         let (words, with) =
             (kubeconfigs::WORDS.map(|(_, word)| word), |word: &str| format!("{cluster}-{word}"));
         let mut facts = Facts {
             secret,
             record,
-            config: find(&self.secrets, key(name(observed, CONFIG)), tunnel.is_some()).await?,
-            server: find(&self.servers, key(name(observed, SERVER)), tunnel.is_some()).await?,
-            public: find(&self.services, key(name(observed, SERVER)), tunnel.is_some()).await?,
-            internal: find(&self.services, key(name(observed, INTERNAL)), tunnel.is_some()).await?,
+            config: find(&self.secrets, key(name(observed, CONFIG)), is_own).await?,
+            server: find(&self.servers, key(name(observed, SERVER)), has_server).await?,
+            public: find(&self.services, key(name(observed, SERVER)), has_server).await?,
+            internal: find(&self.services, key(name(observed, INTERNAL)), is_own).await?,
             kubeconfig: self.secrets.get(&key(kubeconfig_secret(cluster))),
             user_kubeconfigs: words
                 .iter()
@@ -107,6 +109,7 @@ impl Watches {
         let is_on_nodes = tunnel
             .is_some_and(|it| it.effective_service_type() == ServiceType::NodePort && it.address().is_none());
         if is_on_nodes
+            && is_own
             && facts.public.is_some()
             && decide::detected_before(facts.record.as_ref(), ServiceType::NodePort).is_none()
         {

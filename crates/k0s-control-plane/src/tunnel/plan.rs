@@ -11,7 +11,7 @@ use workload::keys;
 use super::decide::{
     Step, awaits_clients, clients_need_correction, decide, has_manifest, holds_back, is_ours,
 };
-use super::{Action, kubeconfigs, server, service, status};
+use super::{Action, kept, kubeconfigs, server, service, status};
 use crate::act;
 use crate::objects::as_controller;
 use crate::observe::Observed;
@@ -22,6 +22,9 @@ const LOOK_AGAIN: Duration = Duration::from_secs(15);
 const LOOK_FOR_CLIENT: Duration = Duration::from_secs(5);
 
 pub fn effects(observed: &Observed) -> Vec<Effect<act::Action>> {
+    if let Some(record) = kept::record(observed) {
+        return kept::effects(observed, &record, &decide(observed));
+    }
     let (facts, act) = (&observed.tunnel, |action| Effect::Act(act::Action::Tunnel(action)));
     let services =
         |tunnel| [service::public(observed, tunnel), service::internal(observed)].map(Effect::apply);
@@ -71,14 +74,17 @@ fn other_kubeconfigs(observed: &Observed) -> impl Iterator<Item = Effect<act::Ac
     })
 }
 
-fn delete_own<K: Resource<DynamicType = ()>, F>(
+pub(super) fn delete_own<K: Resource<DynamicType = ()>, F>(
     observed: &Observed,
     found: Option<&Entry<F>>,
 ) -> Option<Effect<act::Action>> {
     found.filter(|it| is_ours(observed, &it.meta()) && !it.deleting()).map(|it| delete::<K, F>(observed, it))
 }
 
-fn delete<K: Resource<DynamicType = ()>, F>(observed: &Observed, found: &Entry<F>) -> Effect<act::Action> {
+pub(super) fn delete<K: Resource<DynamicType = ()>, F>(
+    observed: &Observed,
+    found: &Entry<F>,
+) -> Effect<act::Action> {
     Effect::Delete {
         what: ObjectId::of::<K>(observed.namespace(), found.name()),
         uid: found.uid().to_owned(),

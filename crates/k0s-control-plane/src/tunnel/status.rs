@@ -9,7 +9,7 @@ use reconcile::{Condition, Effect};
 
 use super::decide::{Step, awaits_clients, decide, has_clients, not_taken_over};
 use super::record::Record;
-use super::{FIELD, SERVER, kubeconfigs, name};
+use super::{FIELD, SERVER, kept, kubeconfigs, name};
 use crate::annotations::TUNNEL;
 use crate::observe::{Observed, OwnMachine};
 
@@ -23,6 +23,7 @@ pub fn condition(observed: &Observed) -> Option<Condition> {
     }
     let is_enabled = observed.object.spec.k0s_config_spec.tunnel().is_some();
     let (reason, message) = match decide(observed) {
+        Step::Keep if let Some(record) = kept::record(observed) => kept::state(observed, &record),
         Step::Keep if !is_enabled && has_clients(observed) => (
             reasons::PENDING,
             "the tunnel stays open until the Machines that have a client are replaced".into(),
@@ -38,12 +39,19 @@ pub fn condition(observed: &Observed) -> Option<Condition> {
         }
         Step::Serve(_, record) => not_connected(observed, &record),
     };
-    Some(Condition::new(reasons::TYPE, reason == reasons::CONNECTED, reason, message))
+    Some(Condition::new(
+        reasons::TYPE,
+        [reasons::CONNECTED, reasons::KEPT].contains(&reason),
+        reason,
+        message,
+    ))
 }
 
 /// Whether the condition is worth a warning.
 pub fn needs_user(condition: &Condition) -> bool {
-    ![reasons::CONNECTED, reasons::PENDING].iter().any(|reason| reason.name == condition.reason)
+    ![reasons::CONNECTED, reasons::KEPT, reasons::PENDING]
+        .iter()
+        .any(|reason| reason.name == condition.reason)
 }
 
 fn connected(observed: &Observed, record: &Record) -> (cluster_api::Reason, String) {

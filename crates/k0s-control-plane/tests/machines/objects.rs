@@ -15,11 +15,12 @@ pub struct Objects {
 }
 
 impl Objects {
-    fn api(&self, kind: &str) -> (Api<DynamicObject>, String) {
+    pub fn api(&self, kind: &str) -> (Api<DynamicObject>, String) {
         let own = Some(self.namespace.as_str());
         let (group, version, namespace) = match kind {
             "Namespace" => ("", "v1", None),
-            "Secret" | "ConfigMap" | "Event" | "Pod" => ("", "v1", own),
+            "Secret" | "ConfigMap" | "Event" | "Pod" | "Service" => ("", "v1", own),
+            "Deployment" => ("apps", "v1", own),
             "Job" => ("batch", "v1", own),
             "Snapshot" => ("k0smotron.io", "v1beta2", own),
             "Cluster" | "Machine" | "MachineHealthCheck" => ("cluster.x-k8s.io", "v1beta2", own),

@@ -55,7 +55,8 @@ async fn issue(
     let workload = controller.workloads.of(&observed.cluster_key(), true).await?.required()?;
     let token = ensure_token(controller, &workload, observed, id).await?;
     let text = JoinToken { role: Role::Worker, server, ca, token }.encode()?;
-    let mut object = secret(observed, id, text.expose())?;
+    let former = same_token_in_other_text(controller, observed, text.expose()).await?;
+    let mut object = secret(observed, id, former.as_deref().unwrap_or(text.expose()))?;
     if let Some(known) = &observed.secret {
         object.metadata.uid = Some(known.uid.clone());
         return reconcile.apply(&object).await;
@@ -65,6 +66,24 @@ async fn issue(
         bail!("Secret {} was created by somebody else in the meantime", observed.request.name);
     }
     Ok(true)
+}
+
+/// The Go implementation encodes a token differently, and a changed Secret may restart whatever uses it.
+async fn same_token_in_other_text(
+    controller: &JoinTokens,
+    observed: &Observed,
+    text: &[u8],
+) -> anyhow::Result<Option<Vec<u8>>> {
+    if observed.secret.as_ref().is_none_or(|secret| secret.inputs.is_some()) {
+        return Ok(None);
+    }
+    let found =
+        reconcile::read_secret(&controller.client, &observed.request.namespace, &observed.request.name)
+            .await?;
+    let former = found.and_then(|secret| secret.data?.remove("token")).map(|it| it.0);
+    Ok(former.filter(|it| {
+        JoinToken::decode(it).is_ok_and(|join| join.encode().is_ok_and(|again| again.expose() == text))
+    }))
 }
 
 /// The workload cluster itself removes tokens that have expired, so for those it need not answer.

@@ -108,7 +108,8 @@ pub const GIVE_UP_AFTER: SignedDuration = SignedDuration::from_mins(10);
 /// 9. A Secret with the name of the request belongs to somebody else: do not write it.
 /// 10. The Secret exists and is up to date: settled.
 /// 11. The Cluster is hibernated, or endpoint, CA or workload cluster are missing: wait.
-/// 12. Somebody else uses the id in the workload cluster: record another one.
+/// 12. Somebody else uses the id in the workload cluster: record another one. The Go implementation issued the
+///     token: record when it expires, or that it has ended if the workload cluster no longer has it (T-28).
 /// 13. Issue the token.
 pub fn decide(observed: &Observed) -> Step {
     before_reads(observed).unwrap_or_else(|| match &observed.workload {
@@ -116,6 +117,12 @@ pub fn decide(observed: &Observed) -> Step {
         Some(Reach::No(why)) => Step::Wait(Wait::WorkloadCluster(why.clone())),
         Some(Reach::Yes(found)) => match (observed.recorded(), observed.claimed(), *found) {
             (None, Some(id), ClusterToken::Ours { expires }) => Step::Record { id: id.to_owned(), expires },
+            (Some(id), _, ClusterToken::Ours { expires }) if observed.adopted() && observed.holds_token() => {
+                Step::Record { id: id.to_owned(), expires }
+            }
+            (Some(id), _, ClusterToken::Free) if observed.adopted() => {
+                Step::Record { id: id.to_owned(), expires: Some(observed.now) }
+            }
             (None, _, _) | (Some(_), _, ClusterToken::Foreign) => record_fresh(observed),
             (Some(_), _, ClusterToken::Free | ClusterToken::Ours { .. }) => Step::Issue,
         },

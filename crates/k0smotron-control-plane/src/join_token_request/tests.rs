@@ -87,6 +87,18 @@ fn reason(observed: &Observed) -> (ConditionStatus, String) {
 }
 
 #[test]
+fn t28_a_token_of_go_keeps_its_expiry_and_one_that_has_ended_is_not_issued_again() {
+    let later = "2026-01-01T00:30:00Z";
+    for (found, end) in
+        [(json!({"Ours": {"expires": later}}), later), (json!("Free"), "2026-01-01T00:00:00Z")]
+    {
+        let mut observed = issued(json!({"status": {"expiresAt": null}, "workload": {"Yes": found}}));
+        observed.secret.as_mut().unwrap().inputs = None;
+        assert_eq!(decide(&observed), Step::Record { id: "abcdef".into(), expires: end.parse().ok() });
+    }
+}
+
+#[test]
 fn h45_the_finalizer_then_the_id_then_the_token() {
     assert_eq!(decide(&with(json!({"request": {"hasFinalizer": false}}))), Step::AddFinalizer);
     let observed = with(json!({"status": null, "workload": null}));

@@ -132,3 +132,35 @@ async fn p_7_a_deleted_lease_is_created_again_by_its_holder_and_losing_it_to_ano
     assert_eq!(bed.holder().await?.as_deref(), Some("another"));
     Ok(())
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn t29_no_controller_starts_while_a_go_manager_holds_another_lease() -> Result<()> {
+    const HOLDER: &str = "go-pod_6f1c0a52-3b7e-4d19-9c84-2a5e7d90b613";
+    let bed = Bed::with(Bundle::Standalone).await?;
+    let lease = |seconds: u32| {
+        let renewed = format!("{:.6}", reconcile::clock::now());
+        json!({
+            "apiVersion": "coordination.k8s.io/v1", "kind": "Lease",
+            "metadata": {"name": "d41d8cd98f00b204e9800998ecf8427e.k0smotron.io", "namespace": "k0smotron"},
+            "spec": {"holderIdentity": HOLDER, "leaseDurationSeconds": seconds, "renewTime": renewed},
+        })
+    };
+    bed.apply(lease(600)).await?;
+    bed.namespace("of-go").await?;
+    bed.create_hosted("of-go", "a", json!({})).await?;
+    let ours = bed.manager("ours", Bundle::Standalone, &[PLAIN, &["--leader-elect"]].concat())?;
+    ours.until_ready().await?;
+    eventually("it has its own Lease", || ours.leads()).await?;
+    eventually("it names the Go manager", || async { Ok(ours.log().contains(HOLDER)) }).await?;
+    let metrics = ours.ask(None, "GET", "/metrics", "").await?.body;
+    assert!(!metrics.contains("controller_runtime_max_concurrent_reconciles{"));
+    assert_eq!(bed.secrets("of-go").await?, 0);
+    bed.apply(lease(1)).await?;
+    eventually("it works when that Lease has expired", || async { Ok(bed.secrets("of-go").await? > 0) })
+        .await?;
+    let leases = bed.api("coordination.k8s.io/v1", "Lease", "leases", "k0smotron");
+    leases
+        .delete("d41d8cd98f00b204e9800998ecf8427e.k0smotron.io", &kube::api::DeleteParams::default())
+        .await?;
+    Ok(())
+}

@@ -105,7 +105,7 @@ pub(super) async fn act(
         }
         Action::CleanUp => {
             let Some(access) = access(controller, observed).await? else { return Ok(false) };
-            let job = clean_up_job(observed);
+            let job = super::from_go::with_files(controller, observed, clean_up_job(observed)).await?;
             start(controller, reconcile, observed, Work::CleanUp, |_| async move {
                 let (state, remarks) = match clean_up(&access, &job).await? {
                     CleanedUp::Clean(remarks) => (State::Cleaned { remarks: remarks.clone() }, remarks),

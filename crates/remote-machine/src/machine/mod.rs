@@ -12,6 +12,7 @@ mod addresses;
 mod decide;
 mod deletion;
 mod force;
+mod from_go;
 mod objects;
 mod observe;
 mod plan;

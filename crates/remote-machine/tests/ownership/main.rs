@@ -398,6 +398,20 @@ async fn a_host_that_the_go_implementation_has_bootstrapped_is_taken_over_and_cl
     assert_eq!(host.sh(everything), before);
 }
 
+#[tokio::test]
+async fn t26_a_host_of_the_go_implementation_that_we_never_logged_in_to_loses_its_token() {
+    let host = Host::start();
+    host.add_k0s();
+    let (access, job) = (access(&host, host.port), job_of("uid-1", worker("")));
+    run(&access, &job).await.unwrap();
+    host.sh("rm -rf /var/lib/k0smotron /etc/k0smotron; ls /etc/k0s.token");
+    let mut undo = undo(&job);
+    (undo.provisioned, undo.marked) = (true, false);
+    undo.facts.files = takeover::hosts::files_to_remove(None);
+    assert!(matches!(clean_up(&access, &undo).await.unwrap(), CleanedUp::Clean(_)));
+    assert!(!host.test("[ -e /etc/k0s.token ] || [ -e /var/lib/k0s ]"));
+}
+
 /// A manager was suspended for a while. When it goes on, another one works on the host.
 #[tokio::test]
 async fn r2_a_manager_that_has_lost_the_lock_changes_nothing_more() {

@@ -28,6 +28,11 @@ pub(super) fn drop_connections_from(record: &NetworkRecord, source: &str) -> Res
     ["FORWARD", "INPUT"].into_iter().try_for_each(|chain| add(record, &[&["-I", chain], &new[..]].concat()))
 }
 
+/// The same for the gateway alone.
+pub(super) fn hide_gateway_from(record: &NetworkRecord, source: &str) -> Result<()> {
+    add(record, &["-I", "INPUT", "-s", source, "-d", &subnet(record), "-j", "DROP"])
+}
+
 /// Adds a rule that has the tag of the network.
 fn add(record: &NetworkRecord, words: &[&str]) -> Result<()> {
     shell::run("iptables", &[&["-w"], words, &["-m", "comment", "--comment", &record.tag()]].concat())

@@ -90,6 +90,11 @@ impl Network {
         firewall::drop_connections_from(&self.record, subnet)
     }
 
+    /// From now on these addresses reach the machines, but not the load balancer on the gateway.
+    pub fn hide_gateway_from(&self, subnet: &str) -> Result<()> {
+        firewall::hide_gateway_from(&self.record, subnet)
+    }
+
     /// The name of the bridge interface.
     pub fn bridge(&self) -> String {
         self.record.bridge()

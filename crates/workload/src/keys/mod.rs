@@ -25,7 +25,7 @@ use reconcile::{Cache, Context, Key, Reads, Reconcile, Triggers};
 use crate::{References, SecretFact};
 
 pub use issue::{generate_cas, issue_kubeconfig, pair_data, read_ca, secret_body};
-pub use owners::take_back_cas;
+pub use owners::{mend_kubeconfigs, take_back_cas};
 pub use rules::{CaState, ISSUED_FOR, KubeconfigState, Purpose, check_ca, check_expiry, issued};
 pub use sealed::{conflict, other_keys, sealed_digest, sealed_pair};
 pub use verdict::{Action, KeyFacts, Verdict, check};

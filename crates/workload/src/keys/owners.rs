@@ -1,10 +1,11 @@
-//! Generated CAs get their owner back after a restore (K-38).
+//! Generated CAs get their owner back after a restore (K-38), and kubeconfigs that are kept get their metadata.
 
+use cluster_api::names::SECRET_TYPE;
 use k8s_openapi::api::core::v1::Secret;
 use reconcile::{Effect, Guard, ObjectId, Tie};
 use serde_json::json;
 
-use super::{KeyFacts, Purpose, Wanted};
+use super::{ISSUED_FOR, KeyFacts, Purpose, Wanted};
 
 /// Annotation: the control plane for which a CA was generated. Without an owner, nothing else tells it from a CA of the
 /// user, which may have the same name, type and labels.
@@ -30,4 +31,28 @@ pub fn take_back_cas<Action>(wanted: &Wanted, facts: &KeyFacts) -> Vec<Effect<Ac
         })
     };
     Purpose::ALL.into_iter().filter_map(patch).collect()
+}
+
+/// The patches that update the metadata of Go's kubeconfigs, which are not issued again for that (T-22).
+pub fn mend_kubeconfigs<Action>(wanted: &Wanted, facts: &KeyFacts) -> Vec<Effect<Action>> {
+    let owner = wanted.kubeconfig_owner();
+    let patch = |name: String| {
+        let (meta, fact) = facts.0.get(&name)?;
+        let [labels, annotations] =
+            [&meta.labels, &meta.annotations].map(|it| it.clone().unwrap_or_default());
+        let is_ours = Tie::of(meta.owner_references.as_deref()?, &owner).holds() && fact.type_ == SECRET_TYPE;
+        if !is_ours || fact.validity.is_none() || annotations.contains_key(ISSUED_FOR) {
+            return None;
+        }
+        let what = ObjectId::of::<Secret>(meta.namespace.as_deref().unwrap_or_default(), &name);
+        let (mut new_labels, mut new_annotations) = (wanted.kubeconfig_labels(), wanted.annotations.clone());
+        new_labels.retain(|key, value| labels.get(key) != Some(value));
+        new_annotations.retain(|key, value| key != ISSUED_FOR && annotations.get(key) != Some(value));
+        if new_labels.is_empty() && new_annotations.is_empty() {
+            return reconcile::take_back(what, meta, &owner);
+        }
+        let patch = json!({"metadata": {"labels": new_labels, "annotations": new_annotations}});
+        Some(Effect::Patch { what, guard: Guard::Uid(meta.uid.clone()?), patch })
+    };
+    wanted.kubeconfig_secrets().into_iter().filter_map(patch).collect()
 }

@@ -125,6 +125,10 @@ fn kubeconfig(
     if !owned || found.type_ != SECRET_TYPE || (annotation.is_none() && found.validity.is_none()) {
         return KubeconfigState::NotOurs;
     }
+    // The Go implementation writes no annotation, and its kubeconfig stays while it works.
+    if annotation.is_none() && found.server == wanted.server() {
+        return KubeconfigState::by_age(found, now);
+    }
     let has = |found: Option<&BTreeMap<String, String>>, wanted: &BTreeMap<String, String>| {
         wanted
             .iter()
@@ -135,10 +139,6 @@ fn kubeconfig(
         || !has(meta.annotations.as_ref(), &wanted.annotations)
     {
         return KubeconfigState::Due;
-    }
-    // The Go implementation writes no annotation, and its kubeconfig stays while it works.
-    if annotation.is_none() && found.server == wanted.server() {
-        return KubeconfigState::by_age(found, now);
     }
     KubeconfigState::of(found, annotation, &wanted.issued_for(ca), now)
 }

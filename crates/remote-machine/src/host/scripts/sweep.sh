@@ -30,8 +30,8 @@ put_back() {
 k=0
 while [ -e "$H/kept/$k.path" ]; do k=$((k + 1)); done
 while [ "$k" -gt 0 ]; do k=$((k - 1)); put_back "$k"; done
-if [ -e "$H/adopted" ]; then
-  printf '%s\n' "$FILES" | while IFS= read -r p; do [ -z "$p" ] || rm -f "$p"; done
+if [ -e "$H/adopted" ] || [ ! -e "$H/owner" ]; then
+  printf '%s\n' "${FILES:-}" | while IFS= read -r p; do [ -z "$p" ] || rm -f "$p"; done
 fi
 rm -f "$W/k0s_install.sh" "$SENTINEL"
 rmdir "${SENTINEL%/*}" 2>/dev/null
