@@ -52,6 +52,11 @@ pub fn import_k0s(cluster: &Cluster, k0s: &K0s) -> Result<()> {
 
 /// Builds the image of hosted control planes from the program.
 pub fn k0s(k0s: &K0s) -> Result<PathBuf> {
+    with_k0s(k0s)?.build_cached()
+}
+
+/// Begins that image.
+pub fn with_k0s(k0s: &K0s) -> Result<ImageBuilder> {
     let mut image = with_busybox(&k0s_name(&k0s.version))?
         .text("/etc/passwd", USERS, 0o644)
         .text("/etc/group", "root:x:0:\nnogroup:x:65533:\n", 0o644)
@@ -71,7 +76,7 @@ pub fn k0s(k0s: &K0s) -> Result<PathBuf> {
             }
         }
     }
-    image.build_cached()
+    Ok(image)
 }
 
 /// Builds an image with which k0s can also be a worker in a pod. What the genuine one has from Alpine, and what a k0s that
@@ -105,18 +110,25 @@ pub async fn k0s_for_workers(k0s: &K0s, repository: &str) -> Result<PathBuf> {
 
 /// Builds the image of etcd pods, with a shell, etcd, etcdctl, etcdutl and the user of the real image.
 pub fn etcd() -> Result<PathBuf> {
-    with_busybox(ETCD)?
+    with_etcd()?.build_cached()
+}
+
+/// Begins that image.
+pub fn with_etcd() -> Result<ImageBuilder> {
+    Ok(with_busybox(ETCD)?
         .file(&tools::path(Tool::HostedEtcd)?, "/usr/local/bin/etcd", 0o755)
         .file(&tools::path(Tool::HostedEtcdctl)?, "/usr/local/bin/etcdctl", 0o755)
         .file(&tools::path(Tool::HostedEtcdutl)?, "/usr/local/bin/etcdutl", 0o755)
-        .user("1001:1001")
-        .build_cached()
+        .user("1001:1001"))
 }
 
 /// Builds an image with the HAProxy of Debian, under the name that workers behind an ingress use by default.
 pub fn haproxy() -> Result<PathBuf> {
     let program = machine::haproxy()?;
-    with_busybox("docker.io/library/haproxy:2.8")?.program(program, "/usr/local/sbin/haproxy").build_cached()
+    with_busybox("docker.io/library/haproxy:2.8")?
+        .program(program, "/usr/local/sbin/haproxy")
+        .entrypoint(["haproxy"])
+        .build_cached()
 }
 
 /// Builds images with the Prometheus and the nginx of Debian, under the names that the sidecars for metrics use by default.

@@ -1,8 +1,8 @@
 //! A client that writes continuously.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
@@ -22,13 +22,27 @@ pub struct Writer {
 struct Shared {
     stop: AtomicBool,
     longest_gap_millis: AtomicU64,
+    first_error: OnceLock<String>,
 }
 
 impl Writer {
     /// Begins to write.
     pub fn start(client: Client) -> Self {
+        Self::with_pause(client, Duration::from_millis(100))
+    }
+
+    /// The same with another pause between writes.
+    pub fn with_pause(client: Client, pause: Duration) -> Self {
         let shared = Arc::<Shared>::default();
-        Self { acknowledged: tokio::spawn(write(Api::namespaced(client, "default"), shared.clone())), shared }
+        Self {
+            acknowledged: tokio::spawn(write(Api::namespaced(client, "default"), shared.clone(), pause)),
+            shared,
+        }
+    }
+
+    /// The error of the first failed write.
+    pub fn first_error(&self) -> Option<String> {
+        self.shared.first_error.get().cloned()
     }
 
     /// The longest time between two acknowledged writes since the last call, in seconds.
@@ -63,13 +77,13 @@ impl Writer {
     }
 }
 
-async fn write(api: Api<ConfigMap>, shared: Arc<Shared>) -> BTreeSet<String> {
+async fn write(api: Api<ConfigMap>, shared: Arc<Shared>, pause: Duration) -> BTreeSet<String> {
     // A cluster may still have the objects of an earlier writer.
     static WRITES: AtomicU64 = AtomicU64::new(0);
     let (mut acknowledged, mut last) = (BTreeSet::new(), Instant::now());
     let mut pending = JoinSet::new();
     while !shared.stop.load(Ordering::Relaxed) {
-        let name = format!("write-{}", WRITES.fetch_add(1, Ordering::Relaxed));
+        let name = format!("write-{}-{}", std::process::id(), WRITES.fetch_add(1, Ordering::Relaxed));
         let metadata = ObjectMeta { name: Some(name.clone()), ..Default::default() };
         let object = ConfigMap { metadata, ..Default::default() };
         let api = api.clone();
@@ -79,13 +93,16 @@ async fn write(api: Api<ConfigMap>, shared: Arc<Shared>) -> BTreeSet<String> {
         // A gap also counts while it lasts.
         let millis = u64::try_from(last.elapsed().as_millis()).unwrap_or(u64::MAX);
         shared.longest_gap_millis.fetch_max(millis, Ordering::Relaxed);
-        for name in
-            first.into_iter().chain(std::iter::from_fn(|| pending.try_join_next())).flatten().flatten()
-        {
-            last = Instant::now();
-            acknowledged.insert(name);
+        for result in first.into_iter().chain(std::iter::from_fn(|| pending.try_join_next())).flatten() {
+            match result {
+                Ok(name) => {
+                    last = Instant::now();
+                    acknowledged.insert(name);
+                }
+                Err(error) => drop(shared.first_error.set(error.to_string())),
+            }
         }
-        tokio::time::sleep(Duration::from_millis(100)).await;
+        tokio::time::sleep(pause).await;
     }
     acknowledged
 }

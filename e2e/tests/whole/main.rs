@@ -12,6 +12,7 @@ mod docker;
 mod dual_stack;
 mod etcd;
 mod from_base;
+mod from_go;
 mod hosting;
 mod hosts;
 mod joining;
@@ -56,6 +57,9 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
         return Box::pin(recovery::snapshots::a_bucket_and_a_key_are_enough(run)).await;
     }
     let run = &run;
+    if support::scenario() == from_go::NAME {
+        return Box::pin(from_go::clusters_outlive_their_manager(run)).await;
+    }
     versions::stored_objects_are_migrated(run).await?;
     match support::scenario().as_str() {
         "" => Box::pin(all_scenarios(run)).await?,

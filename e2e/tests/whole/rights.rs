@@ -30,6 +30,7 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
         "authorization.k8s.io/subjectaccessreviews",
         "clients of metrics; tested in crates/manager/tests/process",
     ),
+    ("control-plane", "*", "batch/cronjobs", "used in the long run, by the scenario from-go"),
     ("control-plane", "get", "batch/jobs", SNAPSHOTS),
     ("control-plane", "create", "batch/jobs", SNAPSHOTS),
     ("control-plane", "delete", "batch/jobs", SNAPSHOTS),

@@ -79,7 +79,11 @@ impl TestRun {
             }
             Ok(())
         };
-        let bed = Bed::up_after(options, &progress, before_the_providers).await?;
+        let bed = if scenario() == crate::from_go::NAME {
+            crate::from_go::bed_without_providers(options).await?
+        } else {
+            Bed::up_after(options, &progress, before_the_providers).await?
+        };
         bed.cluster.share_cpu_with_this_process()?;
         let client = bed.cluster.client().await?;
         Ok(Self { kubeconfig: bed.cluster.kubeconfig(), bed, client, progress, namespace: "default".into() })

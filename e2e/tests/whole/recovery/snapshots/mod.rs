@@ -23,7 +23,7 @@ use crate::support::{PlugIn, TestRun};
 
 /// Runs the steps in `K0SMOTRON_ONLY`, or else the usual ones. With `-` their names are read from standard input, and the
 /// clusters stay after a failure, so that a step can be repeated with a corrected manager.
-async fn steps(run: &TestRun, usual: &str, step: impl AsyncFn(&str) -> Result<()>) -> Result<()> {
+pub async fn steps(run: &TestRun, usual: &str, step: impl AsyncFn(&str) -> Result<()>) -> Result<()> {
     let logged = async |name: &str| {
         explained(run, Box::pin(step(name)).await)
             .await
@@ -53,7 +53,7 @@ async fn steps(run: &TestRun, usual: &str, step: impl AsyncFn(&str) -> Result<()
 }
 
 /// Runs the plugin, logs its progress, and returns its result.
-async fn shown(run: &TestRun, user: &PlugIn<'_>, args: &[&str]) -> Result<String> {
+pub async fn shown(run: &TestRun, user: &PlugIn<'_>, args: &[&str]) -> Result<String> {
     let began = Instant::now();
     let (result, progress) = user.ends_with(0, &[args, &["--timeout=290s"]].concat()).await?;
     run.log(&format!("{} took {:.0?}:\n{}", args.join(" "), began.elapsed(), progress.trim_end()));
