@@ -17,6 +17,7 @@ mod scale;
 mod simulated;
 mod snapshot;
 mod table;
+mod takeover;
 mod topology;
 mod unresponsive;
 mod usage;
@@ -50,6 +51,8 @@ enum Command {
     Convert(convert::Args),
     /// Compares a Snapshot with the same steps by hand, and measures its memory and a restore
     Snapshot(snapshot::Args),
+    /// Measures `kubectl k0smotron preflight` and the take-over of many hosted clusters from the Go implementation
+    Takeover(takeover::Args),
 }
 
 #[tokio::main]
@@ -63,6 +66,7 @@ async fn main() -> Result<()> {
         Command::Snapshot(args) => Box::pin(snapshot::run(args)).await,
         Command::Ci(args) => Box::pin(ci::run(args)).await,
         Command::Machines(args) => Box::pin(machines::run(args)).await,
+        Command::Takeover(args) => Box::pin(takeover::run(args)).await,
         Command::Topology(args) => Box::pin(topology::run(args)).await,
         Command::Unresponsive(args) => Box::pin(unresponsive::run(args)).await,
     }

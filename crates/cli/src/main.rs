@@ -19,6 +19,7 @@ mod forward;
 mod management;
 mod object;
 mod output;
+mod preflight;
 mod restore;
 mod signals;
 mod support;
@@ -66,6 +67,8 @@ enum Command {
     SupportBundle(support::Options),
     /// Converts manifests from v1beta1 to v1beta2
     Convert(convert::Options),
+    /// Reports what a switch from the Go implementation keeps, and what is in the way
+    Preflight(preflight::Options),
 }
 
 /// The Go implementation released `convert` as a program whose name begins like this.
@@ -92,6 +95,7 @@ async fn run(Arguments { management, command }: Arguments) -> anyhow::Result<Exi
     match command {
         Command::Up(options) => return up::run(&connect()?, &options).await,
         Command::Connect(options) => return connect::run(&connect()?, &options).await,
+        Command::Preflight(options) => return Ok(preflight::run(&management, &options).await),
         Command::Down(options) => down::run(&connect()?, &options).await?,
         Command::Describe(options) => describe::run(&connect()?, &options).await?,
         Command::Kubeconfig { name } => access::print(&connect()?, &name).await?,

@@ -17,6 +17,7 @@ fn the_page_of_its_flags_is_current() -> anyhow::Result<()> {
             "restore",
             "support-bundle",
             "convert",
+            "preflight",
         ],
     )
 }

@@ -4,8 +4,10 @@
 //! does. The crate is pure: it has no client and no clock, and does not know how our own objects are rendered.
 
 pub mod args;
+pub mod back;
 pub mod hosted;
 pub mod hosts;
 pub mod lease;
 pub mod machines;
+pub mod preflight;
 pub mod tunnel;

@@ -1,0 +1,291 @@
+//! What blocks the take-over of a hosted control plane.
+
+mod warnings;
+
+use api::defaults::{Backend, K0S_VERSION, KineSource, PersistenceType};
+use api::hosted::CertificateType;
+use api::{ConfigStage, FreeForm, HostedControlPlaneSpec, JoinTokenRequestSpec};
+use cluster_api::Validate as _;
+use serde::Deserialize as _;
+use serde_json::{Value, json};
+
+use super::inventory::{annotation, is_deleting, list, name, namespace, owner, text};
+use super::{CAPI_CLUSTER, Code, Entry, HostingProblem, Inventory, Key};
+use crate::hosted::{self as go, KEPT, LAYOUT, Obstacle, Set};
+
+pub(super) const GRANT: &str = "k0smotron.io/allow-use-from";
+
+/// A `k0smotron.io` Cluster with its StatefulSets, which are null if they do not exist.
+pub(crate) struct Hosted<'a> {
+    pub cluster: &'a Value,
+    /// Without Go's additions.
+    pub spec: HostedControlPlaneSpec,
+    pub control_plane: Value,
+    pub etcd: Value,
+}
+
+impl<'a> Hosted<'a> {
+    pub fn of(seen: &Inventory, cluster: &'a Value, entry: &mut Entry) -> Option<Self> {
+        let spec = go::without_additions(&entry.decode(&cluster["spec"])?, namespace(cluster), name(cluster));
+        let [control_plane, mut etcd] = set_keys(cluster).map(|key| seen.get(&key));
+        // It may be the control plane of a cluster whose name ends in `-etcd`.
+        if owner(&etcd, "Cluster").is_some_and(|it| it != name(cluster)) {
+            etcd.take();
+        }
+        Some(Self { cluster, spec, control_plane, etcd })
+    }
+
+    pub fn sets(&self) -> impl Iterator<Item = &Value> {
+        [&self.control_plane, &self.etcd].into_iter().filter(|it| !it.is_null())
+    }
+
+    /// Whether the database ends with its pod.
+    pub fn is_on_empty_dir(&self) -> bool {
+        let is_local = match (self.spec.backend(), self.spec.kine_source()) {
+            (Backend::DataSource, KineSource::Inline(_)) => {
+                let source = text(&self.cluster["spec"]["storage"]["kine"]["dataSourceURL"]);
+                let mut lasting = list(&self.cluster["spec"]["mounts"]).filter(|it| it["emptyDir"].is_null());
+                k0s::is_local_source(source) && !lasting.any(|it| source.contains(text(&it["path"])))
+            }
+            (backend, _) => backend == Backend::Sqlite,
+        };
+        is_local && self.spec.persistence_type() == PersistenceType::EmptyDir
+    }
+}
+
+pub(crate) fn is_converted(set: &Value) -> bool {
+    annotation(set, LAYOUT).is_some_and(|it| it != KEPT) && shape(set).is_some_and(|it| !it.has_go_template)
+}
+
+fn shape(set: &Value) -> Option<Set> {
+    set.is_object().then(|| Set::of(name(set), set["metadata"]["generation"].as_i64(), set))
+}
+
+fn set_keys(cluster: &Value) -> [Key; 2] {
+    ["", "-etcd"].map(|end| Key::beside(cluster, "StatefulSet", &format!("kmc-{}{end}", name(cluster))))
+}
+
+fn pod_keys(cluster: &Value, spec: &HostedControlPlaneSpec) -> Vec<Key> {
+    let numbers = 0..spec.effective_replicas().min(api::defaults::MOST_REPLICAS);
+    numbers.map(|it| Key::beside(cluster, "Pod", &format!("kmc-{}-{it}", name(cluster)))).collect()
+}
+
+fn certificate(cluster: &Value, spec: &HostedControlPlaneSpec, purpose: CertificateType) -> Key {
+    Key::beside(cluster, "Secret", &spec.certificate_secret(name(cluster), purpose))
+}
+
+fn cas(cluster: &Value, spec: &HostedControlPlaneSpec) -> Vec<Key> {
+    let etcd = (spec.backend() == Backend::Members).then_some(CertificateType::Etcd);
+    let all = [CertificateType::Ca, CertificateType::Proxy, CertificateType::Sa].into_iter().chain(etcd);
+    all.map(|it| certificate(cluster, spec, it)).collect()
+}
+
+fn proxy_certificate(cluster: &Value) -> Key {
+    Key::beside(cluster, "Secret", &crate::hosts::proxy_secret(name(cluster)))
+}
+
+/// What the rules read in the cluster where the pods run.
+pub fn needed_in_hosting_cluster(cluster: &Value) -> Vec<Key> {
+    let Ok(spec) = HostedControlPlaneSpec::deserialize(&cluster["spec"]) else { return Vec::new() };
+    let mut all = [cas(cluster, &spec), pod_keys(cluster, &spec), set_keys(cluster).into()].concat();
+    all.extend(
+        (spec.backend() == Backend::Members)
+            .then(|| certificate(cluster, &spec, CertificateType::ApiserverEtcdClient)),
+    );
+    all.extend(spec.routing().map(|_| proxy_certificate(cluster)));
+    all
+}
+
+pub(super) fn needed(cluster: &Value) -> Vec<Key> {
+    match kubeconfig(cluster) {
+        Some((secret, _)) => vec![secret],
+        None => needed_in_hosting_cluster(cluster).into_iter().filter(|it| it.kind == "Secret").collect(),
+    }
+}
+
+fn kubeconfig(cluster: &Value) -> Option<(Key, &str)> {
+    let reference = &cluster["spec"]["remoteHostCluster"]["kubeconfigRef"];
+    let key = reference["key"].as_str().filter(|it| !it.is_empty()).unwrap_or("value");
+    Some((Key::new("Secret", text(&reference["namespace"]), reference["name"].as_str()?), key))
+}
+
+/// The Secret and key with the kubeconfig of a Cluster's hosting cluster, if it has one and may use it.
+pub fn hosting_secret<'a>(seen: &Inventory, cluster: &'a Value) -> Option<(Key, &'a str)> {
+    let guest = namespace(cluster);
+    kubeconfig(cluster).filter(|(secret, _)| {
+        seen.grants_are_off
+            || secret.namespace == guest
+            || annotation(&seen.get(secret), GRANT)
+                .is_some_and(|all| all.split(',').any(|it| it.trim() == guest))
+    })
+}
+
+/// Whether the objects in the hosting cluster were read. Otherwise it adds a finding.
+pub(crate) fn check_hosting(seen: &Inventory, cluster: &Value, unreachable: Code, entry: &mut Entry) -> bool {
+    let Some((secret, _)) = kubeconfig(cluster) else { return true };
+    match seen.hosting_problems.get(&entry.object) {
+        _ if !seen.has(&secret) => entry.add(
+            Code::HostingKubeconfig,
+            format!("{secret} does not exist"),
+            "create it with the hosting cluster's kubeconfig",
+        ),
+        _ if hosting_secret(seen, cluster).is_none() => {
+            let found = seen.get(&secret);
+            let guests: Vec<_> = annotation(&found, GRANT).into_iter().chain([namespace(cluster)]).collect();
+            let grant = format!("{GRANT}={}", guests.join(","));
+            entry.add(
+                Code::MissingGrant,
+                format!("{secret} is in another namespace"),
+                format!(
+                    "kubectl annotate --overwrite secret -n {} {} {}",
+                    secret.namespace,
+                    secret.name,
+                    bootstrap_data::quote_posix(&grant)
+                ),
+            );
+        }
+        Some(HostingProblem::Refused(why)) => entry.add(
+            Code::HostingKubeconfig,
+            format!("{secret} cannot be used: {why}"),
+            "store a kubeconfig with embedded credentials that have the roles of install/hosting-roles.yaml",
+        ),
+        Some(HostingProblem::Unreachable(why)) => entry.add(
+            unreachable,
+            format!("the hosting cluster does not answer: {why}"),
+            "run preflight where that cluster is reachable",
+        ),
+        None => return true,
+    }
+    false
+}
+
+pub(super) fn check_cas(seen: &Inventory, cas: impl IntoIterator<Item = Key>, entry: &mut Entry) {
+    for key in cas {
+        let secret = seen.get(&key);
+        if let Some(lacking) = ["tls.crt", "tls.key"].iter().find(|it| secret["keys"][it].is_null()) {
+            let problem =
+                if secret.is_null() { "does not exist".to_owned() } else { format!("has no {lacking}") };
+            entry.add(
+                Code::MissingCA,
+                format!("{key} {problem}"),
+                "restore it from a backup, or from /var/lib/k0s/pki on a running controller",
+            );
+        }
+    }
+}
+
+pub(super) fn entry(seen: &Inventory, cluster: &Value) -> Entry {
+    let mut entry = Entry::of(cluster);
+    if is_deleting(cluster) {
+        return Entry { summary: "is being deleted".to_owned(), ..entry };
+    }
+    let Some(hosted) = Hosted::of(seen, cluster, &mut entry) else { return entry };
+    let is_read = check_hosting(seen, cluster, Code::NotChecked, &mut entry);
+    // Go writes no observed generation.
+    let is_known = hosted.control_plane.is_object() || cluster["status"]["observedGeneration"].is_number();
+    if is_read && is_known && hosted.sets().all(is_converted) {
+        return Entry { summary: "has no pods from Go".to_owned(), ..entry };
+    }
+    check_spec(&hosted, &mut entry);
+    if !is_read {
+        return entry;
+    }
+    let is_ours = |set: &Set| hosted.sets().any(|it| name(it) == set.name && is_converted(it));
+    match go::obstacle(
+        &hosted.spec,
+        shape(&hosted.control_plane).as_ref(),
+        shape(&hosted.etcd).as_ref(),
+        is_ours,
+    ) {
+        Some(it @ (Obstacle::Unfinished | Obstacle::Rollout(_))) => entry.quote(Code::RolloutUnderWay, [it]),
+        Some(other) => entry.quote(Code::UnknownShape, [other]),
+        None => {
+            let kept = hosted.sets().filter(|it| !is_converted(it));
+            let kept: Vec<_> = kept.map(|it| format!("{} ({})", name(it), it["spec"]["replicas"])).collect();
+            entry.summary =
+                format!("keeps its CAs, kubeconfig, volumes and the pods of {}", kept.join(" and "));
+            warnings::add(seen, &hosted, &mut entry);
+        }
+    }
+    if hosted.control_plane.is_object() {
+        check_cas(seen, cas(cluster, &hosted.spec), &mut entry);
+    }
+    entry
+}
+
+fn check_spec(Hosted { cluster, spec, .. }: &Hosted<'_>, entry: &mut Entry) {
+    let annotations = serde_json::from_value(cluster["metadata"]["annotations"].clone()).unwrap_or_default();
+    let mut errors = go::errors(spec);
+    errors.extend(spec.clone().add_former_service(&annotations));
+    let flags: Vec<_> =
+        spec.control_plane_flags.iter().map(|it| if go::expands(it) { "" } else { it }).collect();
+    let refused = k0s::controller_flags(&flags, &[]).err();
+    if errors.iter().all(|it| !it.path.starts_with("spec.controlPlaneFlags")) {
+        entry.quote(Code::InvalidSpec, refused.map(|why| format!("spec.controlPlaneFlags: {why}")));
+    }
+    if let Some(config) = &spec.k0s_config
+        && let Ok(version) = spec.wanted_version().unwrap_or(K0S_VERSION).parse()
+    {
+        match k0s::ClusterConfig::from_user(Some(&json!(config))) {
+            Ok(config) => {
+                let found = spec.check_config(&config, &version, ConfigStage::Complete);
+                errors.extend(found.errors);
+                entry.quote(Code::Difference, found.warnings);
+            }
+            Err(error) => {
+                entry.quote(Code::InvalidSpec, [format!("spec.k0sConfig.{}: {}", error.path, error.why)])
+            }
+        }
+    }
+    entry.quote(Code::InvalidSpec, errors);
+}
+
+/// A K0smotronControlPlane. Its spec is judged in its `k0smotron.io` Cluster, so both must agree.
+pub(super) fn control_plane(seen: &Inventory, object: &Value) -> Entry {
+    let (mut entry, cluster) = (Entry::of(object), owner(object, "Cluster").unwrap_or_default());
+    let Some(mut wanted) = entry.decode::<HostedControlPlaneSpec>(&object["spec"]) else { return entry };
+    let hosted = seen.get(&Key::beside(object, "Cluster", cluster));
+    let Ok(stored) = HostedControlPlaneSpec::deserialize(&hosted["spec"]) else {
+        entry.quote(Code::InvalidSpec, wanted.errors());
+        return entry;
+    };
+    if is_deleting(object) || hosted["status"]["template"].is_object() {
+        return entry;
+    }
+    let network = seen.get(&Key::beside(object, CAPI_CLUSTER, cluster))["spec"]["clusterNetwork"].take();
+    if let Ok(network) = serde_json::from_value(network)
+        && let Some(merged) = k0s::with_network(&wanted.k0s_config.clone().unwrap_or_default(), &network)
+    {
+        wanted.k0s_config = Some(FreeForm(merged));
+    }
+    let fields = go::differences(&wanted, &stored, namespace(object), cluster);
+    if !fields.is_empty() {
+        let message = format!("its k0smotron.io Cluster {cluster} differs in {}", fields.join(", "));
+        entry.add(Code::RolloutUnderWay, message, "let Go pass the change on, or make the two specs agree");
+    }
+    entry
+}
+
+pub(super) fn token_request(seen: &Inventory, request: &Value) -> Entry {
+    let (mut entry, guest) = (Entry::of(request), namespace(request));
+    let Some(spec) = entry.decode::<JoinTokenRequestSpec>(&request["spec"]) else { return entry };
+    // A token that was issued stays, whatever the manager thinks of its request.
+    let is_issued = !text(&request["status"]["tokenID"]).is_empty();
+    let unless_issued = |code| if is_issued { Code::Difference } else { code };
+    entry.quote(unless_issued(Code::InvalidSpec), spec.errors());
+    let other =
+        annotation(request, api::conversion::CLUSTER_NAMESPACE).filter(|it| !["", guest].contains(it));
+    if let Some(other) = other.filter(|_| !seen.grants_are_off) {
+        let key = Key::new("Cluster", other, text(&request["spec"]["clusterName"]));
+        if !HostedControlPlaneSpec::deserialize(&seen.get(&key)["spec"])
+            .is_ok_and(|it| it.grants_tokens_to(guest))
+        {
+            entry.add(
+                unless_issued(Code::MissingGrant),
+                format!("{key} is in another namespace, so it will issue no new token"),
+                format!("move the request there, or let Go issue the token and add {guest} to the Cluster's spec.joinTokenRequests.allowedNamespaces after the switch"),
+            );
+        }
+    }
+    entry
+}

@@ -1,0 +1,110 @@
+//! Templates: their errors, and the fields that Go hides from them (T-32).
+
+use api::admission::ENTRIES;
+use api::defaults::{ETCD_IMAGE, VOLUME_SIZE};
+use api::kinds::Version;
+use cluster_api::Validate as _;
+use serde_json::{Value, json};
+
+use super::inventory::{list, members, name, namespace, text};
+use super::{CAPI_CLUSTER, Code, Entry, Inventory, Key, bootstrap};
+
+/// Go 2.x serves these kinds in both versions without converting them. If one is stored as v1beta1, its renamed fields
+/// are missing in v1beta2, and appear with our webhook.
+pub const WITHOUT_CONVERSION: [&str; 3] =
+    ["K0sWorkerConfigTemplate", "K0sControlPlaneTemplate", "K0smotronControlPlaneTemplate"];
+
+pub(super) fn entries(seen: &Inventory) -> Vec<Entry> {
+    let all = WITHOUT_CONVERSION.into_iter().chain(["RemoteMachineTemplate"]).flat_map(|kind| seen.all(kind));
+    all.map(|template| {
+        let mut entry = Entry::of(&template);
+        // Not a block: the template may be unused, or be completed by the patches of a class.
+        entry.quote(Code::InvalidTemplate, errors(&template));
+        bootstrap::check(seen, &template, &mut entry);
+        check_hidden_fields(seen, &template, &mut entry);
+        entry
+    })
+    .collect()
+}
+
+fn errors(template: &Value) -> Vec<String> {
+    let admission = ENTRIES
+        .iter()
+        .find(|it| template["kind"] == it.kind)
+        .zip(serde_json::value::to_raw_value(template).ok());
+    let mut all =
+        admission.map(|(it, raw)| it.review(&raw, None, Version::V1Beta2).warnings).unwrap_or_default();
+    if let Some((path, spec)) = bootstrap::written(template) {
+        let about_the_shell = spec.host().unexpanded(path);
+        all.retain(|it| !about_the_shell.contains(it));
+        all.extend(spec.errors().iter().map(|it| it.to_string().replacen("spec", path, 1)));
+    }
+    all
+}
+
+fn check_hidden_fields(seen: &Inventory, template: &Value, entry: &mut Entry) {
+    let fields = seen
+        .former_specs
+        .get(&entry.object)
+        .map(|it| hidden(it, &template["spec"], "spec"))
+        .unwrap_or_default();
+    if fields.is_empty() {
+        return;
+    }
+    let message =
+        format!("it is stored as v1beta1, and Go ignores {}, which will take effect", fields.join(", "));
+    let remedy = "replace it with a v1beta2 manifest: with these fields if you want them, otherwise without";
+    let clusters = clusters_using(seen, template);
+    if clusters.is_empty() {
+        entry.add(Code::Difference, message, remedy);
+    } else {
+        entry.add(Code::TemplateRollsClusters, format!("{message} and roll {}", clusters.join(", ")), remedy);
+    }
+}
+
+/// The paths that only `converted` has, unless they hold a default.
+fn hidden(converted: &Value, served: &Value, path: &str) -> Vec<String> {
+    if converted.is_object() {
+        return members(converted)
+            .flat_map(|(key, it)| hidden(it, &served[key], &format!("{path}.{key}")))
+            .collect();
+    }
+    let defaults = json!([
+        null,
+        false,
+        [],
+        "",
+        "0",
+        "etcd",
+        "emptyDir",
+        "cloud-config",
+        "linux",
+        ETCD_IMAGE,
+        VOLUME_SIZE
+    ]);
+    Vec::from_iter((served.is_null() && list(&defaults).all(|it| it != converted)).then(|| path.to_owned()))
+}
+
+fn clusters_using(seen: &Inventory, template: &Value) -> Vec<String> {
+    let classes = seen
+        .all("ClusterClass")
+        .filter(|it| namespace(it) == namespace(template) && refers_to(&it["spec"], template));
+    let classes: Vec<_> = classes.map(|it| Key::of(&it)).collect();
+    if classes.is_empty() {
+        return Vec::new();
+    }
+    let clusters = seen.all(CAPI_CLUSTER).filter(|cluster| {
+        let class = &cluster["spec"]["topology"]["classRef"];
+        classes.contains(&Key::new(
+            "ClusterClass",
+            class["namespace"].as_str().unwrap_or(namespace(cluster)),
+            text(&class["name"]),
+        ))
+    });
+    clusters.map(|it| format!("{}/{}", namespace(&it), name(&it))).collect()
+}
+
+fn refers_to(value: &Value, template: &Value) -> bool {
+    (value["kind"] == template["kind"] && value["name"] == name(template))
+        || members(value).map(|it| it.1).chain(list(value)).any(|it| refers_to(it, template))
+}
