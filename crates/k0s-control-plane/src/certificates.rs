@@ -13,7 +13,7 @@ use reconcile::Event;
 pub use expiry::{Validity, record};
 pub use gauge::Expiries;
 
-use crate::annotations::CONFIG_HASH;
+use crate::annotations::{CONFIG_HASH, CREATED_FROM};
 use crate::observe::{Observed, OwnMachine};
 use crate::{in_place, up_to_date};
 
@@ -65,7 +65,7 @@ fn expiring(observed: &Observed) -> Vec<(&OwnMachine, Validity)> {
 
 fn spared_until(machine: &OwnMachine) -> Option<Timestamp> {
     let Record::Joined(at) = machine.record() else { return None };
-    at.checked_add(AFTER_TAKE_OVER).ok().filter(|_| !machine.has(CONFIG_HASH))
+    at.checked_add(AFTER_TAKE_OVER).ok().filter(|_| !machine.has(CONFIG_HASH) || !machine.has(CREATED_FROM))
 }
 
 /// `None` if controllers cannot be restarted.

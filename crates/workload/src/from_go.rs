@@ -4,7 +4,7 @@ use k8s_openapi::api::apps::v1::DaemonSet;
 use kube::api::{DynamicObject, Patch, PatchParams};
 use kube::{Api, ResourceExt as _};
 use reconcile::{Cache, FieldManager, Key};
-use serde_json::json;
+use serde_json::{Value, json};
 use takeover::hosts::{CONFIG_MANAGERS, PROXY, PROXY_CERTIFICATES};
 use takeover::tunnel::Kept;
 
@@ -33,9 +33,20 @@ pub(crate) async fn take_fields(
     let Some(mut fields) = reconcile::taken_back(&live, applied, FieldManager::OPERATOR) else {
         return Ok(());
     };
+    for entry in fields.iter_mut().filter(|entry| entry["operation"] == "Update") {
+        entry["fieldsV1"].get_mut("f:spec").into_iter().for_each(own_maps);
+    }
     fields.extend(others.iter().map(|entry| json!(entry)));
     let patch = json!({"metadata": {"resourceVersion": live.resource_version(), "managedFields": fields}});
     api.patch(&live.name_any(), &PatchParams::default(), &Patch::Merge(patch)).await.map(drop)
+}
+
+/// A map without a schema is removed with its last owner, whoever owns the fields in it.
+fn own_maps(fields: &mut Value) {
+    if let Some(map) = fields.as_object_mut().filter(|map| !map.is_empty()) {
+        map.values_mut().for_each(own_maps);
+        map.insert(".".to_owned(), json!({}));
+    }
 }
 
 impl WorkloadCluster {

@@ -45,6 +45,19 @@ fn signal(observed: &mut Observed, plan: &str, version: &str, status: &str) {
 }
 
 #[test]
+fn t20_old_controllers_are_not_restarted_on_the_day_of_their_take_over() {
+    let mut observed = in_november(json!({}));
+    for at in 0..3 {
+        let annotations = machine(&mut observed, at).annotations_mut();
+        annotations.remove(crate::annotations::CREATED_FROM);
+        annotations.insert(JOINED_AT.into(), "2026-11-09T12:00:00Z".into());
+    }
+    assert!(!restarts(&observed, "m0") && warning(&observed).is_some());
+    observed.now = "2026-11-10T12:00:00Z".parse().unwrap();
+    assert!(restarts(&observed, "m0"));
+}
+
+#[test]
 fn i30_warning_and_restart_begin_when_a_sixth_of_the_lifetime_is_left() {
     let mut observed = in_november(json!({}));
     assert!(restarts(&observed, "m0") && plan(&observed).disruptive);
