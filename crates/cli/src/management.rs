@@ -31,7 +31,7 @@ pub struct Options {
     context: Option<String>,
     /// The namespace, instead of that of the context
     #[arg(long, short, global = true)]
-    pub namespace: Option<String>,
+    namespace: Option<String>,
 }
 
 impl Options {

@@ -73,7 +73,9 @@ async fn templates_in_v1beta1(server: &ControlPlaneOnly) -> Result<()> {
     .await?;
     assert_eq!(run(server, &[])?, (1, "t:TemplateRollsClusters".into()));
     let rewritten = json!({"spec": {"template": {"spec": {"preK0sCommands": ["true"]}}}});
-    apply(&client, &[object("bootstrap.cluster.x-k8s.io/v1beta2", kind, "t", rewritten)]).await?;
+    let file = server.dir().join("template.json");
+    std::fs::write(&file, object("bootstrap.cluster.x-k8s.io/v1beta2", kind, "t", rewritten).to_string())?;
+    server.kubectl(&["replace", "-f", &file.to_string_lossy()])?;
     assert_eq!(run(server, &[])?, (0, String::new()));
     Ok(())
 }
@@ -106,7 +108,7 @@ async fn t30_it_writes_only_with_apply_and_only_when_nothing_blocks() -> Result<
     GoCluster::new("default", "near", json!({})).labels(json!({"app": "shop"})).send(client).await?;
     assert_eq!(run(server, &[])?, (1, "far:HostingKubeconfig near:RolloutUnderWay".into()));
     assert!(!server.dir().join("ran").exists());
-    assert_eq!(run(server, &["-n", "other"])?.0, 0);
+    assert_eq!(run(server, &["-n", "other"])?.0, 1, "a namespace must hide no block");
 
     apply(client, &[hosting(server.access("preflight-hosting", &["system:masters"])?.kubeconfig())]).await?;
     let settled =

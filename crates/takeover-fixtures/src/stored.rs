@@ -119,7 +119,9 @@ impl GoCluster {
             }}});
         }
         let kine = &self.spec["storage"]["kine"];
-        let source = if self.storage() == "nats" || kine["dataSourceSecretName"].is_string() {
+        let source = if self.storage() == "nats" {
+            "nats://?serverConfig=/etc/nats/nats.conf"
+        } else if kine["dataSourceSecretName"].is_string() {
             PLACEHOLDER
         } else {
             text(&kine["dataSourceURL"])

@@ -7,7 +7,6 @@ use std::process::ExitCode;
 
 use anyhow::{Context as _, Result};
 use kube::api::{Patch, PatchParams};
-use takeover::preflight::{Entry, Report};
 
 use crate::management::{self, Management};
 use crate::output;
@@ -16,7 +15,7 @@ const BLOCKED: u8 = 1;
 const FAILED: u8 = 2;
 
 #[derive(clap::Args)]
-#[command(after_help = "It covers all namespaces unless you pass --namespace.\n\
+#[command(after_help = "It always covers all namespaces, because they share the CRDs.\n\
     Exit status: 0 if you can continue, 1 if something blocks, 2 if a request failed.")]
 pub struct Options {
     /// Check the way back to the Go implementation instead
@@ -48,15 +47,10 @@ async fn check(management: &management::Options, options: &Options) -> Result<Ex
     let mut seen = read::inventory(&client, options.to.is_some()).await?;
     seen.grants_are_off = options.cross_namespace_grants == "off";
     let hosting = hosting::read(&client, &mut seen, options.allow_hosting_proxy).await?;
-    let mut report = match options.to {
+    let report = match options.to {
         Some(_) => takeover::back::report(&seen, options.apply),
         None => takeover::preflight::report(&seen),
     };
-    if let Some(namespace) = &management.namespace {
-        let is_global = |it: &Entry| matches!(&*it.object.kind, "Installation" | "Deployment" | "Lease");
-        report.entries.retain(|it| is_global(it) || it.object.namespace == *namespace);
-        report = Report::of(report.entries);
-    }
     let text = if options.output == "json" {
         serde_json::to_string_pretty(&report)? + "\n"
     } else {

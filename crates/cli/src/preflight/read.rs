@@ -16,6 +16,9 @@ use takeover::preflight::{Inventory, Key, WITHOUT_CONVERSION, needed, to_v1beta2
 use crate::management::{kind, our_kind};
 use crate::object::text;
 
+/// Older releases do not set the second label.
+const START_CONFIGS: &str =
+    "component=cluster,app.kubernetes.io/component notin (entrypoint,telemetry,control-plane)";
 /// A page of StatefulSets has about 2 MiB.
 const PAGE: u32 = 200;
 /// Enough to hide the latency of a distant API server.
@@ -37,6 +40,7 @@ pub async fn inventory(client: &Client, is_way_back: bool) -> Result<Inventory> 
     let mut lists = vec![
         (kind::<Deployment>(), ""),
         (kind::<StatefulSet>(), ""),
+        (kind::<ConfigMap>(), START_CONFIGS),
         (kind::<Secret>(), cluster_api::names::LABEL_CLUSTER_NAME),
     ];
     if is_way_back {

@@ -1,12 +1,12 @@
 //! The way back for hosted control planes.
 
-use api::defaults::Backend;
+use api::defaults::{Backend, ETCD_IMAGE};
 use api::hosted::ServiceType;
 use serde_json::{Value, json};
 
 use super::{OUR_ANNOTATIONS, fill, remove_annotations};
 use crate::preflight::hosted::{Hosted, check_hosting, is_converted};
-use crate::preflight::inventory::{annotation, is_deleting, members, name, owner, text};
+use crate::preflight::inventory::{annotation, is_deleting, list, members, name, owner, text};
 use crate::preflight::{Code, Entry, Inventory, Key};
 
 const CHOOSE_A_TIME: &str = "go back at a time when a restart suits you";
@@ -38,6 +38,14 @@ pub(super) fn cluster(seen: &Inventory, cluster: &Value, entry: &mut Entry) {
             REPLACE,
         );
     }
+    if let Some(reason) = ["UpgradeBlocked", "InvalidSpec"].into_iter().find(|it| has_reason(cluster, it)) {
+        let message = format!("Go would apply a change that is held back as {reason}");
+        entry.add(
+            Code::InvalidSpec,
+            message,
+            "revert it while the manager runs; the Cluster's conditions name it",
+        );
+    }
     for set in hosted.sets() {
         check_selector(&hosted, set, entry);
         if is_converted(set) {
@@ -45,6 +53,10 @@ pub(super) fn cluster(seen: &Inventory, cluster: &Value, entry: &mut Entry) {
         }
     }
     check_restart(&hosted, entry);
+}
+
+fn has_reason(cluster: &Value, reason: &str) -> bool {
+    list(&cluster["reasons"]).any(|it| it == reason)
 }
 
 /// Any edit of this spec makes Go restart the pods, so it gets only what its Cluster lacks too.
@@ -58,10 +70,21 @@ pub(super) fn control_plane(seen: &Inventory, object: &Value, entry: &mut Entry)
     }
 }
 
-fn fill_from(Hosted { cluster, spec, control_plane, .. }: &Hosted<'_>, object: &Value, entry: &mut Entry) {
+fn fill_from(
+    Hosted { cluster, spec, control_plane, etcd, .. }: &Hosted<'_>,
+    object: &Value,
+    entry: &mut Entry,
+) {
     let is_ours = is_converted(control_plane);
     if is_ours || spec.wanted_version().is_none() {
         fill(object, "version", &cluster["status"]["version"], entry);
+    }
+    // For us the default image means the running one. Go would upgrade to it, across any number of minor versions.
+    let container = list(&etcd["spec"]["template"]["spec"]["containers"]).find(|it| it["name"] == "etcd");
+    let is_default = ["", ETCD_IMAGE].contains(&text(&object["spec"]["storage"]["etcd"]["image"]));
+    if let Some(image) = container.map(|it| text(&it["image"])).filter(|it| is_default && *it != ETCD_IMAGE) {
+        let patch = json!({"spec": {"storage": {"etcd": {"image": image}}}});
+        entry.edit(object, format!("set spec.storage.etcd.image to {image}"), patch);
     }
     let is_detected = spec.service_type() != ServiceType::ClusterIp && spec.routing().is_none();
     if is_detected && (is_ours || spec.pinned_address().is_none()) {
@@ -120,8 +143,9 @@ fn check_restart(hosted: &Hosted<'_>, entry: &mut Entry) {
         );
     }
     let template = &hosted.control_plane["spec"]["template"];
+    let unavoidable = if hosted.is_on_empty_dir() { REPLACE } else { CHOOSE_A_TIME };
     let (cause, remedy) = if is_ours {
-        ("the control plane is converted".to_owned(), CHOOSE_A_TIME)
+        ("the control plane is converted".to_owned(), unavoidable)
     } else if let Some(key) = changed_annotation(hosted) {
         (
             format!("the annotation {key} has changed"),
@@ -129,11 +153,14 @@ fn check_restart(hosted: &Hosted<'_>, entry: &mut Entry) {
         )
     } else if let Some(field) = crate::hosted::pending_in_control_plane(&hosted.spec, template).first() {
         (format!("the pods do not reflect {field}"), "revert that change")
+    } else if has_reason(hosted.cluster, "PendingChange") {
+        ("a change is pending".to_owned(), "revert it while the manager runs")
+    } else if owner(hosted.cluster, "K0smotronControlPlane").is_some() && hosted.cluster["isApplied"] == true
+    {
+        // Only we apply such a Cluster, and only after a change (T-11). Go has a hash of the whole spec in its pods.
+        ("its K0smotronControlPlane has changed".to_owned(), unavoidable)
     } else if template["metadata"]["labels"]["app.kubernetes.io/component"].is_null() {
-        (
-            "the pods are from an older release than 2.1".to_owned(),
-            if hosted.is_on_empty_dir() { REPLACE } else { CHOOSE_A_TIME },
-        )
+        ("the pods are from an older release than 2.1".to_owned(), unavoidable)
     } else if is_converted(&hosted.etcd) {
         ("etcd is converted".to_owned(), CHOOSE_A_TIME)
     } else {
@@ -141,7 +168,7 @@ fn check_restart(hosted: &Hosted<'_>, entry: &mut Entry) {
     };
     if hosted.is_on_empty_dir() {
         let message = format!("{cause}, so Go would replace the pod and erase the database on its emptyDir");
-        entry.add(Code::ConvertedDatabase, message, if is_ours { REPLACE } else { remedy });
+        entry.add(Code::ConvertedDatabase, message, remedy);
     } else {
         entry.add(Code::RestartUnderGo, format!("{cause}, so Go will restart the pods once"), remedy);
     }
@@ -153,5 +180,6 @@ fn changed_annotation<'a>(hosted: &'a Hosted<'_>) -> Option<&'a str> {
     // What came from the Cluster is on the StatefulSet too, unlike what monitoring or a patch has added.
     let copied = members(in_pods).filter(|(key, _)| annotation(set, key).is_some());
     let mut keys = members(now).chain(copied).map(|it| &**it.0).filter(|key| !OUR_ANNOTATIONS.contains(key));
-    keys.find(|key| text(&now[key]) != text(&in_pods[key]))
+    // Go copies kubectl's record too, but restarts nothing for it.
+    keys.find(|key| !key.ends_with("/last-applied-configuration") && text(&now[key]) != text(&in_pods[key]))
 }

@@ -1,18 +1,20 @@
 //! What blocks the take-over of a hosted control plane.
 
+pub(super) mod objects;
 mod warnings;
 
 use api::defaults::{Backend, K0S_VERSION, KineSource, PersistenceType};
-use api::hosted::CertificateType;
 use api::{ConfigStage, FreeForm, HostedControlPlaneSpec, JoinTokenRequestSpec};
 use cluster_api::Validate as _;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
+use self::objects::{cas, data_source, hosting_secret, kubeconfig, set_keys, start_config};
 use super::inventory::{annotation, is_deleting, list, name, namespace, owner, text};
 use super::{CAPI_CLUSTER, Code, Entry, HostingProblem, Inventory, Key};
 use crate::hosted::{self as go, KEPT, LAYOUT, Obstacle, Set};
 
+pub(super) const SOURCE_KEY: &str = "K0SMOTRON_KINE_DATASOURCE_URL";
 pub(super) const GRANT: &str = "k0smotron.io/allow-use-from";
 
 /// A `k0smotron.io` Cluster with its StatefulSets, which are null if they do not exist.
@@ -22,6 +24,7 @@ pub(crate) struct Hosted<'a> {
     pub spec: HostedControlPlaneSpec,
     pub control_plane: Value,
     pub etcd: Value,
+    has_local_source_in_secret: bool,
 }
 
 impl<'a> Hosted<'a> {
@@ -32,7 +35,9 @@ impl<'a> Hosted<'a> {
         if owner(&etcd, "Cluster").is_some_and(|it| it != name(cluster)) {
             etcd.take();
         }
-        Some(Self { cluster, spec, control_plane, etcd })
+        let has_local_source_in_secret =
+            data_source(cluster).is_some_and(|it| seen.get(&it)["keys"][SOURCE_KEY]["isLocal"] == true);
+        Some(Self { cluster, spec, control_plane, etcd, has_local_source_in_secret })
     }
 
     pub fn sets(&self) -> impl Iterator<Item = &Value> {
@@ -47,7 +52,7 @@ impl<'a> Hosted<'a> {
                 let mut lasting = list(&self.cluster["spec"]["mounts"]).filter(|it| it["emptyDir"].is_null());
                 k0s::is_local_source(source) && !lasting.any(|it| source.contains(text(&it["path"])))
             }
-            (backend, _) => backend == Backend::Sqlite,
+            (backend, _) => backend == Backend::Sqlite || self.has_local_source_in_secret,
         };
         is_local && self.spec.persistence_type() == PersistenceType::EmptyDir
     }
@@ -59,65 +64,6 @@ pub(crate) fn is_converted(set: &Value) -> bool {
 
 fn shape(set: &Value) -> Option<Set> {
     set.is_object().then(|| Set::of(name(set), set["metadata"]["generation"].as_i64(), set))
-}
-
-fn set_keys(cluster: &Value) -> [Key; 2] {
-    ["", "-etcd"].map(|end| Key::beside(cluster, "StatefulSet", &format!("kmc-{}{end}", name(cluster))))
-}
-
-fn pod_keys(cluster: &Value, spec: &HostedControlPlaneSpec) -> Vec<Key> {
-    let numbers = 0..spec.effective_replicas().min(api::defaults::MOST_REPLICAS);
-    numbers.map(|it| Key::beside(cluster, "Pod", &format!("kmc-{}-{it}", name(cluster)))).collect()
-}
-
-fn certificate(cluster: &Value, spec: &HostedControlPlaneSpec, purpose: CertificateType) -> Key {
-    Key::beside(cluster, "Secret", &spec.certificate_secret(name(cluster), purpose))
-}
-
-fn cas(cluster: &Value, spec: &HostedControlPlaneSpec) -> Vec<Key> {
-    let etcd = (spec.backend() == Backend::Members).then_some(CertificateType::Etcd);
-    let all = [CertificateType::Ca, CertificateType::Proxy, CertificateType::Sa].into_iter().chain(etcd);
-    all.map(|it| certificate(cluster, spec, it)).collect()
-}
-
-fn proxy_certificate(cluster: &Value) -> Key {
-    Key::beside(cluster, "Secret", &crate::hosts::proxy_secret(name(cluster)))
-}
-
-/// What the rules read in the cluster where the pods run.
-pub fn needed_in_hosting_cluster(cluster: &Value) -> Vec<Key> {
-    let Ok(spec) = HostedControlPlaneSpec::deserialize(&cluster["spec"]) else { return Vec::new() };
-    let mut all = [cas(cluster, &spec), pod_keys(cluster, &spec), set_keys(cluster).into()].concat();
-    all.extend(
-        (spec.backend() == Backend::Members)
-            .then(|| certificate(cluster, &spec, CertificateType::ApiserverEtcdClient)),
-    );
-    all.extend(spec.routing().map(|_| proxy_certificate(cluster)));
-    all
-}
-
-pub(super) fn needed(cluster: &Value) -> Vec<Key> {
-    match kubeconfig(cluster) {
-        Some((secret, _)) => vec![secret],
-        None => needed_in_hosting_cluster(cluster).into_iter().filter(|it| it.kind == "Secret").collect(),
-    }
-}
-
-fn kubeconfig(cluster: &Value) -> Option<(Key, &str)> {
-    let reference = &cluster["spec"]["remoteHostCluster"]["kubeconfigRef"];
-    let key = reference["key"].as_str().filter(|it| !it.is_empty()).unwrap_or("value");
-    Some((Key::new("Secret", text(&reference["namespace"]), reference["name"].as_str()?), key))
-}
-
-/// The Secret and key with the kubeconfig of a Cluster's hosting cluster, if it has one and may use it.
-pub fn hosting_secret<'a>(seen: &Inventory, cluster: &'a Value) -> Option<(Key, &'a str)> {
-    let guest = namespace(cluster);
-    kubeconfig(cluster).filter(|(secret, _)| {
-        seen.grants_are_off
-            || secret.namespace == guest
-            || annotation(&seen.get(secret), GRANT)
-                .is_some_and(|all| all.split(',').any(|it| it.trim() == guest))
-    })
 }
 
 /// Whether the objects in the hosting cluster were read. Otherwise it adds a finding.
@@ -187,6 +133,10 @@ pub(super) fn entry(seen: &Inventory, cluster: &Value) -> Entry {
         return Entry { summary: "has no pods from Go".to_owned(), ..entry };
     }
     check_spec(&hosted, &mut entry);
+    if let Some(secret) = data_source(cluster).filter(|it| seen.get(it)["keys"][SOURCE_KEY].is_null()) {
+        let message = format!("the management cluster has no {secret} with the key {SOURCE_KEY}");
+        entry.add(Code::InvalidSpec, message, "create it there, even if the pods run in a hosting cluster");
+    }
     if !is_read {
         return entry;
     }
@@ -204,6 +154,13 @@ pub(super) fn entry(seen: &Inventory, cluster: &Value) -> Entry {
             let kept: Vec<_> = kept.map(|it| format!("{} ({})", name(it), it["spec"]["replicas"])).collect();
             entry.summary =
                 format!("keeps its CAs, kubeconfig, volumes and the pods of {}", kept.join(" and "));
+            if !is_converted(&hosted.control_plane) {
+                let config = seen.get(&start_config(cluster));
+                entry.quote(
+                    Code::UnknownShape,
+                    go::other_database(&hosted.spec, name(cluster), &config["data"]),
+                );
+            }
             warnings::add(seen, &hosted, &mut entry);
         }
     }

@@ -1,4 +1,4 @@
-//! What preflight has read. Objects are held as compact text, which takes a tenth of the memory of a parsed value.
+//! What preflight has read. Objects are held as compact text, which is much smaller than a parsed value.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -9,6 +9,8 @@ use serde_json::{Value, json};
 
 /// The kind under which Cluster API's Clusters are filed. `Cluster` is ours.
 pub const CAPI_CLUSTER: &str = "Cluster.cluster.x-k8s.io";
+
+const K0S_CONFIG: &str = "K0SMOTRON_K0S_YAML";
 
 /// Names an object.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -83,6 +85,14 @@ impl Inventory {
             "StatefulSet" | "Pod" if !key.name.starts_with("kmc-") => return,
             "Deployment" if super::installation::Manager::of(&object).is_none() => return,
             "Lease" if !key.name.ends_with(".k0smotron.io") => return,
+            "Cluster" => {
+                let is_apply =
+                    |it: &Value| it["operation"] == "Apply" && it["fieldsV1"]["f:spec"].is_object();
+                let is_applied = list(&object["metadata"]["managedFields"]).any(is_apply);
+                let reasons: Value =
+                    list(&object["status"]["conditions"]).map(|it| it["reason"].clone()).collect();
+                (object["isApplied"], object["reasons"]) = (is_applied.into(), reasons);
+            }
             "Pod" => {
                 let k0s = list(&object["status"]["containerStatuses"]).find(|it| it["name"] == "controller");
                 object = json!({"startedAt": k0s.map(|it| &it["state"]["running"]["startedAt"])});
@@ -97,16 +107,24 @@ impl Inventory {
         self.objects.insert(key, object.to_string().into());
     }
 
-    /// Adds a Secret or ConfigMap without its values. `expires` is the end of its certificate.
+    /// Adds a Secret or ConfigMap with no value but a k0s configuration. `expires` is the end of its certificate.
     pub fn add_data(&mut self, object: &Value, data: &[(&str, &[u8])], expires: Option<Timestamp>) {
         let is_template =
             |bytes| str::from_utf8(bytes).is_ok_and(|it| it.contains('{') && bootstrap_data::is_template(it));
-        let keys: Value =
-            data.iter().map(|(key, bytes)| (*key, json!({"isTemplate": is_template(bytes)}))).collect();
+        let is_local = |key: &str, bytes: &[u8]| {
+            key == super::hosted::SOURCE_KEY && k0s::is_local_source(String::from_utf8_lossy(bytes).trim())
+        };
+        let keys: Value = data
+            .iter()
+            .map(|(key, bytes)| {
+                (*key, json!({"isTemplate": is_template(bytes), "isLocal": is_local(key, bytes)}))
+            })
+            .collect();
         let fields = ["name", "namespace", "uid", "resourceVersion", "finalizers"];
         let mut metadata: Value = fields.into_iter().map(|it| (it, object["metadata"][it].clone())).collect();
         metadata["annotations"][super::hosted::GRANT] = json!(annotation(object, super::hosted::GRANT));
-        self.add(json!({"kind": object["kind"], "metadata": metadata, "keys": keys, "expires": expires}));
+        let data = (object["kind"] == "ConfigMap").then(|| json!({K0S_CONFIG: object["data"][K0S_CONFIG]}));
+        self.add(json!({"kind": object["kind"], "metadata": metadata, "keys": keys, "data": data, "expires": expires}));
     }
 
     /// Forgets an object.

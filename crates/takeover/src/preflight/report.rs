@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use api::conversion::with_names_of;
+use api::kinds::{Kind, Version};
 use cluster_api::ValidationError;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -116,6 +118,13 @@ impl Entry {
         decoded
             .map_err(|why| self.add(Code::InvalidSpec, format!("cannot be read: {why}"), "correct the spec"))
             .ok()
+    }
+
+    pub(super) fn use_names_of_v1beta1(&mut self) {
+        let Some(kind) = Kind::named(&self.object.kind) else { return };
+        for text in self.findings.iter_mut().flat_map(|it| [&mut it.message, &mut it.remedy]) {
+            *text = with_names_of(Version::V1Beta1, kind, text);
+        }
     }
 
     pub(crate) fn edit(&mut self, object: &Value, message: impl Into<String>, mut patch: Value) {

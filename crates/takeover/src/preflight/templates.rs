@@ -53,7 +53,7 @@ fn check_hidden_fields(seen: &Inventory, template: &Value, entry: &mut Entry) {
     }
     let message =
         format!("it is stored as v1beta1, and Go ignores {}, which will take effect", fields.join(", "));
-    let remedy = "replace it with a v1beta2 manifest: with these fields if you want them, otherwise without";
+    let remedy = "run `kubectl replace` with a v1beta2 manifest that has these fields only if you want them";
     let clusters = clusters_using(seen, template);
     if clusters.is_empty() {
         entry.add(Code::Difference, message, remedy);

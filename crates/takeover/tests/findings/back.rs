@@ -5,10 +5,14 @@ use takeover::back::KEY_IN_USE;
 use takeover::preflight::{Code, Key, Report};
 
 use crate::Example;
-use crate::world::{NOW, World};
+use crate::world::{NOW, World, owned_by};
 
 pub fn judge(world: &World) -> Report {
     takeover::back::report(&world.inventory(), true)
+}
+
+fn reason(world: &mut World, reason: &str) {
+    world.set("Cluster/c", "status.conditions", json!([{"type": "ControlPlaneUpToDate", "reason": reason}]));
 }
 
 pub const EXAMPLES: &[Example] = &[
@@ -66,6 +70,21 @@ pub const EXAMPLES: &[Example] = &[
         },
         |w| w.annotate("Cluster/c", "note", ()),
     ),
+    (Code::InvalidSpec, |w| reason(w, "UpgradeBlocked"), |w| reason(w, "AllReplicasUpToDate")),
+    (Code::RestartUnderGo, |w| reason(w, "PendingChange"), |w| reason(w, "AllReplicasUpToDate")),
+    (
+        Code::ConvertedDatabase,
+        |w| {
+            w.host(json!({"storage": {"type": "kine"}}));
+            w.set("Cluster/c", "metadata.ownerReferences", owned_by("K0smotronControlPlane", "c"));
+            w.set(
+                "Cluster/c",
+                "metadata.managedFields",
+                json!([{"operation": "Apply", "fieldsV1": {"f:spec": {}}}]),
+            );
+        },
+        |w| w.delete("Cluster/c"),
+    ),
     (Code::NewTunnel, |w| w.tunnel(Some(api::records::TUNNEL_MANIFEST)), |w| w.tunnel(None)),
     (
         Code::DifferentSelector,
@@ -92,6 +111,11 @@ fn t34_a_kept_cluster_needs_no_edit_and_the_others_need_theirs_once() {
     assert!(edits(&world).is_empty());
 
     world.convert();
+    world.set(
+        "StatefulSet/kmc-c-etcd",
+        "spec.template.spec.containers",
+        json!([{"name": "etcd", "image": "etcd:v3.5.13"}]),
+    );
     let status = json!({"version": "v1.36.3+k0s.2", "externalAddress": "192.0.2.1"});
     world.merge(
         "Cluster/c",
@@ -116,6 +140,7 @@ fn t34_a_kept_cluster_needs_no_edit_and_the_others_need_theirs_once() {
         ("Cluster", "c", "/metadata/annotations", json!({})),
         ("StatefulSet", "kmc-c", "/spec/updateStrategy/type", json!("RollingUpdate")),
         ("K0sControlPlane", "m", "/spec/machineTemplate/infrastructureRef", reference),
+        ("Cluster", "c", "/spec/storage/etcd/image", json!("etcd:v3.5.13")),
         ("Secret", "key", "/metadata/finalizers", json!(["other"])),
     ] {
         assert_eq!(world.inventory().get(&Key::new(kind, "n", name)).pointer(pointer), Some(&expected));

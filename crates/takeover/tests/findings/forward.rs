@@ -147,6 +147,24 @@ pub const EXAMPLES: &[Example] = &[
         |w| w.set("Cluster/c", "spec.controlPlaneFlags", ["--debug=$DEBUG"]),
         |w| w.set("Cluster/c", "spec.controlPlaneFlags", ["--debug=true"]),
     ),
+    (
+        Code::UnknownShape,
+        |w| w.set("ConfigMap/kmc-c-config", "data.K0SMOTRON_K0S_YAML", "spec: {storage: {type: kine}}"),
+        |w| w.host(json!({})),
+    ),
+    (
+        Code::InvalidSpec,
+        |w| w.host(json!({"storage": {"type": "kine", "kine": {"dataSourceSecretName": "db"}}})),
+        |w| w.set("Secret/db", "data.K0SMOTRON_KINE_DATASOURCE_URL", "mysql://db.test"),
+    ),
+    (
+        Code::EmptyDirDatabase,
+        |w| {
+            w.host(json!({"storage": {"type": "kine", "kine": {"dataSourceSecretName": "db"}}}));
+            w.set("Secret/db", "data.K0SMOTRON_KINE_DATASOURCE_URL", "sqlite:///var/lib/k0s/a.db\n");
+        },
+        |w| w.host(json!({})),
+    ),
     // Machines.
     (Code::MissingCA, |w| w.set("Secret/m-ca", "data", json!({"tls.key": null})), |w| w.pair("Secret/m-ca")),
     (

@@ -81,3 +81,12 @@ fn ordinary_arguments_commands_and_patches_get_no_warning() {
     let report = preflight::report(&world.inventory());
     assert!(codes(&report).is_empty(), "{report}");
 }
+
+#[test]
+fn under_1_10_fields_have_their_v1beta1_names() {
+    let mut world = World::under_go();
+    world.serve("k0smotron.io", "v1beta1");
+    world.set("Cluster/c", "spec.controlPlaneFlags", ["--enable-worker"]);
+    let report = preflight::report(&world.inventory()).to_string();
+    assert!(report.contains("spec.controllerPlaneFlags"), "{report}");
+}

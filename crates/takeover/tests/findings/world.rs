@@ -71,6 +71,7 @@ impl World {
     pub fn taken_over() -> Self {
         let mut world = Self::under_go();
         world.manager("v3.0.0", &[]);
+        world.annotate("Cluster/c", "kubectl.kubernetes.io/last-applied-configuration", "{}");
         world.set("Deployment/manager", "spec.replicas", 0);
         world.annotate("StatefulSet/kmc-c", LAYOUT, KEPT);
         world.annotate("StatefulSet/kmc-c-etcd", LAYOUT, KEPT);

@@ -3,7 +3,8 @@
 use api::defaults::Backend;
 use api::hosted::{CertificateType, PatchType};
 
-use super::{Hosted, certificate, is_converted, pod_keys, proxy_certificate};
+use super::objects::{certificate, pod_keys, proxy_certificate};
+use super::{Hosted, is_converted};
 use crate::hosted as go;
 use crate::preflight::inventory::{date, days_after, list};
 use crate::preflight::machines::is_soon;
@@ -77,7 +78,9 @@ fn certificates(seen: &Inventory, hosted: &Hosted<'_>, entry: &mut Entry) {
         let when = end.map_or_else(|| "after a year".to_owned(), |it| format!("on {}", date(it)));
         let message =
             format!("the proxy certificate on the workers expires {when}, unless the cluster is converted");
-        entry.add(Code::IngressCertificate, message, CONVERT);
+        let remedy =
+            if hosted.is_on_empty_dir() { "move the data to another cluster before then" } else { CONVERT };
+        entry.add(Code::IngressCertificate, message, remedy);
     }
 }
 
