@@ -125,9 +125,11 @@ pub fn with_etcd() -> Result<ImageBuilder> {
 /// Builds an image with the HAProxy of Debian, under the name that workers behind an ingress use by default.
 pub fn haproxy() -> Result<PathBuf> {
     let program = machine::haproxy()?;
+    // The user is that of the official image. Two proxies can share a port only if they have the same.
     with_busybox("docker.io/library/haproxy:2.8")?
         .program(program, "/usr/local/sbin/haproxy")
         .entrypoint(["haproxy"])
+        .user("99:99")
         .build_cached()
 }
 

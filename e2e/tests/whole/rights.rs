@@ -133,7 +133,9 @@ pub fn no_manager_lacks_a_right(run: &TestRun) -> Result<()> {
         // So do Pod Security and quotas. The scenario that sets them up checks that they are the cause.
         let is_provoked =
             ["strict", "memory"].contains(&&*entry.namespace) && entry.uri.contains("/pods?&dryRun=All");
-        entry.user.starts_with(&ours) && entry.code == 403 && !is_too_late && !is_provoked
+        // The Go manager has the same ServiceAccounts, and the user agent of client-go.
+        let is_ours = entry.user.starts_with(&ours) && !entry.user_agent.contains(" kubernetes/");
+        is_ours && entry.code == 403 && !is_too_late && !is_provoked
     });
     ensure!(refused.is_empty(), "requests of managers were refused: {refused:#?}");
     Ok(())

@@ -13,9 +13,7 @@ use super::clusters::{WRITTEN_UNDER_GO, lasting_client, parts, until_pods_are_re
 use super::switch::PAUSE;
 use crate::recovery::snapshots::shown;
 use crate::recovery::store::{SNAPSHOT, Store};
-use crate::support::{
-    CLUSTER, HOSTED_CONTROL_PLANE, Kind, POD, PlugIn, TestRun, WITHOUT_NODES, answer, hosted_ready, name,
-};
+use crate::support::{CLUSTER, HOSTED_CONTROL_PLANE, Kind, POD, PlugIn, TestRun, answer, hosted_ready, name};
 
 const LAYOUT: &str = "k0smotron.io/template-layout";
 const AFTER_THE_BACKUP: &str = "after-the-backup";
@@ -35,21 +33,15 @@ pub async fn deleted_pods_return(run: &TestRun, cluster: &str) -> Result<()> {
 }
 
 /// The cluster also shrinks, and Go keeps its three etcd members.
-pub async fn go_rolls_out_a_flag(run: &TestRun) -> Result<()> {
-    const FLAG: &str = "--verbose=true";
+pub async fn go_rolls_out_a_change(run: &TestRun) -> Result<()> {
+    let resources = json!({"requests": {"memory": "100Mi"}});
     let change = async {
-        run.patch(
-            CLUSTER,
-            "trio",
-            json!({"spec": {"replicas": 1, "controlPlaneFlags": [WITHOUT_NODES, FLAG]}}),
-        )
-        .await?;
-        answer("k0s runs with the flag", || async {
-            let processes = super::ask(run, &["exec", "kmc-trio-0", "--", "ps", "-o", "args"]).await?;
-            ensure!(processes.contains(FLAG), "{processes}");
-            Ok(())
+        run.patch(CLUSTER, "trio", json!({"spec": {"replicas": 1, "resources": resources}})).await?;
+        run.until(POD, "kmc-trio-0", "it has the request", |it| {
+            it["spec"]["containers"][0]["resources"] == resources
         })
         .await
+        .map(drop)
     };
     replaces_once(run, "trio", is_controller, change).await
 }
@@ -158,7 +150,9 @@ async fn replaces_once(
             |pod: &Value| pod["status"]["containerStatuses"][0]["restartCount"].as_u64().unwrap_or_default();
         let former =
             before.iter().find(|it| it["metadata"]["uid"] == pod["metadata"]["uid"]).map_or(0, restarts);
-        ensure!(restarts(&pod) == former, "the container of {} has restarted", name(&pod));
+        // An added etcd member exits and starts again if its peers do not answer it yet.
+        let is_added = before.iter().all(|it| name(it) != name(&pod));
+        ensure!(is_added || restarts(&pod) == former, "the container of {} has restarted", name(&pod));
         created.insert(name(&pod).to_owned(), times);
     }
     run.log(&format!("new pods: {created:?}"));

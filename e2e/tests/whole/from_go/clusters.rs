@@ -2,6 +2,7 @@
 
 use anyhow::{Context, Result, ensure};
 use e2e::demo::Demo;
+use e2e::host_images::rename_substitutes;
 use e2e::images;
 use kube::config::Kubeconfig;
 use serde_json::{Value, json};
@@ -42,9 +43,10 @@ pub async fn create(run: &TestRun, cluster: &str) -> Result<()> {
     let mut objects = testbed::yaml::read(&testbed::manual::file("e2e/tests/whole/from_go/clusters.yaml"))?;
     objects.retain(|it| name(it) == cluster);
     let first = objects.first_mut().context("clusters.yaml has no such cluster")?;
+    let is_v1beta1 = first["apiVersion"].as_str().unwrap().ends_with("/v1beta1");
     let spec = &mut first["spec"];
     spec["version"] = json!(run.version());
-    spec["controlPlaneFlags"] = json!([WITHOUT_NODES]);
+    spec[if is_v1beta1 { "controllerPlaneFlags" } else { "controlPlaneFlags" }] = json!([WITHOUT_NODES]);
     if cluster == SHOP {
         e2e::demo::for_workers(spec, &run.bed.k0s)?;
     }
@@ -126,6 +128,7 @@ pub async fn a_worker_joins_behind_the_ingress(run: &TestRun, index: usize) -> R
     let member = fleet::list(state)?.into_iter().nth(index).context("there is no such host")?;
     let host = Machine::attach(&member.network, &member.name)?;
     host.write_file("/etc/resolv.conf", &format!("nameserver {NODE_IP}\n")).await?;
+    rename_substitutes(&run.next_version()?, async |command| host.exec(command).await).await?;
     for image in [images::haproxy()?, images::curl()?] {
         host.import_image(&image).await?;
     }
@@ -142,8 +145,23 @@ pub async fn a_worker_joins_behind_the_ingress(run: &TestRun, index: usize) -> R
     pods_reach_the_api(run).await
 }
 
+pub async fn our_proxies_replace_those_of_go(run: &TestRun) -> Result<()> {
+    let path = demo(run, SHOP).kubeconfig(&run.bed.cluster)?;
+    answer("no proxy reads a certificate from its host", || async {
+        let volumes = kubectl(
+            &path,
+            &["get", "pods", "-l=app=k0smotron-haproxy", "-o=jsonpath={.items[*].spec.volumes}"],
+        )
+        .await?;
+        ensure!(!volumes.contains("hostPath"), "{volumes}");
+        Ok(())
+    })
+    .await?;
+    pods_reach_the_api(run).await
+}
+
 /// On each worker, through its proxy, with the CA and the token that every pod gets.
-pub async fn pods_reach_the_api(run: &TestRun) -> Result<()> {
+async fn pods_reach_the_api(run: &TestRun) -> Result<()> {
     const REQUEST: &str = "cd /var/run/secrets/kubernetes.io/serviceaccount && curl -sSf -m 10 --cacert ca.crt \
                            -H \"Authorization: Bearer $(cat token)\" https://kubernetes.default.svc/api";
     let (path, machines) = (demo(run, SHOP).kubeconfig(&run.bed.cluster)?, run.list(MACHINE, "").await?);

@@ -21,6 +21,7 @@ spec:
   storage:
     etcd:
       image: quay.io/k0sproject/etcd:v3.7.1
+      autoDeletePVCs: true
       defragJob: {enabled: true, schedule: "0 0 29 2 *", rule: "dbQuotaUsage > 0.8", image: "testbed.local/never-run:1"}
 ---
 apiVersion: k0smotron.io/v1beta2
@@ -28,11 +29,10 @@ kind: Cluster
 metadata: {name: lite}
 spec:
   service: {type: NodePort, apiPort: 30062, konnectivityPort: 30063}
-  storage:
-    type: kine
-    kine: {dataSourceURL: "sqlite:///var/lib/k0s/state.db?mode=rwc&_journal=WAL"}
+  storage: {type: kine}
   persistence:
     type: pvc
+    autoDeletePVCs: true
     persistentVolumeClaim:
       spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}
 ---

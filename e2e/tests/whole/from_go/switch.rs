@@ -13,8 +13,8 @@ use super::machines;
 use super::providers::{follow_the_guide, publish_ours};
 use super::{STATEFUL_SET, ask};
 use crate::support::{
-    CAPI_CLUSTER, CLUSTER, MACHINE, POD, SECRET, SERVICE, TestRun, differences, eventually, name, settle,
-    workload_client,
+    CAPI_CLUSTER, CLUSTER, MACHINE, POD, SECRET, SERVICE, TestRun, answer, differences, eventually, name,
+    settle, workload_client,
 };
 
 /// The pause between the writes of each client.
@@ -34,6 +34,7 @@ pub async fn forward(run: &TestRun, metal: &TestRun) -> Result<()> {
             }
         }
         follow_the_guide(run, "Verify").await?;
+        v1beta1_is_served(run).await?;
         settle(run, &[]).await
     };
     unnoticed(run, metal, Box::pin(switch)).await
@@ -51,9 +52,21 @@ pub async fn back(run: &TestRun, metal: &TestRun) -> Result<()> {
         }
         // Go never stops writing, so there is no silence to wait for.
         tokio::time::sleep(Duration::from_mins(1)).await;
-        Ok(())
+        v1beta1_is_served(run).await
     };
     unnoticed(run, metal, Box::pin(switch)).await
+}
+
+/// clusterctl merges CRDs, so they can keep the conversion settings of the other implementation.
+async fn v1beta1_is_served(run: &TestRun) -> Result<()> {
+    let crds = ["get", "crds", "-o=jsonpath={.items[*].metadata.name}"];
+    for (plural, group) in ask(run, &crds).await?.split(' ').filter_map(|it| it.split_once('.')) {
+        if group == "k0smotron.io" || plural.contains("k0s") || plural.contains("remote") {
+            let list = ["get", "--raw", &format!("/apis/{group}/v1beta1/{plural}")];
+            answer("v1beta1 is served", || ask(run, &list)).await?;
+        }
+    }
+    Ok(())
 }
 
 async fn hosted_clusters(run: &TestRun) -> Result<Vec<String>> {
