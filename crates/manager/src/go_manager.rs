@@ -1,7 +1,7 @@
 //! Waits for a Go manager that is still active (T-29).
 //!
-//! The election alone is not enough: our Lease has another name than Go's if the modes differ, and with `--watch-filter`,
-//! `--namespace` or `--leader-election-id`.
+//! The election alone is not enough: our Lease has another name than Go's if the modes differ, and with `--watch-filter`
+//! or `--namespace`. A Lease does not show which objects its holder manages.
 
 use std::time::Duration;
 
@@ -32,7 +32,8 @@ pub async fn until_stopped(context: &Context, mode: Mode, namespace: &str) {
                         lease,
                         namespace,
                         holder,
-                        "a Go manager is active, so no controller starts; scale its Deployment to 0"
+                        "a Go manager is active, so no controller starts; scale its Deployment to 0, or set \
+                         --leader-election-id here if the two manage different objects"
                     );
                     holder.clone_into(&mut named);
                 }

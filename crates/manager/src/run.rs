@@ -101,7 +101,10 @@ async fn serve(flags: &Flags, level: Level) -> anyhow::Result<()> {
             let election = election.insert(Election::stand(&context, options, fence, || process::exit(1)));
             election.stands_by().await;
             ready.yes();
-            crate::go_manager::until_stopped(&context, flags.enable_controller, &namespace).await;
+            // Whoever names the Lease decides which managers exclude each other.
+            if flags.lease_id().1.is_none() {
+                crate::go_manager::until_stopped(&context, flags.enable_controller, &namespace).await;
+            }
             election.won().await;
         }
         if can_be_called.is_some() {

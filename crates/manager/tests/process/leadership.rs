@@ -154,13 +154,14 @@ async fn t29_no_controller_starts_while_a_go_manager_holds_another_lease() -> Re
     eventually("it names the Go manager", || async { Ok(ours.log().contains(HOLDER)) }).await?;
     let metrics = ours.ask(None, "GET", "/metrics", "").await?.body;
     assert!(!metrics.contains("controller_runtime_max_concurrent_reconciles{"));
+    bed.namespace("apart").await?;
+    bed.create_hosted("apart", "a", json!({})).await?;
+    let own_scope = ["--leader-elect", "--leader-election-id=apart", "--namespace=apart"];
+    let _apart = bed.manager("apart", Bundle::Standalone, &[PLAIN, &own_scope].concat())?;
+    eventually("one with a named Lease works", || async { Ok(bed.secrets("apart").await? > 0) }).await?;
     assert_eq!(bed.secrets("of-go").await?, 0);
     bed.apply(lease(1)).await?;
     eventually("it works when that Lease has expired", || async { Ok(bed.secrets("of-go").await? > 0) })
-        .await?;
-    let leases = bed.api("coordination.k8s.io/v1", "Lease", "leases", "k0smotron");
-    leases
-        .delete("d41d8cd98f00b204e9800998ecf8427e.k0smotron.io", &kube::api::DeleteParams::default())
         .await?;
     Ok(())
 }
