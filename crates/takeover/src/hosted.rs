@@ -1,10 +1,13 @@
 //! Hosted control planes: the shape of Go's StatefulSets, what Go adds to a spec, and what we record.
 
 mod additions;
+mod database;
 mod fields;
 mod pending;
 mod script;
 mod shape;
+#[cfg(test)]
+mod tests;
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -12,6 +15,7 @@ use serde::{Deserialize, Serialize};
 pub use additions::{
     differences, errors, excuse_additions, expands, is_added_manifest, remove_sans, without_additions,
 };
+pub use database::other_database;
 pub use fields::with_one_template_owner;
 pub use pending::{pending_in_control_plane, pending_in_etcd};
 pub use script::{etcd_prologue, prologue};

@@ -18,6 +18,7 @@ use workload::keys::{self, Purpose};
 
 use super::clients::etcd::Connection;
 use super::clients::hosted::Hosted;
+use super::model::labels::CLUSTER_UID;
 use super::model::members::Member;
 use super::model::observed::Observed;
 use super::model::storage::Source;
@@ -130,7 +131,14 @@ impl Hosted {
             let mut secret = secrets::pair(wanted, &certificate.secret(wanted), &pair, Some(&issued_for));
             let former = former_end(situation.seen, wanted, certificate);
             secret.annotations_mut().extend(former.map(|end| (FORMER_END.to_owned(), end)));
-            changed |= write_secret(reconcile, situation.seen, secret).await?;
+            changed |= match situation
+                .seen
+                .secret(&secret.name_any())
+                .filter(|it| !it.labels.contains_key(CLUSTER_UID))
+            {
+                Some(of_go) => from_go::renew(reconcile, &of_go.uid, &secret).await?,
+                None => write_secret(reconcile, situation.seen, secret).await?,
+            };
         }
         Ok(changed)
     }

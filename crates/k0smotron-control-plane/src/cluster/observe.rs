@@ -66,6 +66,7 @@ pub(super) async fn observe(
             return Ok(seen);
         }
         hosted.read_shared_ca(&mut seen).await?;
+        hosted.read_go_config(&mut seen).await?;
         recognition::forget(&mut seen);
     }
     former::set_aside(&mut seen);

@@ -49,6 +49,11 @@ pub fn is_kept(observed: &Observed) -> bool {
     observed.hosted.as_ref().and_then(|it| it.status.template.as_ref()).is_some_and(|it| it.layout == KEPT)
 }
 
+/// Whether Go has written the last status, which has no generation.
+pub fn is_first_look(observed: &Observed) -> bool {
+    observed.status.observed_generation.is_none() && is_kept(observed)
+}
+
 /// Why nothing is written. The text is empty until the controller of that Cluster has looked at it.
 pub fn obstacle(observed: &Observed) -> Option<String> {
     let (hosted, cluster) = observed.hosted.as_ref().zip(observed.cluster.as_ref())?;
@@ -58,9 +63,8 @@ pub fn obstacle(observed: &Observed) -> Option<String> {
     {
         return Some(reported.map(|it| it.message.clone()).unwrap_or_default());
     }
-    // Go reports no generation. Later differences are changes by a user, but these might restart pods unasked.
-    let fields = (observed.status.observed_generation.is_none() && is_kept(observed))
-        .then(|| differences(observed))?;
+    // Later differences are changes by a user, but these might restart pods unasked.
+    let fields = is_first_look(observed).then(|| differences(observed))?;
     (!fields.is_empty()).then(|| {
         format!(
             "k0smotron.io Cluster {} differs from this control plane in {}; make them equal",

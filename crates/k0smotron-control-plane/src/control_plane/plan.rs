@@ -22,7 +22,9 @@ pub(super) fn plan(observed: &Observed) -> Plan<K0smotronControlPlaneStatus> {
     }
     let conditions = status::conditions(observed, &step);
     let mut events: Vec<Event> = Vec::new();
-    if let Some(available) = conditions.iter().find(|condition| condition.type_ == available::TYPE) {
+    if let Some(available) = conditions.iter().find(|condition| condition.type_ == available::TYPE)
+        && !from_go::is_first_look(observed)
+    {
         events.push(Event::of(available, false));
     }
     let reconciled = conditions.iter().find(|condition| condition.type_ == reconciled::TYPE);
@@ -123,7 +125,11 @@ fn publish_endpoint(observed: &Observed, events: &mut Vec<Event>) -> Vec<Effect>
     }
     // After a restore, the Cluster is the only one to know it until the API answers.
     let uid = workload_cluster_uid(observed).or_else(|| cluster.id.as_ref()?.strip_prefix("kube-system:"));
-    effects.push(Effect::apply(objects::cluster_part(observed, cluster, &endpoint, uid)));
+    let is_published = cluster.endpoint.is_some()
+        && uid == cluster.id.as_ref().and_then(|id| id.strip_prefix("kube-system:"));
+    if !(from_go::is_kept(observed) && is_published) {
+        effects.push(Effect::apply(objects::cluster_part(observed, cluster, &endpoint, uid)));
+    }
     if cluster.endpoint.as_ref() != Some(&endpoint) {
         let message = format!("The control plane answers at {endpoint}");
         events.push(Event::normal(events::ENDPOINT_CHANGED, message));

@@ -168,6 +168,24 @@ fn a_hosted_cluster_of_the_go_implementation_is_left_alone_until_it_is_deleted()
 }
 
 #[test]
+fn t11_a_difference_is_named_at_the_take_over_and_applied_later() {
+    let mut observed = serving();
+    let mut spec = super::objects::spec(&observed, observed.cluster.as_ref().unwrap());
+    (spec.external_address, spec.service_account) = (Some("192.0.2.1".into()), Some("own".into()));
+    let hosted = observed.hosted.as_mut().unwrap();
+    hosted.go.get_or_insert_default().spec = spec;
+    hosted.status.template = serde_json::from_value(json!({"layout": "go", "inputs": "i"})).unwrap();
+    observed.status.observed_generation = None;
+    let first = plan(&observed);
+    assert!(first.all_effects().next().is_none() && first.message.contains("in spec.serviceAccount;"));
+    observed.status.observed_generation = Some(1);
+    let removal = json!({"spec": {"serviceAccount": null}});
+    assert!(
+        matches!(plan(&observed).effects.last(), Some(reconcile::Effect::Patch { patch, .. }) if *patch == removal)
+    );
+}
+
+#[test]
 fn an_invalid_field_is_reported_here_too() {
     let mut observed = serving();
     let invalid = json!({"type": "Reconciled", "status": "False", "reason": "InvalidSpec",

@@ -7,6 +7,7 @@ mod control_planes;
 mod customise;
 mod defragmentation;
 mod etcds;
+mod from_go;
 mod growth;
 mod history;
 mod hosting;

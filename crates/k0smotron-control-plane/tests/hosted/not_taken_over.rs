@@ -1,4 +1,4 @@
-//! Clusters whose objects have the shape that the Go implementation gives them. Their content is our own.
+//! Clusters whose objects have Go's names and labels, but pods of an unknown shape (T-2).
 
 use std::time::Duration;
 
@@ -15,7 +15,7 @@ use crate::world::World;
 const HOSTED: (&str, &str) = ("k0smotron.io/v1beta2", "Cluster");
 
 /// Applies an object with the field manager that both implementations use, and returns owner references to it.
-async fn apply(
+pub async fn apply(
     world: &World,
     (api_version, kind): (&str, &str),
     name: &str,
@@ -79,7 +79,7 @@ async fn of_control_plane(world: &World, name: &str) -> Result<Value> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn clusters_of_the_go_implementation_get_only_a_status_and_can_be_deleted() -> Result<()> {
+async fn clusters_of_an_unknown_shape_get_only_a_status_and_can_be_deleted() -> Result<()> {
     let world = &World::with_cluster_api().await?;
     let kubeconfig = world.server.access("hosting", &["system:masters"])?.kubeconfig();
     apply(world, ("v1", "Secret"), "hosting", json!({"stringData": {"value": kubeconfig}})).await?;

@@ -80,7 +80,13 @@ fn own_config(
     if is_routed {
         added.extend(["spec.api.extraArgs.endpoint-reconciler-type", "spec.konnectivity.externalAddress"]);
     }
-    if is_routed || spec.pinned_address().is_some() || config["spec"]["api"]["externalAddress"] == "" {
+    // The copy of an address that Go has found must not outlast the removal of `spec.externalAddress`.
+    let is_found = !spec.is_internal() && sans(spec).any(|san| is_service(san, namespace, cluster));
+    if is_routed
+        || spec.pinned_address().is_some()
+        || is_found
+        || config["spec"]["api"]["externalAddress"] == ""
+    {
         added.push("spec.api.externalAddress");
     }
     if let Some(Value::Array(sans)) = config.pointer_mut("/spec/api/sans") {

@@ -26,6 +26,8 @@ pub struct Set {
     pub has_go_template: bool,
     /// Its pods have a volume for NATS.
     pub has_nats: bool,
+    /// Kubernetes deletes the PVCs of pods that it scales away.
+    pub deletes_when_scaled: bool,
     /// Kubernetes replaces its pods when the template changes.
     pub rolls_itself: bool,
     /// It is doing so, or may be about to.
@@ -49,6 +51,7 @@ impl Set {
             pod_management: text("podManagementPolicy"),
             has_go_template: spec["selector"]["matchExpressions"].is_null()
                 && (is_control_plane(spec) || is_etcd(spec)),
+            deletes_when_scaled: spec["persistentVolumeClaimRetentionPolicy"]["whenScaled"] == "Delete",
             has_nats: has_claim(spec, "nats-data"),
             rolls_itself,
             is_rolling: rolls_itself && is_behind,

@@ -4,7 +4,8 @@ use anyhow::Context as _;
 use api::HostedCluster;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::batch::v1::CronJob;
-use kube::api::{DynamicObject, PartialObjectMeta};
+use k8s_openapi::api::core::v1::Secret;
+use kube::api::DynamicObject;
 use kube::{Api, ResourceExt as _};
 use reconcile::{FieldManager, ObjectId, Reconcile};
 use serde_json::json;
@@ -14,6 +15,17 @@ use crate::cluster::clients::hosted::Hosted;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::rules::from_go::recognition;
 
+/// Replaces a certificate of Go. An apply would need a second write, to take the fields from Go's field manager.
+pub(super) async fn renew(
+    reconcile: &Reconcile<HostedCluster>,
+    uid: &str,
+    secret: &DynamicObject,
+) -> anyhow::Result<bool> {
+    let metadata = json!({"labels": secret.labels(), "annotations": secret.annotations()});
+    let what = ObjectId::of::<Secret>(&reconcile.key.namespace, &secret.name_any());
+    reconcile.patch(&what, uid, &json!({"metadata": metadata, "data": secret.data["data"]})).await
+}
+
 impl Hosted {
     /// Makes a StatefulSet ready for our apply, which restarts nothing.
     pub(super) async fn prepare_conversion(
@@ -22,9 +34,13 @@ impl Hosted {
         set: &str,
     ) -> anyhow::Result<bool> {
         let what = ObjectId::of::<StatefulSet>(&reconcile.key.namespace, set);
-        let Some(live) = self.read_metadata(&what).await? else { return Ok(false) };
+        let Some(live) = self.read(&what).await? else { return Ok(false) };
         let fields =
             hosted::with_one_template_owner(&json!(live.managed_fields()), FieldManager::OPERATOR.name());
+        if fields.is_none() && live.data["spec"]["updateStrategy"]["type"] == "OnDelete" {
+            return Ok(false);
+        }
+        let fields = fields.map_or_else(|| json!(live.managed_fields()), Into::into);
         let patch = json!({
             "metadata": {"resourceVersion": live.resource_version(), "managedFields": fields},
             // An apply cannot remove the defaulted `rollingUpdate`, beside which `OnDelete` is refused.
@@ -44,7 +60,7 @@ impl Hosted {
         };
         let origin = &seen.origin;
         let what = ObjectId::of::<CronJob>(&origin.namespace, &hosted::cron_job(&origin.name));
-        let found = self.read_metadata(&what).await?;
+        let found = self.read(&what).await?;
         if let Some(job) = found.filter(|it| it.owner_references().iter().any(|owner| origin.is(&owner.uid)))
         {
             reconcile.delete(&what, &job.uid().unwrap_or_default()).await?;
@@ -54,16 +70,13 @@ impl Hosted {
         reconcile.patch(&ObjectId::of::<StatefulSet>(&origin.namespace, &set.name), &set.uid, &patch).await
     }
 
-    async fn read_metadata(
-        &self,
-        what: &ObjectId,
-    ) -> anyhow::Result<Option<PartialObjectMeta<DynamicObject>>> {
+    async fn read(&self, what: &ObjectId) -> anyhow::Result<Option<DynamicObject>> {
         let ObjectId { resource, namespace, name } = what;
         let api = Api::<DynamicObject>::namespaced_with(
             self.context.client().clone(),
             namespace.as_deref().unwrap_or_default(),
             resource,
         );
-        api.get_metadata_opt(name).await.with_context(|| format!("cannot read {} {name}", resource.kind))
+        api.get_opt(name).await.with_context(|| format!("cannot read {} {name}", resource.kind))
     }
 }

@@ -1,5 +1,7 @@
 //! What is known of a cluster in one reconcile.
 
+use std::collections::BTreeMap;
+
 use api::HostedControlPlaneSpec;
 use api::hosted::{DynamicConfigStatus, HostedClusterStatus};
 use cluster_api::ValidationError;
@@ -97,6 +99,10 @@ pub struct Observed {
     pub holds_address: bool,
     /// During the take-over of a control plane in a hosting cluster: its CA, if the kubeconfig here has the same one.
     pub shared_ca: Option<k8s_openapi::ByteString>,
+    /// During a take-over: the annotations that the StatefulSets have from an earlier one, by their names.
+    pub forgotten: BTreeMap<String, BTreeMap<String, String>>,
+    /// During a take-over: why our pods would not find the data of Go's.
+    pub other_database: Option<String>,
     /// Why PVCs may not grow.
     pub refused_expansions: Vec<RefusedExpansion>,
     /// The answer of etcd, if it was asked.

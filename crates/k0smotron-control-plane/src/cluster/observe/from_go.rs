@@ -1,11 +1,14 @@
 //! The further reads for a cluster that the Go implementation has created.
 
+use anyhow::Context as _;
 use api::HostedCluster;
 use api::hosted::CertificateType;
 use cluster_api::names::SECRET_KEY_VALUE;
 use k8s_openapi::ByteString;
-use k8s_openapi::api::core::v1::Secret;
+use k8s_openapi::api::core::v1::{ConfigMap, Secret};
+use kube::{Api, ResourceExt};
 use reconcile::Reconcile;
+use serde_json::json;
 
 use super::all;
 use crate::cluster::clients::hosted::Hosted;
@@ -13,7 +16,7 @@ use crate::cluster::model::facts::Seen;
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::rules::adoption::root_owner::{TAKE_OVER, root_owner};
-use crate::cluster::rules::from_go::recognition;
+use crate::cluster::rules::from_go::{kept, recognition};
 
 impl Hosted {
     /// Go lets the labels of a Cluster replace `app` and `cluster`, by which we find objects. Several clusters may have
@@ -50,13 +53,33 @@ impl Hosted {
         Ok(())
     }
 
-    /// Go's root owner does not say whose it is. It is this cluster's if the kubeconfig here has the CA there (T-10).
+    /// The cache keeps no content of the ConfigMap from which Go's pods start.
+    pub(super) async fn read_go_config(&self, seen: &mut Observed) -> anyhow::Result<()> {
+        if kept::has_go_pods(seen) {
+            let (api, name) = (
+                Api::<ConfigMap>::namespaced(self.context.client().clone(), &seen.origin.namespace),
+                seen.names().config(),
+            );
+            let map = api.get_opt(&name).await.with_context(|| format!("cannot read ConfigMap {name}"))?;
+            seen.other_database = takeover::hosted::other_database(
+                &seen.spec,
+                &seen.origin.name,
+                &json!(map.and_then(|it| it.data)),
+            );
+        }
+        Ok(())
+    }
+
+    /// Go's root owner does not say whose it is. It is this cluster's if its own kubeconfig has the CA there (T-10).
     pub(super) async fn read_shared_ca(&self, seen: &mut Observed) -> anyhow::Result<()> {
         let Some(root) = root_owner(seen).filter(|_| self.remote.is_some()).cloned() else { return Ok(()) };
         let (namespace, name) = (&seen.origin.namespace, &seen.origin.name);
         let value = |secret: Option<Secret>, key: &str| Some(secret?.data?.remove(key)?.0);
         let management = self.management.context.client();
         let here = reconcile::read_secret(management, namespace, &seen.names().secret("kubeconfig")).await?;
+        // A copy from a backup has the same kubeconfig, but does not own it.
+        let is_original =
+            here.iter().flat_map(ResourceExt::owner_references).any(|it| it.uid == seen.origin.uid);
         let here = value(here, SECRET_KEY_VALUE).and_then(|it| pki::Kubeconfig::parse(&it).ok());
         let there =
             self.read_secret(namespace, &seen.spec.certificate_secret(name, CertificateType::Ca)).await?;
@@ -65,7 +88,7 @@ impl Hosted {
         seen.shared_ca =
             value(there, "tls.crt").filter(|ca| trusted.is_some() && digest(ca) == trusted).map(ByteString);
         let is_named = seen.origin.annotations.get(TAKE_OVER) == Some(&root.uid);
-        if !root.labels.contains_key(CLUSTER_UID) && (seen.shared_ca.is_some() || is_named) {
+        if !root.labels.contains_key(CLUSTER_UID) && ((is_original && seen.shared_ca.is_some()) || is_named) {
             seen.origin.root_owner = Some(root.uid);
         }
         Ok(())

@@ -17,7 +17,7 @@ use super::action::Action;
 use super::{ClusterPlan, objects, until};
 use crate::cluster::model::facts::{Seen, SetFact};
 use crate::cluster::model::hosting::Hosting;
-use crate::cluster::model::labels::{CLUSTER_UID, Component, clean};
+use crate::cluster::model::labels::{CLUSTER_UID, Component};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::inventory::Kind;
 use crate::cluster::objects::template::{
@@ -72,8 +72,8 @@ fn check(seen: &Observed) -> Result<Situation<'_>, String> {
         let root =
             root_owner(seen).ok_or(format!("the hosting cluster has no ConfigMap {name}; restore it"))?;
         return Err(format!(
-            "neither ConfigMap {name} nor the CA in the hosting cluster shows that the control plane there is this \
-             one; check the kubeconfig, or take it with the annotation {TAKE_OVER}: {}",
+            "the control plane of ConfigMap {name} in the hosting cluster may be that of another Cluster, such as the \
+             original of a restored one; check the kubeconfig, or take it with the annotation {TAKE_OVER}: {}",
             root.labels.get(CLUSTER_UID).unwrap_or(&root.uid)
         ));
     }
@@ -85,7 +85,7 @@ fn check(seen: &Observed) -> Result<Situation<'_>, String> {
     }
     let situation = Situation::of(seen).map_err(|errors| ValidationError::join(&errors))?;
     let problem = situation.certificates.problem.as_ref().map(|it| &*it.message);
-    match problem.or(seen.source.missing()) {
+    match problem.or(seen.source.missing()).or(seen.other_database.as_deref()) {
         Some(why) => Err(why.to_owned()),
         None => Ok(situation),
     }
@@ -101,15 +101,7 @@ fn take_over(situation: &Situation<'_>) -> Result<Vec<Effect<Action>>, String> {
     customise::declared(wanted, &mut service).map_err(|error| error.to_string())?;
 
     let mut effects = vec![Effect::AddFinalizer];
-    if let Some(secret) = seen.secret(&wanted.names.secret("kubeconfig"))
-        && (seen.shared_ca.is_some()
-            || (seen.origin.controls(secret) && !secret.labels.contains_key(LABEL_CLUSTER_NAME)))
-    {
-        // Secrets are watched by this label.
-        let labels = json!({LABEL_CLUSTER_NAME: seen.origin.name});
-        let body = json!({"metadata": {"labels": labels}, "data": {KUBECONFIG_CA_KEY: seen.shared_ca}});
-        effects.push(patch(seen, Kind::Secret, secret, clean(body)));
-    }
+    effects.extend(adopt_kubeconfig(seen));
     if let Some(root) = root_owner(seen).filter(|it| seen.origin.is(&it.uid) && !seen.origin.has_labelled(it))
     {
         let labels = seen.origin.labels(Component::ControlPlane);
@@ -139,7 +131,14 @@ fn take_over(situation: &Situation<'_>) -> Result<Vec<Effect<Action>>, String> {
             Component::ControlPlane
         };
         let metadata = json!({"labels": seen.origin.labels(component), "annotations": annotations});
-        effects.push(patch(seen, Kind::StatefulSet, set, json!({"metadata": metadata})));
+        let before = json!({"labels": set.labels, "annotations": seen.forgotten.get(&set.name)});
+        let mut after = before.clone();
+        json_patch::merge(&mut after, &metadata);
+        let mut body = kept::patch(set, set.fact.replicas).unwrap_or_default();
+        if after != before {
+            body["metadata"] = metadata;
+        }
+        effects.extend((!body.is_null()).then(|| patch(seen, Kind::StatefulSet, set, body)));
     }
     if !certificates.due.is_empty() {
         effects
@@ -147,6 +146,25 @@ fn take_over(situation: &Situation<'_>) -> Result<Vec<Effect<Action>>, String> {
     }
     effects.extend([Effect::Act(Action::RecordSpec), Effect::apply(service)]);
     Ok(effects)
+}
+
+/// Gives Go's Secret the label by which Secrets are watched, the CA of a hosting cluster, and an owner if a restore from a
+/// backup has left it without one.
+fn adopt_kubeconfig(seen: &Observed) -> Option<Effect<Action>> {
+    let origin = &seen.origin;
+    let secret = seen.secret(&seen.names().secret("kubeconfig"))?;
+    let is_generated = secret.labels.get("component").is_some_and(|it| it == "cluster");
+    let mut body = Value::Null;
+    if is_generated && secret.owners.is_empty() {
+        body["metadata"]["ownerReferences"] = json!([origin.owner(&secret.name)]);
+    }
+    if is_generated && !secret.labels.contains_key(LABEL_CLUSTER_NAME) {
+        body["metadata"]["labels"][LABEL_CLUSTER_NAME] = json!(origin.name);
+    }
+    if seen.shared_ca.is_some() && secret.fact.digests.get(KUBECONFIG_CA_KEY).is_none() {
+        body["data"][KUBECONFIG_CA_KEY] = json!(seen.shared_ca);
+    }
+    (!body.is_null()).then(|| patch(seen, Kind::Secret, secret, body))
 }
 
 fn record(Situation { seen, wanted, certificates, .. }: &Situation<'_>, set: &Seen<SetFact>) -> Record {
@@ -165,10 +183,7 @@ fn record(Situation { seen, wanted, certificates, .. }: &Situation<'_>, set: &Se
 
 /// The write for a StatefulSet that stays kept.
 pub(super) fn resize(seen: &Observed, set: &Seen<SetFact>, replicas: i32) -> Option<Effect<Action>> {
-    let is_etcd = set.name == seen.names().etcd();
-    let deletes_claims =
-        if is_etcd { seen.spec.auto_delete_etcd_claims() } else { seen.spec.auto_delete_claims() };
-    Some(patch(seen, Kind::StatefulSet, set, kept::patch(set, replicas, deletes_claims)?))
+    Some(patch(seen, Kind::StatefulSet, set, kept::patch(set, replicas)?))
 }
 
 /// What comes before the apply that converts a StatefulSet.
@@ -189,6 +204,10 @@ pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>) {
     let seen = situation.seen;
     if seen.origin.go.is_none() {
         return;
+    }
+    if seen.status.template.is_none() {
+        // It was available under Go, too.
+        plan.events.retain(|it| it.reason != available::AVAILABLE);
     }
     if situation.is_rolled_out() {
         plan.independent

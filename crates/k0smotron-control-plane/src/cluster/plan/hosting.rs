@@ -199,7 +199,7 @@ fn claim(seen: &Observed) -> Option<ClusterPlan> {
         what: ObjectId::of::<HostedCluster>(&origin.namespace, &origin.name),
         guard: Guard::Uid(origin.uid.clone()),
         // Two Clusters that name each other would take the control plane in turns.
-        patch: json!({"metadata": {"annotations": {HOSTED_AS: origin.uid, TAKE_OVER: null}}}),
+        patch: json!({"metadata": {"annotations": {HOSTED_AS: (!kept::control_plane(seen)).then_some(&origin.uid), TAKE_OVER: null}}}),
     });
     Some(plan)
 }

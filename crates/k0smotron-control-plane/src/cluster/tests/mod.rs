@@ -13,6 +13,7 @@ mod defragmentation;
 mod etcd_upgrade;
 mod events;
 mod former;
+mod from_go;
 mod golden;
 mod growth;
 mod hosting;

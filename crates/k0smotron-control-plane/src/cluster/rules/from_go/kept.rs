@@ -5,7 +5,7 @@ use kube::api::DynamicObject;
 use serde_json::{Value, json};
 use takeover::hosted::{self, KEPT, TAKEN_OVER};
 
-use super::recognition;
+use super::{keys, recognition};
 use crate::cluster::model::facts::{ConfigMapFact, Seen, SetFact};
 use crate::cluster::model::names;
 use crate::cluster::model::observed::Observed;
@@ -48,6 +48,7 @@ pub fn is_frozen(seen: &Observed, part: Part, templates: [Option<&Template>; 2])
         // A container that restarted with our configuration would not find its database.
         Part::Config => has_go_pods(seen),
         Part::Monitoring | Part::MetricsClient | Part::Konnectivity | Part::EtcdClients => control_plane,
+        Part::WorkerProxy => control_plane && keys::proxy_lasts(seen),
         Part::Endpoint => control_plane && !is_missed(seen, &seen.names().endpoint()),
         Part::Telemetry => control_plane && !is_missed(seen, &seen.names().telemetry()),
         Part::NatsPeers => control_plane && seen.service(&seen.names().nats_peers()).is_some(),
@@ -64,13 +65,15 @@ fn is_missed(seen: &Observed, map: &str) -> bool {
 
 /// The only changes of a kept StatefulSet, as a merge patch. An apply would replace Go's fields, which have the same
 /// field manager as ours.
-pub fn patch(set: &Seen<SetFact>, replicas: i32, deletes_claims: bool) -> Option<Value> {
+pub fn patch(set: &Seen<SetFact>, replicas: i32) -> Option<Value> {
     let mut spec = Value::Null;
     if replicas != set.fact.replicas {
         spec["replicas"] = replicas.into();
     }
-    if set.fact.deletes_claims && !deletes_claims {
-        spec["persistentVolumeClaimRetentionPolicy"]["whenDeleted"] = "Retain".into();
+    // Only the manager deletes PVCs (H-74).
+    if set.fact.deletes_claims || set.fact.go.as_ref().is_some_and(|go| go.deletes_when_scaled) {
+        spec["persistentVolumeClaimRetentionPolicy"] =
+            json!({"whenDeleted": "Retain", "whenScaled": "Retain"});
     }
     (!spec.is_null()).then(|| json!({"spec": spec}))
 }

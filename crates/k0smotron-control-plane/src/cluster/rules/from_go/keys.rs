@@ -1,5 +1,7 @@
 //! Certificates and the kubeconfig that Go has issued and never renews (T-8).
 
+use std::net::SocketAddr;
+
 use jiff::{SignedDuration, Timestamp};
 use workload::keys::{ISSUED_FOR, KubeconfigState};
 
@@ -65,8 +67,22 @@ pub fn kubeconfig(seen: &Observed, cas: Option<&str>, server: &str) -> Option<Ku
         && seen.spec.kubeconfig.is_none()
         && metadata.flat_map(|it| it.labels.keys()).all(|key| found.labels.contains_key(key))
         // A new address converts the control plane.
-        && (kept::control_plane(seen) || found.fact.server.as_deref() == Some(server));
+        && found.fact.server.as_ref().is_some_and(|it| it == server || (kept::control_plane(seen) && !is_former_pod(seen, it)));
     stays.then(|| KubeconfigState::by_age(&found.fact, seen.now))
+}
+
+/// For a Service of type ClusterIP, Go writes the address of a pod, which leads nowhere once that pod is gone.
+fn is_former_pod(seen: &Observed, server: &str) -> bool {
+    let pods = seen.pods.iter().filter_map(|pod| pod.fact.ip.as_ref());
+    let mut known = pods.chain(seen.services.iter().flat_map(|service| &service.fact.cluster_ips));
+    let address = server.trim_start_matches("https://").parse::<SocketAddr>();
+    seen.spec.is_internal() && address.is_ok_and(|it| known.all(|ip| ip.parse() != Ok(it.ip())))
+}
+
+/// Whether the certificate that new workers get for Go's proxy needs no renewal yet.
+pub fn proxy_lasts(seen: &Observed) -> bool {
+    let of_go = seen.secret(&seen.names().worker_proxy()).filter(|it| it.annotation(ISSUED_FOR).is_none());
+    of_go.and_then(|it| it.fact.validity).is_some_and(|(_, until)| until.duration_since(seen.now) > NOTICE)
 }
 
 /// Certificates that expire unless the user acts: from when to warn, and the warning.

@@ -75,7 +75,9 @@ pub fn inherited(seen: &Observed) -> Option<Box<FromGo>> {
 pub fn forget(seen: &mut Observed) {
     let names: Vec<_> = unclaimed(seen).map(|set| set.name.clone()).collect();
     for set in seen.control_plane.iter_mut().chain(&mut seen.etcd).filter(|set| names.contains(&set.name)) {
+        let former = set.annotations.clone();
         set.annotations.retain(|key, _| key == TAKEN_OVER);
+        seen.forgotten.insert(set.name.clone(), former);
     }
     seen.status.external_address = None;
     if let Some(go) = &mut seen.origin.go {
