@@ -62,7 +62,7 @@ async fn templates_in_v1beta1(server: &ControlPlaneOnly) -> Result<()> {
     both["spec"]["conversion"] = json!({"strategy": "None"});
     let crds = testbed::cluster_api::crds_of(&["clusters", "clusterclasses"])?;
     server.apply_crds(&[vec![both], crds].concat()).await?;
-    let reference = json!({"templateRef": {"apiVersion": group, "kind": kind, "name": "t"}});
+    let reference = json!({"templateRef": {"apiVersion": "bootstrap.cluster.x-k8s.io/v1beta2", "kind": kind, "name": "t"}});
     let class = json!({"spec": {"controlPlane": reference, "infrastructure": reference}});
     let cluster = json!({"spec": {"topology": {"classRef": {"name": "c"}, "version": "v1.36.3"}}});
     apply(

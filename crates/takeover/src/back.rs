@@ -9,7 +9,8 @@ use serde_json::{Value, json};
 use crate::preflight::installation::Manager;
 use crate::preflight::inventory::{annotation, days_after, list, namespace, text};
 use crate::preflight::machines::{check_host, has_go_tunnel, is_used_up};
-use crate::preflight::{Code, Entry, Inventory, Report};
+use crate::preflight::templates::classes_using;
+use crate::preflight::{Code, Entry, Inventory, Report, WITHOUT_CONVERSION};
 
 /// Label and finalizer of SSH key Secrets. Go would never remove the finalizer.
 pub const KEY_IN_USE: &str = "k0smotron.io/key-in-use";
@@ -31,6 +32,15 @@ pub fn report(seen: &Inventory, to_be_applied: bool) -> Report {
             "K0smotronControlPlane" => hosted::control_plane(seen, &object, &mut entry),
             "K0sControlPlane" => control_plane(seen, &object, &mut entry),
             "RemoteMachine" => check_host(&object, &mut entry),
+            kind if WITHOUT_CONVERSION.contains(&kind) => {
+                for class in classes_using(seen, &object, "v1beta1") {
+                    entry.add(
+                        Code::TemplateRollsClusters,
+                        format!("{class} reads it as v1beta1, where Go would drop its renamed fields"),
+                        "move the class's references and patches to v1beta2 while the manager runs",
+                    );
+                }
+            }
             _ => {}
         }
         entries.push(entry);

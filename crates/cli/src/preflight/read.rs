@@ -38,6 +38,7 @@ pub async fn inventory(client: &Client, is_way_back: bool) -> Result<Inventory> 
     ensure!(is_installed, "this cluster has no k0smotron CRDs; see --context");
     let capi = |name| ApiResource::from_gvk(&GroupVersionKind::gvk("cluster.x-k8s.io", "v1beta2", name));
     let mut lists = vec![
+        (capi("ClusterClass"), ""),
         (kind::<Deployment>(), ""),
         (kind::<StatefulSet>(), ""),
         (kind::<ConfigMap>(), START_CONFIGS),
@@ -48,7 +49,7 @@ pub async fn inventory(client: &Client, is_way_back: bool) -> Result<Inventory> 
         lists.extend([(kind::<Secret>(), takeover::back::KEY_IN_USE), (kind::<Lease>(), "")]);
     } else {
         lists.push((kind::<Pod>(), "cluster.x-k8s.io/control-plane=true"));
-        lists.extend(["Cluster", "ClusterClass", "Machine"].map(|it| (capi(it), "")));
+        lists.extend(["Cluster", "Machine"].map(|it| (capi(it), "")));
     }
     for (kind, labels) in lists {
         // Leases come last, and must not seem to have expired while other objects were read.

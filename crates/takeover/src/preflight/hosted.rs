@@ -206,7 +206,10 @@ pub(super) fn control_plane(seen: &Inventory, object: &Value) -> Entry {
         entry.quote(Code::InvalidSpec, wanted.errors());
         return entry;
     };
-    if is_deleting(object) || hosted["status"]["template"].is_object() {
+    if is_deleting(object)
+        || seen.lacks_v1beta2("cluster.x-k8s.io")
+        || hosted["status"]["template"].is_object()
+    {
         return entry;
     }
     let network = seen.get(&Key::beside(object, CAPI_CLUSTER, cluster))["spec"]["clusterNetwork"].take();

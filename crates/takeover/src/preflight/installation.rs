@@ -66,7 +66,12 @@ impl Manager {
         let differs = |flag| self.flag(flag).zip(other.flag(flag)).is_some_and(|(one, other)| one != other);
         let [one, two] = [self, other]
             .map(|it| it.flag("--enable-controller").unwrap_or("all").replace("standalone", "control-plane"));
-        (one == two || one == "all" || two == "all") && !differs("--watch-filter") && !differs("--namespace")
+        // Ours waits for Go whatever their scopes are (T-29).
+        let waits = self.is_ours()
+            && self.flag("--leader-election-id").is_none()
+            && namespace(&self.deployment) == namespace(&other.deployment);
+        (one == two || one == "all" || two == "all")
+            && (waits || !(differs("--watch-filter") || differs("--namespace")))
     }
 
     /// Whoever installed it would undo a switch in either direction.
@@ -88,6 +93,11 @@ impl Manager {
             );
         }
     }
+}
+
+pub(super) fn is_switched(seen: &Inventory) -> bool {
+    let managers = Manager::all(seen);
+    managers.iter().any(Manager::is_ours) && managers.iter().all(|it| it.is_ours() || !it.runs())
 }
 
 fn minor(version: &str) -> Option<(u32, u32)> {
@@ -128,7 +138,7 @@ fn management_cluster(seen: &Inventory, managers: &[Manager]) -> Entry {
         entry.add(
             Code::NoWayBackToV1,
             "objects will be stored as v1beta2, so the way back leads only to 2.1",
-            "if you want to be able to return to a version that you have run, upgrade to 2.1 first",
+            "accept that, or upgrade to 2.1 first; note that 2.1 does not convert v1beta1 templates",
         );
     }
     if managers.is_empty() {

@@ -81,6 +81,11 @@ impl Inventory {
     /// Adds an object in v1beta2, as far as the rules need it. Secrets and ConfigMaps go through [`Self::add_data`].
     pub fn add(&mut self, mut object: Value) {
         let key = Key::of(&object);
+        let refusal = list(&object["status"]["conditions"])
+            .find(|it| it["type"] == "Reconciled" && it["reason"] == "NotTakenOver");
+        if let Some(message) = refusal.map(|it| it["message"].clone()) {
+            object["notTakenOver"] = message;
+        }
         match &*key.kind {
             "StatefulSet" | "Pod" if !key.name.starts_with("kmc-") => return,
             "Deployment" if super::installation::Manager::of(&object).is_none() => return,

@@ -11,8 +11,8 @@ use serde::de::DeserializeOwned;
 use serde_json::Value;
 
 use super::hosted::check_cas;
-use super::installation::Manager;
-use super::inventory::{date, days_after, is_deleting, members, name, owner, text};
+use super::installation::is_switched;
+use super::inventory::{annotation, date, days_after, is_deleting, members, name, owner, text};
 use super::{Code, Entry, Inventory, Key, bootstrap};
 use crate::machines as go;
 
@@ -75,8 +75,7 @@ fn validated<T: Validate + DeserializeOwned>(object: &Value, part: &Value) -> En
 }
 
 pub(super) fn entries(seen: &Inventory) -> Vec<Entry> {
-    let managers = Manager::all(seen);
-    let is_switched = !managers.is_empty() && managers.iter().all(Manager::is_ours);
+    let is_switched = is_switched(seen);
     let (mut entries, mut controllers) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
     for machine in seen.all("Machine") {
         if let Some(owner) = owner(&machine, "K0sControlPlane") {
@@ -115,10 +114,13 @@ pub(super) fn entries(seen: &Inventory) -> Vec<Entry> {
 
 fn worker(machine: &Value) -> Entry {
     let (mut entry, spec) = (Entry::of(machine), &machine["spec"]);
-    if spec["bootstrap"]["configRef"]["kind"] != "K0sWorkerConfig"
-        || machine["status"]["nodeRef"].is_object()
-        || is_deleting(machine)
+    let is_k0s = spec["bootstrap"]["configRef"]["kind"] == "K0sWorkerConfig";
+    if is_k0s
+        && annotation(machine, "in-place-updates.internal.cluster.x-k8s.io/update-in-progress").is_some()
     {
+        entry.add(Code::RolloutUnderWay, "it is being updated in place", "let Go finish");
+    }
+    if !is_k0s || machine["status"]["nodeRef"].is_object() || is_deleting(machine) {
         return entry;
     }
     if text(&spec["providerID"]).is_empty() {
@@ -159,7 +161,8 @@ fn control_plane(seen: &Inventory, object: &Value, machines: &[Value]) -> Entry 
         check_cas(seen, cas(object), &mut entry);
     }
     let typed: Vec<Machine> = machines.iter().filter_map(|it| entry.decode(it)).collect();
-    if let Some(state) = go::under_way(&control_plane, &typed.iter().collect::<Vec<_>>()) {
+    let state = go::under_way(&control_plane, &typed.iter().collect::<Vec<_>>());
+    if let Some(state) = state.or_else(|| of_another_template(&control_plane, &typed)) {
         let remedy = format!(
             "let Go finish, or annotate the control plane with {}=true to have the new manager finish",
             go::FORCE
@@ -191,6 +194,15 @@ fn control_plane(seen: &Inventory, object: &Value, machines: &[Value]) -> Entry 
         );
     }
     entry
+}
+
+fn of_another_template(control_plane: &K0sControlPlane, machines: &[Machine]) -> Option<String> {
+    let (wanted, _) = control_plane.spec.infrastructure_ref().filter(|_| !go::is_forced(control_plane))?;
+    machines.iter().filter(|it| go::is_of_go(it)).find_map(|machine| {
+        let template = machine.metadata.annotations.as_ref()?.get("cluster.x-k8s.io/cloned-from-name")?;
+        let name = machine.metadata.name.as_ref()?;
+        (*template != wanted.name).then(|| format!("Machine {name} is from the former template {template}"))
+    })
 }
 
 /// Controllers restart when a sixth of their certificates' year is left.

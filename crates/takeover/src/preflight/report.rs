@@ -42,10 +42,10 @@ macro_rules! codes {
 codes! {
     Block: GoTooOld, KubernetesTooOld, ClusterApiTooOld, SecondManager, UnknownShape, InvalidSpec, RolloutUnderWay,
         BootstrapUnderWay, MissingCA, HostingKubeconfig, MissingGrant, TemplateRollsClusters, UnsupportedByGo,
-        ConvertedDatabase, NewTunnel, DifferentSelector, ManagerRunning;
+        ConvertedDatabase, NewTunnel, DifferentSelector, ManagerRunning, NotTakenOver;
     Warning: UnknownVersion, NoWayBackToV1, DifferentLease, ManagedInstallation, NotChecked, CertificateRestart,
         PendingChange, PodPatch, EmptyDirDatabase, NatsRestart, IngressCertificate, KeptTunnel, SurplusMembers,
-        NotJoined, InvalidTemplate, ShellSyntax, Difference, RestartUnderGo;
+        NotJoined, InvalidTemplate, ShellSyntax, Difference, RestartUnderGo, Paused;
 }
 
 /// Something that is in the way, or worth knowing.

@@ -55,10 +55,10 @@ fn check_hidden_fields(seen: &Inventory, template: &Value, entry: &mut Entry) {
         format!("it is stored as v1beta1, and Go ignores {}, which will take effect", fields.join(", "));
     let remedy = "run `kubectl replace` with a v1beta2 manifest that has these fields only if you want them";
     let clusters = clusters_using(seen, template);
-    if clusters.is_empty() {
-        entry.add(Code::Difference, message, remedy);
-    } else {
+    if !clusters.is_empty() {
         entry.add(Code::TemplateRollsClusters, format!("{message} and roll {}", clusters.join(", ")), remedy);
+    } else if classes_using(seen, template, "v1beta1").is_empty() {
+        entry.add(Code::Difference, message, remedy);
     }
 }
 
@@ -85,11 +85,14 @@ fn hidden(converted: &Value, served: &Value, path: &str) -> Vec<String> {
     Vec::from_iter((served.is_null() && list(&defaults).all(|it| it != converted)).then(|| path.to_owned()))
 }
 
+/// Cluster API reads a template in the version that the class names.
+pub(crate) fn classes_using(seen: &Inventory, template: &Value, version: &str) -> Vec<Key> {
+    let classes = seen.all("ClusterClass").filter(|it| namespace(it) == namespace(template));
+    classes.filter(|it| refers_to(&it["spec"], template, version)).map(|it| Key::of(&it)).collect()
+}
+
 fn clusters_using(seen: &Inventory, template: &Value) -> Vec<String> {
-    let classes = seen
-        .all("ClusterClass")
-        .filter(|it| namespace(it) == namespace(template) && refers_to(&it["spec"], template));
-    let classes: Vec<_> = classes.map(|it| Key::of(&it)).collect();
+    let classes = classes_using(seen, template, "v1beta2");
     if classes.is_empty() {
         return Vec::new();
     }
@@ -104,7 +107,9 @@ fn clusters_using(seen: &Inventory, template: &Value) -> Vec<String> {
     clusters.map(|it| format!("{}/{}", namespace(&it), name(&it))).collect()
 }
 
-fn refers_to(value: &Value, template: &Value) -> bool {
-    (value["kind"] == template["kind"] && value["name"] == name(template))
-        || members(value).map(|it| it.1).chain(list(value)).any(|it| refers_to(it, template))
+fn refers_to(value: &Value, template: &Value, version: &str) -> bool {
+    (value["kind"] == template["kind"]
+        && value["name"] == name(template)
+        && text(&value["apiVersion"]).ends_with(version))
+        || members(value).map(|it| it.1).chain(list(value)).any(|it| refers_to(it, template, version))
 }

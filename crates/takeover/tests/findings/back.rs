@@ -85,6 +85,7 @@ pub const EXAMPLES: &[Example] = &[
         },
         |w| w.delete("Cluster/c"),
     ),
+    (Code::TemplateRollsClusters, |w| w.class("v1beta1"), |w| w.class("v1beta2")),
     (Code::NewTunnel, |w| w.tunnel(Some(api::records::TUNNEL_MANIFEST)), |w| w.tunnel(None)),
     (
         Code::DifferentSelector,
@@ -137,7 +138,12 @@ fn t34_a_kept_cluster_needs_no_edit_and_the_others_need_theirs_once() {
     for (kind, name, pointer, expected) in [
         ("Cluster", "c", "/spec/version", json!("v1.36.3+k0s.2")),
         ("Cluster", "c", "/spec/externalAddress", json!("192.0.2.1")),
-        ("Cluster", "c", "/metadata/annotations", json!({})),
+        (
+            "Cluster",
+            "c",
+            "/metadata/annotations",
+            json!({"kubectl.kubernetes.io/last-applied-configuration": "{}"}),
+        ),
         ("StatefulSet", "kmc-c", "/spec/updateStrategy/type", json!("RollingUpdate")),
         ("K0sControlPlane", "m", "/spec/machineTemplate/infrastructureRef", reference),
         ("Cluster", "c", "/spec/storage/etcd/image", json!("etcd:v3.5.13")),

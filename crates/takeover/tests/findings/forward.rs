@@ -7,6 +7,7 @@ use takeover_fixtures::GoCluster;
 use crate::Example;
 use crate::world::{NOW, World, owned_by};
 
+const IN_PLACE: &str = "in-place-updates.internal.cluster.x-k8s.io/update-in-progress";
 const LONG_AGO: &str = "2026-03-01T00:00:00Z";
 
 fn upgrade(world: &mut World) {
@@ -202,6 +203,30 @@ pub const EXAMPLES: &[Example] = &[
         Code::NotJoined,
         |w| w.set("Machine/w", "status", ()),
         |w| w.set("Machine/w", "status.nodeRef.name", "w"),
+    ),
+    (
+        Code::RolloutUnderWay,
+        |w| w.annotate("Machine/w", IN_PLACE, ""),
+        |w| w.annotate("Machine/w", IN_PLACE, ()),
+    ),
+    (
+        Code::RolloutUnderWay,
+        |w| w.annotate("Machine/m-0", "cluster.x-k8s.io/cloned-from-name", "former"),
+        |w| w.annotate("Machine/m-0", "cluster.x-k8s.io/cloned-from-name", "t"),
+    ),
+    (
+        Code::Paused,
+        |w| w.set("Cluster.cluster.x-k8s.io/m", "spec.paused", true),
+        |w| w.set("Cluster.cluster.x-k8s.io/m", "spec.paused", false),
+    ),
+    (
+        Code::NotTakenOver,
+        |w| {
+            w.manager("v3.0.0", &[]);
+            let refusal = json!({"type": "Reconciled", "reason": "NotTakenOver", "message": "a Plan runs"});
+            w.set("K0sControlPlane/m", "status.conditions", [refusal]);
+        },
+        |w| w.set("K0sControlPlane/m", "status", ()),
     ),
     // Bootstrap data.
     (

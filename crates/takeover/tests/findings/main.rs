@@ -90,3 +90,11 @@ fn under_1_10_fields_have_their_v1beta1_names() {
     let report = preflight::report(&world.inventory()).to_string();
     assert!(report.contains("spec.controllerPlaneFlags"), "{report}");
 }
+
+#[test]
+fn t32_a_class_that_reads_v1beta1_sees_the_same_fields_after_the_switch() {
+    let mut world = World::under_go();
+    world.hide_commands();
+    world.class("v1beta1");
+    assert!(codes(&preflight::report(&world.inventory())).is_empty());
+}

@@ -186,8 +186,15 @@ impl World {
         former["spec"]["template"]["spec"]["preStartCommands"] = json!(["true"]);
         let mut converted = takeover::preflight::to_v1beta2(former).unwrap();
         self.seen.former_specs.insert(Key::of(&converted), converted["spec"].take());
-        let workers =
-            json!([{"bootstrap": {"templateRef": {"kind": "K0sWorkerConfigTemplate", "name": "t"}}}]);
+        self.class("v1beta2");
+    }
+
+    /// Makes `m` use a class that reads the worker template in this version.
+    pub fn class(&mut self, version: &str) {
+        self.worker(json!({}));
+        let reference =
+            json!({"apiVersion": format!("g/{version}"), "kind": "K0sWorkerConfigTemplate", "name": "t"});
+        let workers = json!([{"bootstrap": {"templateRef": reference}}]);
         self.set("ClusterClass/class", "spec.workers.machineDeployments", workers);
         self.set(&format!("{CAPI_CLUSTER}/m"), "spec.topology.classRef.name", "class");
     }
