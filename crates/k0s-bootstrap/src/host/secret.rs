@@ -128,6 +128,7 @@ fn data_secret<S: Spec>(
         labels.extend(metadata.labels.clone());
         annotations.extend(metadata.annotations.clone());
     }
+    annotations.extend(facts.shell_arguments().then(|| (takeover::args::MARK.to_owned(), "true".to_owned())));
     annotations.extend(data.inputs.clone().map(|inputs| (INPUTS_ANNOTATION.to_owned(), inputs)));
     annotations.extend(
         data.content.as_ref().map(|it| (workload::REFERENCED_CONTENT.to_owned(), json!(it).to_string())),

@@ -9,13 +9,22 @@ use serde_json::json;
 
 use super::decide::{Step, decide};
 use super::observe::{ClusterFacts, Observed, auto_delete};
-use super::{objects, status};
+use super::{from_go, objects, status};
 
 pub(super) fn plan(observed: &Observed) -> Plan<K0smotronControlPlaneStatus> {
     let step = decide(observed);
+    if step == Step::LeaveAlone && step.message(observed).is_empty() {
+        // The conditions that Go has left hold for that moment.
+        return Plan::nothing(
+            step_name(&step, observed),
+            "waiting for the take-over of its k0smotron.io Cluster",
+        );
+    }
     let conditions = status::conditions(observed, &step);
     let mut events: Vec<Event> = Vec::new();
-    if let Some(available) = conditions.iter().find(|condition| condition.type_ == available::TYPE) {
+    if let Some(available) = conditions.iter().find(|condition| condition.type_ == available::TYPE)
+        && !from_go::is_first_look(observed)
+    {
         events.push(Event::of(available, false));
     }
     let reconciled = conditions.iter().find(|condition| condition.type_ == reconciled::TYPE);
@@ -96,8 +105,9 @@ fn declare(observed: &Observed, events: &mut Vec<Event>) -> Vec<Effect> {
         );
         events.push(Event::warning(events::REPLICAS_RESTORED, message));
     }
-    let hosted = observed.cluster.as_ref().map(|cluster| apply(objects::hosted(observed, cluster), events));
-    [Effect::AddFinalizer].into_iter().chain(hosted.flatten()).collect()
+    let cluster = observed.cluster.as_ref().filter(|_| !from_go::skips_apply(observed));
+    let hosted = cluster.map(|cluster| apply(objects::hosted(observed, cluster), events));
+    [Effect::AddFinalizer].into_iter().chain(from_go::effects(observed)).chain(hosted.flatten()).collect()
 }
 
 /// Writes the endpoint to the infrastructure object and to the Cluster (K-25).
@@ -115,7 +125,11 @@ fn publish_endpoint(observed: &Observed, events: &mut Vec<Event>) -> Vec<Effect>
     }
     // After a restore, the Cluster is the only one to know it until the API answers.
     let uid = workload_cluster_uid(observed).or_else(|| cluster.id.as_ref()?.strip_prefix("kube-system:"));
-    effects.push(Effect::apply(objects::cluster_part(observed, cluster, &endpoint, uid)));
+    let is_published = cluster.endpoint.is_some()
+        && uid == cluster.id.as_ref().and_then(|id| id.strip_prefix("kube-system:"));
+    if !(from_go::is_kept(observed) && is_published) {
+        effects.push(Effect::apply(objects::cluster_part(observed, cluster, &endpoint, uid)));
+    }
     if cluster.endpoint.as_ref() != Some(&endpoint) {
         let message = format!("The control plane answers at {endpoint}");
         events.push(Event::normal(events::ENDPOINT_CHANGED, message));

@@ -121,7 +121,7 @@ pub(super) async fn act(
         }
         Action::CleanUp => {
             let Some(route) = Route::of(controller, observed).await? else { return Ok(false) };
-            let job = clean_up_job(observed);
+            let job = super::from_go::with_files(controller, observed, clean_up_job(observed)).await?;
             start(controller, reconcile, observed, Work::CleanUp, |_| async move {
                 let Some(cleaned) = route.clean_up(&job).await? else { return Ok(State::NamespaceDeleted) };
                 let (state, remarks) = match cleaned {

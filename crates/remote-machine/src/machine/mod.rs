@@ -15,6 +15,7 @@ mod choice;
 mod decide;
 mod deletion;
 mod force;
+mod from_go;
 mod host_keys;
 mod namesakes;
 mod objects;

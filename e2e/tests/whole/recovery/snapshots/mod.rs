@@ -53,7 +53,7 @@ pub async fn steps(run: &TestRun, usual: &str, step: impl AsyncFn(&str) -> Resul
 }
 
 /// Runs the plugin, logs its progress, and returns its result.
-async fn shown(run: &TestRun, user: &PlugIn<'_>, args: &[&str]) -> Result<String> {
+pub async fn shown(run: &TestRun, user: &PlugIn<'_>, args: &[&str]) -> Result<String> {
     let began = Instant::now();
     let (result, progress) = user.ends_with(0, &[args, &["--timeout=290s"]].concat()).await?;
     run.log(&format!("{} took {:.0?}:\n{}", args.join(" "), began.elapsed(), progress.trim_end()));
