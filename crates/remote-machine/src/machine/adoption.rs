@@ -19,6 +19,7 @@ use super::decide::{Step, before_login, missing_access};
 use super::observe::{MachineFacts, Observed};
 use super::{host_keys, namesakes, objects};
 use crate::facts::{CleanUpFacts, Role};
+use crate::failure::{Failure, Reason};
 use crate::host::{Expected, Probed};
 use crate::names::CLEAN_UP;
 use crate::tasks::{State, Task};
@@ -52,7 +53,24 @@ pub(super) fn is_wanted(observed: &Observed) -> bool {
     !observed.touched_host() && (observed.requested(ADOPT) || names_kubeconfig)
 }
 
-/// The next step:
+/// Earlier releases refused such manifests, and left the host alone when they were deleted. An upgrade must not change
+/// that unasked. The refusal keeps its reason, by which the next reconcile recognises it.
+fn earlier_refusal(observed: &Observed) -> Option<Failure> {
+    let conditions = &observed.remote.status.as_ref()?.conditions;
+    let has = |reason: Reason| conditions.iter().any(|it| it.reason == reason.name());
+    let was_refused = has(Reason::UnsupportedBootstrapFormat)
+        || has(Reason::BootstrapSecretMissing)
+        || (has(Reason::UnsupportedField) && observed.remote.spec.provision_job.is_some());
+    (was_refused && !observed.requested(ADOPT)).then(|| {
+        let message = format!(
+            "the Machine names a kubeconfig as its bootstrap data; to adopt the running host, set annotation \
+             {ADOPT}: \"true\" on the RemoteMachine, after which deleting the Machine resets the host"
+        );
+        Failure::new(Reason::UnsupportedBootstrapFormat, message)
+    })
+}
+
+/// The next step, unless an earlier refusal still holds:
 ///
 /// 1. Without an address, take that in the provider ID.
 /// 2. With an SSH key, inspect the host. A failure withdraws what was found before.
@@ -60,6 +78,9 @@ pub(super) fn is_wanted(observed: &Observed) -> bool {
 /// 4. A K0sControlPlane has not adopted this controller, or the cluster of this worker: wait.
 /// 5. Report the host as provisioned.
 pub(super) fn decide(observed: &Observed, machine: &MachineFacts) -> Step {
+    if let Some(failure) = earlier_refusal(observed) {
+        return Step::Refuse(failure);
+    }
     let (spec, recorded) = (&observed.remote.spec, observed.annotation(INSTALLATION));
     if spec.wanted_address().is_none()
         && let Some((address, port)) = machine.provider_id.as_deref().and_then(endpoint)

@@ -81,3 +81,18 @@ fn r50_a_host_without_address_and_key_is_adopted_unseen_and_never_cleaned() {
     assert_eq!(decide(&hand_made(changes.clone())), Step::Adoption(Adoption::Finish));
     assert!(matches!(decide(&deleting(changes)), Step::RemoveFinalizer { dirty: true, .. }));
 }
+
+#[test]
+fn r52_a_host_that_an_earlier_release_refused_is_adopted_only_on_request() {
+    for reason in ["UnsupportedBootstrapFormat", "BootstrapSecretMissing"] {
+        let stored = json!({
+            "type": "BootstrapExecSucceeded", "status": "False", "reason": reason, "message": "",
+            "lastTransitionTime": "2026-01-01T00:00:00Z",
+        });
+        let mut observed = hand_made(json!({"remote": {"status": {"conditions": [stored]}}}));
+        assert_eq!(condition(&observed, "BootstrapExecSucceeded").1, "UnsupportedBootstrapFormat");
+        let annotations = observed.remote.metadata.annotations.as_mut().unwrap();
+        annotations.insert("k0smotron.io/adopt".into(), "true".into());
+        assert_eq!(decide(&observed), Step::Adoption(Adoption::Probe));
+    }
+}
