@@ -1,6 +1,7 @@
 //! What new hosts need in a cluster that was taken over from the Go implementation.
 
 use anyhow::Context as _;
+use api::worker_config::Platform;
 use bootstrap_data::{Command, File, Permissions, Phase, Step};
 use cluster_api::Cluster;
 use cluster_api::names::{LABEL_CLUSTER_NAME, SECRET_KEY_CERTIFICATE, SECRET_KEY_PRIVATE_KEY};
@@ -37,9 +38,10 @@ impl Hosts {
         workload::kept_tunnel(&self.secrets, cluster).is_some()
     }
 
-    /// The files without which Go's proxy would not start on a worker behind an ingress (T-27).
+    /// The files without which Go's proxy would not start on a Linux worker behind an ingress (T-27).
     pub async fn proxy_files<S: Spec>(&self, facts: &HostFacts<S>) -> anyhow::Result<Vec<File>> {
         if !facts.hosted()
+            || facts.config.spec.common().platform() == Platform::Windows
             || !self.workload(facts).await?.required()?.proxy_reads_from_hosts().await.required()?
         {
             return Ok(Vec::new());

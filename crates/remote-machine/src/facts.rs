@@ -64,7 +64,7 @@ impl Role {
 }
 
 /// Options of `k0s install` that `k0s reset` needs too.
-const RESET_OPTIONS: [&str; 3] = ["--kubelet-root-dir", "--data-dir", "--cri-socket"];
+pub(crate) const RESET_OPTIONS: [&str; 3] = ["--kubelet-root-dir", "--data-dir", "--cri-socket"];
 
 impl CleanUpFacts {
     /// The facts of bootstrap data. The installation tells them: the setup may name it, and otherwise it is one of the

@@ -1,6 +1,7 @@
 //! Go pastes `args` and `downloadURL` into a shell command. Clusters that are taken over keep that meaning (T-23).
 
 use api::defaults::HostSpec;
+use api::worker_config::Platform;
 use k0s::Word;
 
 /// On a Cluster API Cluster: `true` if a shell reads the arguments of configs that do not set `shellExpansion`. It is
@@ -36,7 +37,8 @@ pub fn relying_on_shell(spec: HostSpec<'_>) -> Vec<String> {
     }
     let differs = |item: &String| {
         let alone = std::slice::from_ref(item);
-        k0s::has_expansion(item) || read(alone).into_iter().map(|word| word.text).ne(k0s::arg_words(alone))
+        let is_split = read(alone).into_iter().map(|word| word.text).ne(k0s::arg_words(alone));
+        k0s::has_expansion(item) || (is_split && spec.platform() == Platform::Linux)
     };
     let items = spec.args.iter().enumerate().filter(|(_, item)| differs(item));
     let url = spec.download_url.is_some_and(k0s::has_expansion).then(|| "downloadURL".to_owned());

@@ -51,7 +51,8 @@ impl<'a> Parts<'a> {
     /// The parts with the manager's defaults, unless the host could not fill in what is left to it.
     pub fn of<S: Spec>(facts: &'a HostFacts<S>, owner: &'a OwnerFacts) -> Result<Self, Vec<ValidationError>> {
         let mut parts = Self::new(&facts.config.spec, owner)?;
-        if facts.shell_arguments() && parts.spec.shell_expansion != Some(false) {
+        // A POSIX shell would drop the backslashes of Windows paths.
+        if facts.shell_arguments() && !parts.is_windows() && parts.spec.shell_expansion != Some(false) {
             parts.given = takeover::args::read(parts.spec.args);
             parts.words = parts.given.iter().map(|word| word.text.clone()).collect();
         }

@@ -166,3 +166,11 @@ fn c86_admission_says_that_windows_is_experimental() {
         assert!(verdict.refusals.is_empty() && verdict.warnings[0].contains("experimental"), "{verdict:?}");
     }
 }
+
+#[test]
+fn t23_windows_paths_keep_their_backslashes_in_a_cluster_that_was_taken_over() {
+    let mut observed = windows("powershell", json!({"args": [r"--data-dir=D:\data"]}));
+    observed.host.cluster.as_mut().unwrap().shell_arguments = true;
+    let (setup, ..) = render(&observed, "", CLOUD).unwrap();
+    assert!(setup.install.unwrap().join("|").contains(r"D:\data"));
+}
