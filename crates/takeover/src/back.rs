@@ -7,10 +7,10 @@ use api::kinds::KINDS;
 use serde_json::{Value, json};
 
 use crate::preflight::installation::Manager;
-use crate::preflight::inventory::{annotation, days_after, list, namespace, text};
+use crate::preflight::inventory::{annotation, days_after, list, name, namespace, owner, text};
 use crate::preflight::machines::{check_host, has_go_tunnel, is_used_up};
 use crate::preflight::templates::classes_using;
-use crate::preflight::{Code, Entry, Inventory, Report, WITHOUT_CONVERSION};
+use crate::preflight::{Code, Entry, Inventory, Key, Report, WITHOUT_CONVERSION};
 
 /// Label and finalizer of SSH key Secrets. Go would never remove the finalizer.
 pub const KEY_IN_USE: &str = "k0smotron.io/key-in-use";
@@ -18,6 +18,8 @@ pub const KEY_IN_USE: &str = "k0smotron.io/key-in-use";
 /// Judges the way back. If the edits are `to_be_applied`, a running manager blocks, because it would undo them.
 pub fn report(seen: &Inventory, to_be_applied: bool) -> Report {
     let mut entries = managers(seen, to_be_applied);
+    let adopted: Vec<_> =
+        seen.all("Machine").filter(|it| it["spec"]["bootstrap"]["configRef"].is_null()).collect();
     for object in KINDS.iter().flat_map(|it| seen.all(it.kind)).filter(|it| !is_used_up(it)) {
         let mut entry = Entry::of(&object);
         for field in fields::unknown_to_go(&object) {
@@ -30,7 +32,7 @@ pub fn report(seen: &Inventory, to_be_applied: bool) -> Report {
         match text(&object["kind"]) {
             "Cluster" => hosted::cluster(seen, &object, &mut entry),
             "K0smotronControlPlane" => hosted::control_plane(seen, &object, &mut entry),
-            "K0sControlPlane" => control_plane(seen, &object, &mut entry),
+            "K0sControlPlane" => control_plane(seen, &object, &adopted, &mut entry),
             "RemoteMachine" => check_host(&object, &mut entry),
             kind if WITHOUT_CONVERSION.contains(&kind) => {
                 for class in classes_using(seen, &object, "v1beta1") {
@@ -78,7 +80,7 @@ fn managers(seen: &Inventory, must_be_stopped: bool) -> Vec<Entry> {
     entries
 }
 
-fn control_plane(seen: &Inventory, object: &Value, entry: &mut Entry) {
+fn control_plane(seen: &Inventory, object: &Value, adopted: &[Value], entry: &mut Entry) {
     let (spec, status) = (&object["spec"], &object["status"]);
     "keeps its CAs, kubeconfig and Machines".clone_into(&mut entry.summary);
     if has_go_tunnel(seen, object) == Some(false) {
@@ -105,6 +107,7 @@ fn control_plane(seen: &Inventory, object: &Value, entry: &mut Entry) {
         &spec["machineTemplate"]["infrastructureRef"],
     );
     let wanted = if new.is_object() { new } else { old };
+    adopted_controllers(seen, object, adopted, text(&wanted["name"]), entry);
     if old["apiVersion"].is_string() && ["kind", "name"].iter().all(|it| old[it] == wanted[it]) {
         return;
     }
@@ -122,6 +125,37 @@ fn control_plane(seen: &Inventory, object: &Value, entry: &mut Entry) {
         "set spec.machineTemplate.infrastructureRef",
         json!({"spec": {"machineTemplate": {"infrastructureRef": reference}}}),
     );
+}
+
+/// Go replaces a controller whose RemoteMachine does not name the template. Our adoption does not need that.
+fn adopted_controllers(
+    seen: &Inventory,
+    control_plane: &Value,
+    adopted: &[Value],
+    template: &str,
+    entry: &mut Entry,
+) {
+    let wanted = [
+        ("cluster.x-k8s.io/cloned-from-name", template),
+        ("cluster.x-k8s.io/cloned-from-groupkind", "RemoteMachineTemplate.infrastructure.cluster.x-k8s.io"),
+    ];
+    for machine in adopted {
+        let host = &machine["spec"]["infrastructureRef"];
+        let is_own = namespace(machine) == namespace(control_plane)
+            && owner(machine, "K0sControlPlane") == Some(name(control_plane));
+        if !is_own || host["kind"] != "RemoteMachine" {
+            continue;
+        }
+        let remote = seen.get(&Key::beside(machine, "RemoteMachine", text(&host["name"])));
+        if wanted.iter().any(|&(key, value)| annotation(&remote, key) != Some(value)) {
+            let pairs = wanted.map(|(key, value)| format!("{key}={value}")).join(" ");
+            entry.add(
+                Code::UnsupportedByGo,
+                format!("Go would replace the adopted Machine {}", name(machine)),
+                format!("annotate RemoteMachine {} with {pairs}", text(&host["name"])),
+            );
+        }
+    }
 }
 
 /// Writes what runs into an empty field. Go would choose k0s 1.27.9, or the address of any node.

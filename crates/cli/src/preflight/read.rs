@@ -46,6 +46,7 @@ pub async fn inventory(client: &Client, is_way_back: bool) -> Result<Inventory> 
     ];
     if is_way_back {
         template_versions(client, &mut seen).await?;
+        lists.push((capi("Machine"), cluster_api::names::LABEL_CONTROL_PLANE));
         lists.extend([(kind::<Secret>(), takeover::back::KEY_IN_USE), (kind::<Lease>(), "")]);
     } else {
         lists.push((kind::<Pod>(), "cluster.x-k8s.io/control-plane=true"));

@@ -173,6 +173,15 @@ fn check_go(manager: &Manager, all: &[Manager], entry: &mut Entry) {
             "if they need it, give the new manager --workload-proxy",
         );
     }
+    // The gate can be in a flag or in the environment.
+    if manager.container.to_string().contains("CloudInitVars=true") {
+        entry.add(
+            Code::Difference,
+            "CloudInitVars is on, and the switch does not carry feature gates over",
+            "give the new manager --feature-gates=CloudInitVars=true (K0SMOTRON_FEATURE_GATES with clusterctl), and \
+             check that your user data writes k0smotron_files",
+        );
+    }
     if !manager.runs() {
         return;
     }

@@ -160,6 +160,18 @@ fn control_plane(seen: &Inventory, object: &Value, machines: &[Value]) -> Entry 
     if !machines.is_empty() {
         check_cas(seen, cas(object), &mut entry);
     }
+    let awaits_adoption = |machine: &Value| {
+        machine["spec"]["bootstrap"]["configRef"].is_null()
+            && annotation(machine, api::records::JOINED_AT).is_none()
+    };
+    if machines.iter().any(awaits_adoption) {
+        entry.add(
+            Code::Difference,
+            "it neither scales nor repairs until its hand-made controllers have passed the checks of an adoption",
+            "compare the cluster's -sa and -etcd Secrets with a controller's keys, and read the condition Reconciled \
+             after the switch",
+        );
+    }
     let typed: Vec<Machine> = machines.iter().filter_map(|it| entry.decode(it)).collect();
     let state = go::under_way(&control_plane, &typed.iter().collect::<Vec<_>>());
     if let Some(state) = state.or_else(|| of_another_template(&control_plane, &typed)) {

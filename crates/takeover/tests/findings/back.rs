@@ -17,6 +17,16 @@ fn reason(world: &mut World, reason: &str) {
 
 pub const EXAMPLES: &[Example] = &[
     (
+        Code::UnsupportedByGo,
+        |w| w.set("Machine/m-0", "spec.bootstrap.configRef", ()),
+        |w| {
+            let kind = "RemoteMachineTemplate.infrastructure.cluster.x-k8s.io";
+            w.copy("RemoteMachine/w", "x");
+            w.annotate("RemoteMachine/x", "cluster.x-k8s.io/cloned-from-name", "t");
+            w.annotate("RemoteMachine/x", "cluster.x-k8s.io/cloned-from-groupkind", kind);
+        },
+    ),
+    (
         Code::ManagerRunning,
         |w| w.set("Deployment/manager", "spec.replicas", 1),
         |w| w.set("Deployment/manager", "spec.replicas", 0),

@@ -228,7 +228,17 @@ pub const EXAMPLES: &[Example] = &[
         },
         |w| w.set("K0sControlPlane/m", "status", ()),
     ),
+    (
+        Code::Difference,
+        |w| w.set("Machine/m-0", "spec.bootstrap.configRef", ()),
+        |w| w.annotate("Machine/m-0", api::records::JOINED_AT, LONG_AGO),
+    ),
     // Bootstrap data.
+    (
+        Code::Difference,
+        |w| w.manager("v2.1.0", &["--leader-elect", "--feature-gates=CloudInitVars=true"]),
+        |w| w.manager("v2.1.0", &["--leader-elect"]),
+    ),
     (
         Code::InvalidSpec,
         |w| w.set("K0sWorkerConfig/w", "spec.workingDir", "opt"),
