@@ -309,7 +309,7 @@ records:
 - pre-terminate.delete.hook.machine.cluster.x-k8s.io/kcp-cleanup
 - remotemachine.k0smotron.io/finalizer
 
-# Names that Cluster API and k0s define and document. The page leaves them out.
+# Names that Cluster API, k0s and the Go implementation define. The page leaves them out.
 foreign:
 - cluster.x-k8s.io/cloned-from-groupkind
 - cluster.x-k8s.io/cloned-from-name
@@ -328,11 +328,13 @@ foreign:
 - controlplane.cluster.x-k8s.io/remediation-for
 - controlplane.cluster.x-k8s.io/remediation-in-progress
 - in-place-updates.internal.cluster.x-k8s.io/move-machines-to-machineset
+- in-place-updates.internal.cluster.x-k8s.io/update-in-progress
 - k0s.k0sproject.io/controller-lease
 - k0s.k0sproject.io/last-applied-configuration
 - k0s.k0sproject.io/shutdown
 - k0s.k0sproject.io/shutdown-on-leave
 - k0s.k0sproject.io/stack-checksum
+- k0smotron.io/statefulset-hash
 - k0sproject.io/autopilot-signal-data
 - node.cluster.x-k8s.io/uninitialized
 - node.k0sproject.io/role

@@ -11,6 +11,12 @@ use testbed::manual::{GENERATED, Page, ensure_current};
 
 use crate::bed::{Bed, Manager, account, eventually};
 
+/// Features that always cause a warning: the text in a manifest, and a part of the warning.
+const ALWAYS_WARNED: [(&str, &str); 2] = [
+    ("platform: windows", "is experimental"),
+    ("\n  role: controller", "a controller token gives access to the private key"),
+];
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn p_38_its_manifests_pass_a_strict_dry_run_and_its_page_of_metrics_is_current() -> Result<()> {
     let (bed, port) = (Bed::bare(ControlPlaneOptions::default()).await?, Port::reserve()?);
@@ -36,7 +42,14 @@ async fn p_38_its_manifests_pass_a_strict_dry_run_and_its_page_of_metrics_is_cur
     };
     let manifests: Vec<_> = Page::all()?.into_iter().flat_map(blocks).collect();
     for (place, text) in &manifests {
-        dry_run(&bed, text).with_context(|| place.clone())?;
+        let result = dry_run(&bed, text);
+        if let Some((_, warning)) = ALWAYS_WARNED.into_iter().find(|&(feature, _)| text.contains(feature)) {
+            let answer = format!("{:#}", result.err().with_context(|| format!("{place}: no warning"))?);
+            // kubectl counts the warnings only if nothing was refused.
+            ensure!(answer.contains(warning) && answer.contains(" 1 warning received"), "{place}: {answer}");
+        } else {
+            result.with_context(|| place.clone())?;
+        }
     }
     let (_, one) = manifests.iter().find(|(_, text)| text.contains("\nspec:\n  ")).context("no manifests")?;
     let refusal =
@@ -48,7 +61,7 @@ async fn p_38_its_manifests_pass_a_strict_dry_run_and_its_page_of_metrics_is_cur
     Ok(())
 }
 
-/// A warning counts as a refusal, because admission only warns about a field that has no effect yet.
+/// A warning counts as a refusal, because admission only warns about errors that earlier releases have admitted.
 fn dry_run(bed: &Bed, text: &str) -> Result<String> {
     let file = bed.server.dir().join("block.yaml").display().to_string();
     std::fs::write(&file, text)?;
