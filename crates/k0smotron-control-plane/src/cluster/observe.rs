@@ -66,6 +66,10 @@ pub(super) async fn observe(
             return Ok(seen);
         }
         hosted.read_shared_ca(&mut seen).await?;
+        // Its StatefulSets would be set aside as those of a deleted cluster.
+        if hosted.remote.is_some() && seen.origin.root_owner.is_none() {
+            return Ok(seen);
+        }
         hosted.read_go_config(&mut seen).await?;
         recognition::forget(&mut seen);
     }
