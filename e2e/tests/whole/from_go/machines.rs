@@ -195,8 +195,12 @@ pub async fn roll(run: &TestRun) -> Result<()> {
 }
 
 pub async fn delete(run: &TestRun) -> Result<()> {
+    // A host that was never used still has the programs that the test bed puts into the data directory.
+    let (remotes, mut used) = (run.list(REMOTE_MACHINE, "").await?, hosts(run)?);
+    used.retain(|host| remotes.iter().any(|it| it["spec"]["address"] == host.address().to_string()));
+    ensure!(used.len() == 2, "{} hosts are in use", used.len());
     run.delete(CAPI_CLUSTER, CLUSTER).await?;
-    for host in hosts(run)? {
+    for host in used {
         ensure_clean(&host).await?;
     }
     for pooled in run.list(POOLED, "").await? {
