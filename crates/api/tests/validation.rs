@@ -245,10 +245,7 @@ fn h_3_errors_of_storage_and_schedules_name_their_field() {
 fn a_field_without_effect_is_refused_unless_it_asks_for_what_happens_anyway() {
     each::<JoinTokenRequestSpec>(&[
         (json!({"clusterName": "c", "expiry": "1h"}), ""),
-        (
-            json!({"clusterName": "c", "role": "controller"}),
-            "",
-        ),
+        (json!({"clusterName": "c", "role": "controller"}), ""),
         (
             json!({"clusterName": "c", "expiry": "1h; id"}),
             "spec.expiry: \"1h; id\": must be a duration such as 90m or 1h30m; 0s means never",

@@ -104,7 +104,7 @@ pub async fn run_with_etcd_image(
     let (keys, triggers) = Keys::new(&context, Triggers::new());
     let (snapshots, triggers) = Snapshots::for_control_planes(&context, &primary, triggers);
     let (tunnels, triggers) = tunnel::Watches::new(&context, triggers);
-    let (content, triggers) = content::Watches::new(&context, &primary, triggers);
+    let (sources, triggers) = content::Watches::new(&context, &primary, triggers);
     let controller = Arc::new(ControlPlanes {
         client: context.client().clone(),
         clusters: context.typed(""),
@@ -116,7 +116,7 @@ pub async fn run_with_etcd_image(
         templates: Referred::new(&context, kept::template),
         init_locks: context.cache(ApiResource::erase::<ConfigMap>(&()), INIT_LOCKS, reconcile::nothing),
         keys,
-        content,
+        content: sources,
         snapshots,
         etcd_image,
         tunnels,

@@ -18,12 +18,12 @@ const LOOK_AGAIN: Duration = Duration::from_secs(2);
 /// Returns when no Go manager in this namespace runs a controller of this mode.
 pub async fn until_stopped(context: &Context, mode: Mode, namespace: &str) {
     let api = Api::<Lease>::namespaced(context.client().clone(), namespace);
-    let names: Vec<_> = mode.overlapping().map(|mode| mode.lease("", &[])).collect();
+    let contested: Vec<_> = mode.overlapping().map(|mode| mode.lease("", &[])).collect();
     let mut named = String::new();
     loop {
         match api.list(&ListParams::default()).await {
             Ok(leases) => {
-                let mut rivals = leases.iter().filter(|lease| names.contains(&lease.name_any()));
+                let mut rivals = leases.iter().filter(|lease| contested.contains(&lease.name_any()));
                 let active = rivals
                     .find_map(|it| Some((it.name_any(), takeover::lease::go_holder(it, clock::now())?)));
                 let Some((lease, holder)) = active else { return };

@@ -120,7 +120,7 @@ fn c81_what_does_not_match_is_named_and_nothing_is_changed() {
         it.adoption.secrets.insert("ca", UsersSecret::of("ca", from_value(json!({})).unwrap()));
     });
     refused("Machine m1 has another pki/sa.pub", |it| {
-        set_host(it, 1, 1, |found| drop(found.keys.insert("sa".into(), "x".into())))
+        set_host(it, 1, 1, |found| drop(found.keys.insert("sa".into(), "x".into())));
     });
     refused("etcd member host2 at 10.0.0.2 has no Machine", |it| it.machines.truncate(2));
     refused("Machine m2 matches no controller", |it| shown(it).members.as_mut().unwrap().truncate(2));
@@ -137,7 +137,7 @@ fn c81_what_does_not_match_is_named_and_nothing_is_changed() {
     });
     refused("Machine m0 runs v1.36.3+k0s.2", |it| edit(it, json!({"version": "v1.36.3"})));
     refused("would be replaced at once", |it| {
-        edit(it, json!({"rollout": {"after": "2026-02-01T00:00:00Z"}}))
+        edit(it, json!({"rollout": {"after": "2026-02-01T00:00:00Z"}}));
     });
 }
 

@@ -348,10 +348,11 @@ impl<'a> Situation<'a> {
     pub fn control_plane_rollout<'b>(&'b self, pods: &'b [&'b Seen<PodFact>]) -> Option<Rollout<'b>> {
         let set = self.seen.control_plane.as_ref()?;
         let after = self.wanted.spec.rollout.as_ref().and_then(|rollout| Some(rollout.after.as_ref()?.0));
+        // Go's script does not tell where the data is while the data source cannot be read.
+        let is_unknown = kept::is(set) && self.seen.source.missing().is_some();
         // If the data is deleted with the pod, its script restarts the container instead (H-12).
-        let keeps_data = !self.wanted.loses_data_with_its_pod() && !script::restarts_itself(set)
-// Go's script does not tell where the data is while the data source cannot be read.
-&& !(kept::is(set) && self.seen.source.missing().is_some());
+        let keeps_data =
+            !(self.wanted.loses_data_with_its_pod() || script::restarts_itself(set) || is_unknown);
         Some(Rollout {
             set,
             pods,

@@ -38,7 +38,7 @@ pub(super) async fn acquire(
             Ok(Lock::Ours(live, holder))
         }
         Some("attached") => Ok(Lock::OwnRun),
-        Some(line) if line.starts_with("busy") => Err(busy(line.trim_start_matches("busy").trim(), owner)),
+        Some(text) if text.starts_with("busy") => Err(busy(text.trim_start_matches("busy").trim(), owner)),
         other => {
             let why = other.unwrap_or("no output");
             Err(shell.cannot_write(&format!("the lock file of the host ({})", super::redact(why, &[]))))

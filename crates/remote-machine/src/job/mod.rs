@@ -108,12 +108,12 @@ impl Jobs {
             if outcome::has_started(&job, &pods) {
                 idle_since = now;
             }
-            let waited = now.duration_since(idle_since).unsigned_abs();
-            if waited >= LOOK_AGAIN {
+            let idle = now.duration_since(idle_since).unsigned_abs();
+            if idle >= LOOK_AGAIN {
                 let about = pods.first().and_then(|pod| pod.metadata.uid.as_deref()).unwrap_or(uid);
                 let about = ListParams::default().fields(&format!("involvedObject.uid={about}"));
                 let events = self.api::<Event>().list(&about).await?.items;
-                if let Some(failure) = outcome::obstacle(&job, &pods, &events, waited) {
+                if let Some(failure) = outcome::obstacle(&job, &pods, &events, idle) {
                     self.delete(&job).await?;
                     break Err(failure);
                 }
@@ -131,9 +131,9 @@ impl Jobs {
         unless_gone(self.api::<Job>().delete(&name, &how).await)?;
         let mut changes = self.changes(job);
         while self.find(job, &uid).await?.is_some() {
-            let changed = tokio::time::timeout(outcome::START_LIMIT, changes.next()).await;
+            let woken = tokio::time::timeout(outcome::START_LIMIT, changes.next()).await;
             anyhow::ensure!(
-                changed.is_ok(),
+                woken.is_ok(),
                 "the deletion of Job {name} does not end; see its pods and finalizers"
             );
         }

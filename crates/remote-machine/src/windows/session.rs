@@ -38,10 +38,10 @@ impl Session {
     pub(super) async fn open(access: &Access, reason: Reason) -> Result<Self, Failure> {
         let connection = Box::pin(Connection::open(&access.target, &access.trust, &access.key)).await?;
         let code = STANDARD.encode(LOOP.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>());
-        let line = format!(
+        let command = format!(
             "powershell.exe -NoProfile -NonInteractive -ExecutionPolicy Bypass -InputFormat None -EncodedCommand {code}"
         );
-        let live = connection.start(&line, &[]).await?;
+        let live = connection.start(&command, &[]).await?;
         let mut session = Self { connection, live, reason, limit: LIMIT };
         let functions = format!("{}{}Test-K0sAdministrator", windows::functions(), include_str!("host.ps1"));
         match session.ask("starting PowerShell", &functions).await {

@@ -9,8 +9,8 @@
     reason = "a test ends at the first surprise, and passes what it makes"
 )]
 
-mod job;
 mod adoption;
+mod job;
 mod remains;
 #[path = "../support/mod.rs"]
 mod support;

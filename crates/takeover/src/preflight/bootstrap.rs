@@ -58,7 +58,7 @@ pub(super) fn check(seen: &Inventory, object: &Value, entry: &mut Entry) {
         );
     }
     let mut add = |field: String, problem: &str, remedy: &str| {
-        entry.add(Code::Difference, format!("{path}.{field} {problem}"), remedy)
+        entry.add(Code::Difference, format!("{path}.{field} {problem}"), remedy);
     };
     for (index, _) in host.args.iter().enumerate().filter(|(_, item)| has_operator(item)) {
         add(

@@ -190,7 +190,7 @@ fn check_spec(Hosted { cluster, spec, .. }: &Hosted<'_>, entry: &mut Entry) {
                 entry.quote(Code::Difference, found.warnings);
             }
             Err(error) => {
-                entry.quote(Code::InvalidSpec, [format!("spec.k0sConfig.{}: {}", error.path, error.why)])
+                entry.quote(Code::InvalidSpec, [format!("spec.k0sConfig.{}: {}", error.path, error.why)]);
             }
         }
     }

@@ -38,7 +38,7 @@ pub const EXAMPLES: &[Example] = &[
                 "Lease/a.k0smotron.io",
                 "spec",
                 json!({"holderIdentity": "pod_0a", "renewTime": NOW, "leaseDurationSeconds": 15}),
-            )
+            );
         },
         |w| w.seen.now += jiff::SignedDuration::from_secs(15),
     ),

@@ -128,7 +128,7 @@ pub const EXAMPLES: &[Example] = &[
         |w| {
             w.host(
                 json!({"storage": {"type": "kine", "kine": {"dataSourceURL": "sqlite:///var/lib/k0s/a.db"}}}),
-            )
+            );
         },
         |w| w.host(json!({})),
     ),

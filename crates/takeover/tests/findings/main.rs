@@ -59,7 +59,9 @@ fn t31_each_finding_has_an_example_and_is_in_the_manual() {
 #[test]
 fn nothing_that_go_adds_to_a_spec_blocks_and_no_password_is_printed() {
     let mut world = World::under_go();
-    takeover_fixtures::rows("n").iter().for_each(|it| world.put(it));
+    for row in takeover_fixtures::rows("n") {
+        world.put(&row);
+    }
     let ingress = json!({"apiHost": "a.test", "konnectivityHost": "k.test"});
     world.host(json!({"ingress": ingress, "k0sConfig": {"spec": {"api": {"sans": ["own.test"]}}}}));
     let report = preflight::report(&world.inventory());

@@ -68,7 +68,7 @@ pub async fn a_restart_converts_etcd(run: &TestRun, cluster: &str) -> Result<()>
             CLUSTER,
             cluster,
             "k0smotron.io/restart-at",
-            &format!("etcd/{}", jiff::Timestamp::now()),
+            &format!("etcd/{}", reconcile::clock::now()),
         )
         .await?;
         for pod in before.iter().rev().filter(|it| !is_controller(name(it))) {

@@ -81,7 +81,7 @@ fn for_go(run: &TestRun, object: &mut Value, version: &str) -> Result<()> {
             });
         }
         Some("K0sWorkerConfigTemplate") => {
-            add_argument(&mut object["spec"]["template"]["spec"], FOR_A_SHELL)?
+            add_argument(&mut object["spec"]["template"]["spec"], FOR_A_SHELL)?;
         }
         Some("RemoteMachineTemplate") => object["spec"]["template"]["spec"] = json!({"pool": "default"}),
         _ => {}

@@ -97,7 +97,7 @@ async fn unnoticed(run: &TestRun, metal: &TestRun, switch: impl Future<Output = 
         faults.extend(writer.first_error().map(|error| format!("a write to {cluster} has failed: {error}")));
         match writer.stop(client).await {
             Ok((count, gap)) => {
-                run.log(&format!("{cluster} has all {count} writes; the longest gap was {gap:.1} s"))
+                run.log(&format!("{cluster} has all {count} writes; the longest gap was {gap:.1} s"));
             }
             Err(error) => faults.push(format!("{cluster}: {error:#}")),
         }

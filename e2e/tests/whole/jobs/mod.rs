@@ -140,7 +140,7 @@ fn cluster(run: &TestRun, demo: &Demo, pool: &Pool, pod: &Value) -> Result<Vec<V
             }
             "Machine" => {
                 object["metadata"]["annotations"] =
-                    json!({"machine.cluster.x-k8s.io/exclude-node-draining": ""})
+                    json!({"machine.cluster.x-k8s.io/exclude-node-draining": ""});
             }
             _ => {}
         }

@@ -102,10 +102,10 @@ impl OnMachines<'_> {
         match &*kind {
             "RemoteMachineTemplate" => return,
             "Cluster" => {
-                object["spec"]["clusterNetwork"] = json!({"pods": {"cidrBlocks": ["10.244.0.0/16"]}})
+                object["spec"]["clusterNetwork"] = json!({"pods": {"cidrBlocks": ["10.244.0.0/16"]}});
             }
             "K0sControlPlane" => {
-                object["spec"]["machineTemplate"] = object["spec"]["machineTemplate"]["spec"].take()
+                object["spec"]["machineTemplate"] = object["spec"]["machineTemplate"]["spec"].take();
             }
             "Machine" => {
                 object["spec"]["providerID"] =
