@@ -128,6 +128,10 @@ pub async fn a_worker_joins_behind_the_ingress(run: &TestRun, index: usize) -> R
     let member = fleet::list(state)?.into_iter().nth(index).context("there is no such host")?;
     let host = Machine::attach(&member.network, &member.name)?;
     host.write_file("/etc/resolv.conf", &format!("nameserver {NODE_IP}\n")).await?;
+    if index == 0 {
+        // Go provisions this host. Over SSH it would give the directory mode 0644, which locks out its own proxy.
+        host.exec("install -d -m 755 /etc/haproxy/certs").await?;
+    }
     rename_substitutes(&run.next_version()?, async |command| host.exec(command).await).await?;
     for image in [images::haproxy()?, images::curl()?] {
         host.import_image(&image).await?;
