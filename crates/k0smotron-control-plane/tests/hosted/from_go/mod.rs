@@ -9,7 +9,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result};
 use api::{HostedCluster, K0smotronControlPlane};
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
 use kube::ResourceExt as _;
 use kube::api::{ListParams, Patch, PatchParams};
 use serde_json::{Value, json};
@@ -204,5 +204,24 @@ async fn t1_a_manager_that_is_killed_after_each_write_comes_to_the_same_end() ->
     assert_kept(world, &before)?;
     tokio::try_join!(changes::new_version(world, "labelled"), changes::with_consent(world, "nats", "NATS"))?;
 
+    Ok(())
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn h56_volumes_with_the_labels_of_the_user_are_deleted_only_on_request() -> Result<()> {
+    let world = &World::with_cluster_api().await?;
+    let clusters = [("goes", true), ("stays", false)].map(|(name, deletes)| {
+        GoCluster::new(world.namespace(), name, json!({"storage": {"etcd": {"autoDeletePVCs": deletes}}}))
+            .labels(json!({"app": "shop", "cluster": "production"}))
+    });
+    create(world, &clusters).await?;
+    let _manager = world.manager(&FaultHandle::new())?;
+    for GoCluster { name, .. } in &clusters {
+        world.until(name, "kept", has_layout("go")).await?;
+        world.kubectl(&["delete", "clusters.k0smotron.io", name, "--timeout=2m"])?;
+    }
+    let claims = world.api::<PersistentVolumeClaim>().list(&ListParams::default()).await?;
+    let left = claims.iter().filter(|it| it.metadata.deletion_timestamp.is_none());
+    assert_eq!(left.map(PersistentVolumeClaim::name_any).collect::<Vec<_>>(), ["etcd-data-kmc-stays-etcd-0"]);
     Ok(())
 }
