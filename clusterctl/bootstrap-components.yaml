@@ -261,7 +261,9 @@ spec:
                     type: object
                   platform:
                     default: linux
-                    description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                    description: >-
+                      Operating system of the host. Default `linux`; `windows` is experimental, and
+                      only for workers.
                     enum:
                     - linux
                     - windows
@@ -270,7 +272,7 @@ spec:
                     default: cloud-config
                     description: >-
                       Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                      `powershell-xml` are not supported yet.
+                      `powershell-xml` are for Windows.
                     enum:
                     - cloud-config
                     - ignition
@@ -673,7 +675,9 @@ spec:
                 description: "Format of the bootstrap data. Default: cloud-config for Linux."
                 properties:
                   platform:
-                    description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                    description: >-
+                      Operating system of the host. Default `linux`; `windows` is experimental, and
+                      only for workers.
                     enum:
                     - linux
                     - windows
@@ -681,7 +685,7 @@ spec:
                   type:
                     description: >-
                       Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                      `powershell-xml` are not supported yet.
+                      `powershell-xml` are for Windows.
                     enum:
                     - cloud-config
                     - ignition
@@ -1110,7 +1114,9 @@ spec:
                     type: object
                   platform:
                     default: linux
-                    description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                    description: >-
+                      Operating system of the host. Default `linux`; `windows` is experimental, and
+                      only for workers.
                     enum:
                     - linux
                     - windows
@@ -1119,7 +1125,7 @@ spec:
                     default: cloud-config
                     description: >-
                       Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                      `powershell-xml` are not supported yet.
+                      `powershell-xml` are for Windows.
                     enum:
                     - cloud-config
                     - ignition
@@ -1457,7 +1463,9 @@ spec:
                 description: "Format of the bootstrap data. Default: cloud-config for Linux."
                 properties:
                   platform:
-                    description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                    description: >-
+                      Operating system of the host. Default `linux`; `windows` is experimental, and
+                      only for workers.
                     enum:
                     - linux
                     - windows
@@ -1465,7 +1473,7 @@ spec:
                   type:
                     description: >-
                       Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                      `powershell-xml` are not supported yet.
+                      `powershell-xml` are for Windows.
                     enum:
                     - cloud-config
                     - ignition
@@ -1855,7 +1863,9 @@ spec:
                             type: object
                           platform:
                             default: linux
-                            description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                            description: >-
+                              Operating system of the host. Default `linux`; `windows` is experimental, and
+                              only for workers.
                             enum:
                             - linux
                             - windows
@@ -1864,7 +1874,7 @@ spec:
                             default: cloud-config
                             description: >-
                               Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                              `powershell-xml` are not supported yet.
+                              `powershell-xml` are for Windows.
                             enum:
                             - cloud-config
                             - ignition
@@ -2155,7 +2165,9 @@ spec:
                         description: "Format of the bootstrap data. Default: cloud-config for Linux."
                         properties:
                           platform:
-                            description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                            description: >-
+                              Operating system of the host. Default `linux`; `windows` is experimental, and
+                              only for workers.
                             enum:
                             - linux
                             - windows
@@ -2163,7 +2175,7 @@ spec:
                           type:
                             description: >-
                               Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                              `powershell-xml` are not supported yet.
+                              `powershell-xml` are for Windows.
                             enum:
                             - cloud-config
                             - ignition

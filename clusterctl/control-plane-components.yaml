@@ -330,7 +330,9 @@ spec:
                         type: object
                       platform:
                         default: linux
-                        description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                        description: >-
+                          Operating system of the host. Default `linux`; `windows` is experimental, and
+                          only for workers.
                         enum:
                         - linux
                         - windows
@@ -339,7 +341,7 @@ spec:
                         default: cloud-config
                         description: >-
                           Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                          `powershell-xml` are not supported yet.
+                          `powershell-xml` are for Windows.
                         enum:
                         - cloud-config
                         - ignition
@@ -753,8 +755,8 @@ spec:
                     type: boolean
                   includeReferencedContent:
                     description: |-
-                      Whether a change of a Secret or ConfigMap in `contentFrom` replaces Machines. Default false; true is not supported
-                      yet.
+                      Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
+                      needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                     type: boolean
                 type: object
               updateStrategy:
@@ -1244,7 +1246,9 @@ spec:
                     description: "Format of the bootstrap data. Default: cloud-config for Linux."
                     properties:
                       platform:
-                        description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                        description: >-
+                          Operating system of the host. Default `linux`; `windows` is experimental, and
+                          only for workers.
                         enum:
                         - linux
                         - windows
@@ -1252,7 +1256,7 @@ spec:
                       type:
                         description: >-
                           Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                          `powershell-xml` are not supported yet.
+                          `powershell-xml` are for Windows.
                         enum:
                         - cloud-config
                         - ignition
@@ -1672,8 +1676,8 @@ spec:
                     type: boolean
                   includeReferencedContent:
                     description: |-
-                      Whether a change of a Secret or ConfigMap in `contentFrom` replaces Machines. Default false; true is not supported
-                      yet.
+                      Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
+                      needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                     type: boolean
                 type: object
               updateStrategy:
@@ -2202,7 +2206,9 @@ spec:
                                 type: object
                               platform:
                                 default: linux
-                                description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                                description: >-
+                                  Operating system of the host. Default `linux`; `windows` is experimental, and
+                                  only for workers.
                                 enum:
                                 - linux
                                 - windows
@@ -2211,7 +2217,7 @@ spec:
                                 default: cloud-config
                                 description: >-
                                   Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                                  `powershell-xml` are not supported yet.
+                                  `powershell-xml` are for Windows.
                                 enum:
                                 - cloud-config
                                 - ignition
@@ -2543,8 +2549,8 @@ spec:
                             type: boolean
                           includeReferencedContent:
                             description: |-
-                              Whether a change of a Secret or ConfigMap in `contentFrom` replaces Machines. Default false; true is not supported
-                              yet.
+                              Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
+                              needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                             type: boolean
                         type: object
                       updateStrategy:
@@ -2853,7 +2859,9 @@ spec:
                             description: "Format of the bootstrap data. Default: cloud-config for Linux."
                             properties:
                               platform:
-                                description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                                description: >-
+                                  Operating system of the host. Default `linux`; `windows` is experimental, and
+                                  only for workers.
                                 enum:
                                 - linux
                                 - windows
@@ -2861,7 +2869,7 @@ spec:
                               type:
                                 description: >-
                                   Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                                  `powershell-xml` are not supported yet.
+                                  `powershell-xml` are for Windows.
                                 enum:
                                 - cloud-config
                                 - ignition
@@ -3199,8 +3207,8 @@ spec:
                             type: boolean
                           includeReferencedContent:
                             description: |-
-                              Whether a change of a Secret or ConfigMap in `contentFrom` replaces Machines. Default false; true is not supported
-                              yet.
+                              Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
+                              needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                             type: boolean
                         type: object
                       updateStrategy:
@@ -25118,7 +25126,9 @@ spec:
                     self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
               role:
                 default: worker
-                description: "What joins with the token: a `worker` (default) or a `controller`, which is not supported yet."
+                description: |-
+                  What joins with the token: a `worker` (default) or a `controller`. A controller token gives access to the
+                  private key of the CA, and must be requested in the namespace of the Cluster.
                 enum:
                 - worker
                 - controller
@@ -25277,7 +25287,9 @@ spec:
                     self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
               role:
                 default: worker
-                description: "What joins with the token: a `worker` (default) or a `controller`, which is not supported yet."
+                description: |-
+                  What joins with the token: a `worker` (default) or a `controller`. A controller token gives access to the
+                  private key of the CA, and must be requested in the namespace of the Cluster.
                 enum:
                 - worker
                 - controller
@@ -25981,6 +25993,13 @@ rules:
   - list
   - watch
   - create
+  - delete
+- apiGroups:
+  - batch
+  resources:
+  - cronjobs
+  verbs:
+  - get
   - delete
 - apiGroups:
   - k0smotron.io
@@ -26871,6 +26890,33 @@ webhooks:
     - v1beta2
     resources:
     - clusters
+    operations:
+    - CREATE
+    - UPDATE
+  matchPolicy: Equivalent
+  matchConditions:
+  - name: spec-changes
+    expression: >-
+      oldObject == null || !has(object.spec) || !has(oldObject.spec) || object.spec
+      != oldObject.spec
+  sideEffects: None
+  failurePolicy: Ignore
+  timeoutSeconds: 5
+- name: validate-jointokenrequest-v1beta2.k0smotron.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      namespace: k0smotron
+      name: k0smotron-webhook-service-control-plane
+      path: /validate-k0smotron-io-v1beta2-jointokenrequest
+  rules:
+  - apiGroups:
+    - k0smotron.io
+    apiVersions:
+    - v1beta2
+    resources:
+    - jointokenrequests
     operations:
     - CREATE
     - UPDATE

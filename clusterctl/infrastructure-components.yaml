@@ -88,6 +88,25 @@ spec:
           spec:
             description: A host and its pool.
             properties:
+              capacity:
+                additionalProperties:
+                  anyOf:
+                  - type: integer
+                  - type: string
+                  pattern: >-
+                    ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                  x-kubernetes-int-or-string: true
+                description: |-
+                  Resources of the host, at least `cpu` and `memory`, for autoscalers that start from zero. They are not
+                  checked against the host.
+                type: object
+              failureDomain:
+                description: |-
+                  Failure domain of the host, such as its rack or site. A Machine gets a host of its own domain if one is free,
+                  and a K0sControlPlane spreads its Machines over the domains of its pool.
+                maxLength: 256
+                minLength: 1
+                type: string
               machine:
                 description: |-
                   Address of the host, and how to connect to it. These fields are copied to the RemoteMachine that takes the
@@ -147,6 +166,64 @@ spec:
                     required:
                     - name
                     type: object
+                  jumpHost:
+                    description: >-
+                      Connects through this SSH server, which resolves `address` and must allow TCP
+                      forwarding to it.
+                    properties:
+                      address:
+                        description: IP address or DNS name.
+                        minLength: 1
+                        type: string
+                      hostKeyPolicy:
+                        description: How its host key is checked, as for the machine.
+                        enum:
+                        - TrustOnFirstUse
+                        - Pinned
+                        - Insecure
+                        type: string
+                      hostKeys:
+                        description: Accepted host keys.
+                        items:
+                          type: string
+                        type: array
+                      hostKeysRef:
+                        description: Secret with accepted host keys, in the format of `known_hosts`.
+                        properties:
+                          key:
+                            description: Key in the Secret. Default `known_hosts`.
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      port:
+                        description: Port of its SSH server. Default 22.
+                        format: int64
+                        maximum: 65535.0
+                        minimum: 1.0
+                        type: integer
+                      sshKeyRef:
+                        description: "Secret with the private SSH key. Default: that of the machine."
+                        properties:
+                          key:
+                            description: "Key in the Secret. Default: `value` or `ssh-privatekey`. A passphrase is read from the key `passphrase`."
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      user:
+                        description: User to log in as. Default `root`.
+                        type: string
+                    required:
+                    - address
+                    type: object
                   port:
                     default: 22
                     description: Port of its SSH server. Default 22; 0 means 22.
@@ -194,6 +271,18 @@ spec:
                 x-kubernetes-validations:
                 - message: hostKeyPolicy Pinned requires hostKeys or hostKeysRef
                   rule: "!has(self.hostKeyPolicy) || self.hostKeyPolicy != 'Pinned' || (has(self.hostKeys) && self.hostKeys.size() > 0) || has(self.hostKeysRef)"
+              nodeInfo:
+                description: >-
+                  Architecture and operating system of the host, for autoscalers that start from
+                  zero.
+                properties:
+                  architecture:
+                    description: Processor architecture as Kubernetes names it, e.g. `amd64`.
+                    type: string
+                  operatingSystem:
+                    description: Operating system as Kubernetes names it, e.g. `linux`.
+                    type: string
+                type: object
               pool:
                 description: >-
                   Name of the pool. RemoteMachines in the same namespace with the same
@@ -332,6 +421,25 @@ spec:
           spec:
             description: A host and its pool.
             properties:
+              capacity:
+                additionalProperties:
+                  anyOf:
+                  - type: integer
+                  - type: string
+                  pattern: >-
+                    ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                  x-kubernetes-int-or-string: true
+                description: |-
+                  Resources of the host, at least `cpu` and `memory`, for autoscalers that start from zero. They are not
+                  checked against the host.
+                type: object
+              failureDomain:
+                description: |-
+                  Failure domain of the host, such as its rack or site. A Machine gets a host of its own domain if one is free,
+                  and a K0sControlPlane spreads its Machines over the domains of its pool.
+                maxLength: 256
+                minLength: 1
+                type: string
               machine:
                 description: |-
                   Address of the host, and how to connect to it. These fields are copied to the RemoteMachine that takes the
@@ -391,6 +499,64 @@ spec:
                     required:
                     - name
                     type: object
+                  jumpHost:
+                    description: >-
+                      Connects through this SSH server, which resolves `address` and must allow TCP
+                      forwarding to it.
+                    properties:
+                      address:
+                        description: IP address or DNS name.
+                        minLength: 1
+                        type: string
+                      hostKeyPolicy:
+                        description: How its host key is checked, as for the machine.
+                        enum:
+                        - TrustOnFirstUse
+                        - Pinned
+                        - Insecure
+                        type: string
+                      hostKeys:
+                        description: Accepted host keys.
+                        items:
+                          type: string
+                        type: array
+                      hostKeysRef:
+                        description: Secret with accepted host keys, in the format of `known_hosts`.
+                        properties:
+                          key:
+                            description: Key in the Secret. Default `known_hosts`.
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      port:
+                        description: Port of its SSH server. Default 22.
+                        format: int64
+                        maximum: 65535.0
+                        minimum: 1.0
+                        type: integer
+                      sshKeyRef:
+                        description: "Secret with the private SSH key. Default: that of the machine."
+                        properties:
+                          key:
+                            description: "Key in the Secret. Default: `value` or `ssh-privatekey`. A passphrase is read from the key `passphrase`."
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      user:
+                        description: User to log in as. Default `root`.
+                        type: string
+                    required:
+                    - address
+                    type: object
                   port:
                     default: 22
                     description: Port of its SSH server. Default 22; 0 means 22.
@@ -438,6 +604,18 @@ spec:
                 x-kubernetes-validations:
                 - message: hostKeyPolicy Pinned requires hostKeys or hostKeysRef
                   rule: "!has(self.hostKeyPolicy) || self.hostKeyPolicy != 'Pinned' || (has(self.hostKeys) && self.hostKeys.size() > 0) || has(self.hostKeysRef)"
+              nodeInfo:
+                description: >-
+                  Architecture and operating system of the host, for autoscalers that start from
+                  zero.
+                properties:
+                  architecture:
+                    description: Processor architecture as Kubernetes names it, e.g. `amd64`.
+                    type: string
+                  operatingSystem:
+                    description: Operating system as Kubernetes names it, e.g. `linux`.
+                    type: string
+                type: object
               pool:
                 description: >-
                   Name of the pool. RemoteMachines in the same namespace with the same
@@ -669,7 +847,7 @@ spec:
                   type: object
                 type: array
               failureDomains:
-                description: Failure domains of the pools that this cluster uses.
+                description: Failure domains of the PooledRemoteMachines in this namespace.
                 items:
                   description: A failure domain.
                   properties:
@@ -809,7 +987,7 @@ spec:
                   type: object
                 type: array
               failureDomains:
-                description: Failure domains of the pools that this cluster uses.
+                description: Failure domains of the PooledRemoteMachines in this namespace.
                 items:
                   description: A failure domain.
                   properties:
@@ -1179,7 +1357,9 @@ spec:
                 - name
                 type: object
               jumpHost:
-                description: Connects through this host. Not supported yet.
+                description: >-
+                  Connects through this SSH server, which resolves `address` and must allow TCP
+                  forwarding to it.
                 properties:
                   address:
                     description: IP address or DNS name.
@@ -1255,14 +1435,12 @@ spec:
                 - message: providerID must have at most 512 characters
                   rule: self.size() <= 512
               provisionJob:
-                description: >-
-                  Provisions the host by a Job instead of the built-in SSH client. Not supported
-                  yet.
+                description: Provisions the host by a Job instead of the built-in SSH client.
                 properties:
                   jobSpecTemplate:
-                    description: >-
-                      Template of the Job. Its first container must contain the clients and the
-                      credentials.
+                    description: |-
+                      Template of the Job. Its first container must contain `sh`, the clients and the credentials. A name is
+                      used as a prefix.
                     properties:
                       metadata:
                         description: Standard object's metadata of the jobs created from this template.
@@ -7062,7 +7240,9 @@ spec:
                     type: object
                 type: object
               failureDomain:
-                description: Failure domain of the host.
+                description: >-
+                  Failure domain of the pooled host. It may differ from the one that the Machine
+                  asks for.
                 type: string
               hostKeyFingerprints:
                 description: Fingerprints of the accepted host keys of the SSH server.
@@ -7233,7 +7413,9 @@ spec:
                 - name
                 type: object
               jumpHost:
-                description: Connects through this host. Not supported yet.
+                description: >-
+                  Connects through this SSH server, which resolves `address` and must allow TCP
+                  forwarding to it.
                 properties:
                   address:
                     description: IP address or DNS name.
@@ -7309,14 +7491,12 @@ spec:
                 - message: providerID must have at most 512 characters
                   rule: self.size() <= 512
               provisionJob:
-                description: >-
-                  Provisions the host by a Job instead of the built-in SSH client. Not supported
-                  yet.
+                description: Provisions the host by a Job instead of the built-in SSH client.
                 properties:
                   jobSpecTemplate:
-                    description: >-
-                      Template of the Job. Its first container must contain the clients and the
-                      credentials.
+                    description: |-
+                      Template of the Job. Its first container must contain `sh`, the clients and the credentials. A name is
+                      used as a prefix.
                     properties:
                       metadata:
                         properties:
@@ -11481,7 +11661,9 @@ spec:
                     type: object
                 type: object
               failureDomain:
-                description: Failure domain of the host.
+                description: >-
+                  Failure domain of the pooled host. It may differ from the one that the Machine
+                  asks for.
                 type: string
               failureMessage:
                 description: >-
@@ -11661,14 +11843,12 @@ spec:
                         description: "The pool from which hosts are taken: the PooledRemoteMachines in the same namespace with this `spec.pool`."
                         type: string
                       provisionJob:
-                        description: >-
-                          Provisions the hosts by a Job instead of the built-in SSH client. Not supported
-                          yet.
+                        description: Provisions the hosts by a Job instead of the built-in SSH client.
                         properties:
                           jobSpecTemplate:
-                            description: >-
-                              Template of the Job. Its first container must contain the clients and the
-                              credentials.
+                            description: |-
+                              Template of the Job. Its first container must contain `sh`, the clients and the credentials. A name is
+                              used as a prefix.
                             properties:
                               metadata:
                                 description: Standard object's metadata of the jobs created from this template.
@@ -17350,7 +17530,9 @@ spec:
                   pattern: >-
                     ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                   x-kubernetes-int-or-string: true
-                description: Resources of one host.
+                description: |-
+                  The smallest `spec.capacity` of each resource in the pool. Empty if a host has none, or if `spec.nodeInfo`
+                  differs between hosts.
                 type: object
               nodeInfo:
                 description: Architecture and operating system of a host.
@@ -17439,14 +17621,12 @@ spec:
                         description: "The pool from which hosts are taken: the PooledRemoteMachines in the same namespace with this `spec.pool`."
                         type: string
                       provisionJob:
-                        description: >-
-                          Provisions the hosts by a Job instead of the built-in SSH client. Not supported
-                          yet.
+                        description: Provisions the hosts by a Job instead of the built-in SSH client.
                         properties:
                           jobSpecTemplate:
-                            description: >-
-                              Template of the Job. Its first container must contain the clients and the
-                              credentials.
+                            description: |-
+                              Template of the Job. Its first container must contain `sh`, the clients and the credentials. A name is
+                              used as a prefix.
                             properties:
                               metadata:
                                 properties:
@@ -21515,7 +21695,9 @@ spec:
                   pattern: >-
                     ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                   x-kubernetes-int-or-string: true
-                description: Resources of one host.
+                description: |-
+                  The smallest `spec.capacity` of each resource in the pool. Empty if a host has none, or if `spec.nodeInfo`
+                  differs between hosts.
                 type: object
               nodeInfo:
                 description: Architecture and operating system of a host.
@@ -21670,6 +21852,36 @@ rules:
   verbs:
   - get
 - apiGroups:
+  - batch
+  resources:
+  - jobs
+  verbs:
+  - get
+  - list
+  - watch
+  - create
+  - delete
+- apiGroups:
+  - ""
+  resources:
+  - secrets
+  verbs:
+  - create
+  - delete
+- apiGroups:
+  - ""
+  resources:
+  - pods
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - ""
+  resources:
+  - events
+  verbs:
+  - list
+- apiGroups:
   - ""
   resources:
   - services
@@ -21717,6 +21929,21 @@ rules:
   - infrastructure.cluster.x-k8s.io
   resources:
   - remoteclusters
+  - remotemachinetemplates
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - remotemachinetemplates/status
+  verbs:
+  - patch
+- apiGroups:
+  - controlplane.cluster.x-k8s.io
+  resources:
+  - k0scontrolplanes
   verbs:
   - get
   - list
@@ -22060,6 +22287,33 @@ metadata:
     app.kubernetes.io/version: "3.0.0"
     cluster.x-k8s.io/provider: k0sproject-k0smotron
 webhooks:
+- name: validate-remotemachine-v1beta2.k0smotron.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      namespace: k0smotron
+      name: k0smotron-webhook-service-infrastructure
+      path: /validate-infrastructure-cluster-x-k8s-io-v1beta2-remotemachine
+  rules:
+  - apiGroups:
+    - infrastructure.cluster.x-k8s.io
+    apiVersions:
+    - v1beta2
+    resources:
+    - remotemachines
+    operations:
+    - CREATE
+    - UPDATE
+  matchPolicy: Equivalent
+  matchConditions:
+  - name: spec-changes
+    expression: >-
+      oldObject == null || !has(object.spec) || !has(oldObject.spec) || object.spec
+      != oldObject.spec
+  sideEffects: None
+  failurePolicy: Ignore
+  timeoutSeconds: 5
 - name: validate-remotemachinetemplate-v1beta2.k0smotron.io
   admissionReviewVersions:
   - v1

@@ -266,7 +266,9 @@ spec:
                     type: object
                   platform:
                     default: linux
-                    description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                    description: >-
+                      Operating system of the host. Default `linux`; `windows` is experimental, and
+                      only for workers.
                     enum:
                     - linux
                     - windows
@@ -275,7 +277,7 @@ spec:
                     default: cloud-config
                     description: >-
                       Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                      `powershell-xml` are not supported yet.
+                      `powershell-xml` are for Windows.
                     enum:
                     - cloud-config
                     - ignition
@@ -678,7 +680,9 @@ spec:
                 description: "Format of the bootstrap data. Default: cloud-config for Linux."
                 properties:
                   platform:
-                    description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                    description: >-
+                      Operating system of the host. Default `linux`; `windows` is experimental, and
+                      only for workers.
                     enum:
                     - linux
                     - windows
@@ -686,7 +690,7 @@ spec:
                   type:
                     description: >-
                       Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                      `powershell-xml` are not supported yet.
+                      `powershell-xml` are for Windows.
                     enum:
                     - cloud-config
                     - ignition
@@ -1118,7 +1122,9 @@ spec:
                     type: object
                   platform:
                     default: linux
-                    description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                    description: >-
+                      Operating system of the host. Default `linux`; `windows` is experimental, and
+                      only for workers.
                     enum:
                     - linux
                     - windows
@@ -1127,7 +1133,7 @@ spec:
                     default: cloud-config
                     description: >-
                       Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                      `powershell-xml` are not supported yet.
+                      `powershell-xml` are for Windows.
                     enum:
                     - cloud-config
                     - ignition
@@ -1465,7 +1471,9 @@ spec:
                 description: "Format of the bootstrap data. Default: cloud-config for Linux."
                 properties:
                   platform:
-                    description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                    description: >-
+                      Operating system of the host. Default `linux`; `windows` is experimental, and
+                      only for workers.
                     enum:
                     - linux
                     - windows
@@ -1473,7 +1481,7 @@ spec:
                   type:
                     description: >-
                       Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                      `powershell-xml` are not supported yet.
+                      `powershell-xml` are for Windows.
                     enum:
                     - cloud-config
                     - ignition
@@ -1866,7 +1874,9 @@ spec:
                             type: object
                           platform:
                             default: linux
-                            description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                            description: >-
+                              Operating system of the host. Default `linux`; `windows` is experimental, and
+                              only for workers.
                             enum:
                             - linux
                             - windows
@@ -1875,7 +1885,7 @@ spec:
                             default: cloud-config
                             description: >-
                               Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                              `powershell-xml` are not supported yet.
+                              `powershell-xml` are for Windows.
                             enum:
                             - cloud-config
                             - ignition
@@ -2166,7 +2176,9 @@ spec:
                         description: "Format of the bootstrap data. Default: cloud-config for Linux."
                         properties:
                           platform:
-                            description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                            description: >-
+                              Operating system of the host. Default `linux`; `windows` is experimental, and
+                              only for workers.
                             enum:
                             - linux
                             - windows
@@ -2174,7 +2186,7 @@ spec:
                           type:
                             description: >-
                               Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                              `powershell-xml` are not supported yet.
+                              `powershell-xml` are for Windows.
                             enum:
                             - cloud-config
                             - ignition
@@ -2563,7 +2575,9 @@ spec:
                         type: object
                       platform:
                         default: linux
-                        description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                        description: >-
+                          Operating system of the host. Default `linux`; `windows` is experimental, and
+                          only for workers.
                         enum:
                         - linux
                         - windows
@@ -2572,7 +2586,7 @@ spec:
                         default: cloud-config
                         description: >-
                           Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                          `powershell-xml` are not supported yet.
+                          `powershell-xml` are for Windows.
                         enum:
                         - cloud-config
                         - ignition
@@ -2986,8 +3000,8 @@ spec:
                     type: boolean
                   includeReferencedContent:
                     description: |-
-                      Whether a change of a Secret or ConfigMap in `contentFrom` replaces Machines. Default false; true is not supported
-                      yet.
+                      Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
+                      needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                     type: boolean
                 type: object
               updateStrategy:
@@ -3477,7 +3491,9 @@ spec:
                     description: "Format of the bootstrap data. Default: cloud-config for Linux."
                     properties:
                       platform:
-                        description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                        description: >-
+                          Operating system of the host. Default `linux`; `windows` is experimental, and
+                          only for workers.
                         enum:
                         - linux
                         - windows
@@ -3485,7 +3501,7 @@ spec:
                       type:
                         description: >-
                           Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                          `powershell-xml` are not supported yet.
+                          `powershell-xml` are for Windows.
                         enum:
                         - cloud-config
                         - ignition
@@ -3905,8 +3921,8 @@ spec:
                     type: boolean
                   includeReferencedContent:
                     description: |-
-                      Whether a change of a Secret or ConfigMap in `contentFrom` replaces Machines. Default false; true is not supported
-                      yet.
+                      Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
+                      needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                     type: boolean
                 type: object
               updateStrategy:
@@ -4438,7 +4454,9 @@ spec:
                                 type: object
                               platform:
                                 default: linux
-                                description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                                description: >-
+                                  Operating system of the host. Default `linux`; `windows` is experimental, and
+                                  only for workers.
                                 enum:
                                 - linux
                                 - windows
@@ -4447,7 +4465,7 @@ spec:
                                 default: cloud-config
                                 description: >-
                                   Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                                  `powershell-xml` are not supported yet.
+                                  `powershell-xml` are for Windows.
                                 enum:
                                 - cloud-config
                                 - ignition
@@ -4779,8 +4797,8 @@ spec:
                             type: boolean
                           includeReferencedContent:
                             description: |-
-                              Whether a change of a Secret or ConfigMap in `contentFrom` replaces Machines. Default false; true is not supported
-                              yet.
+                              Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
+                              needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                             type: boolean
                         type: object
                       updateStrategy:
@@ -5089,7 +5107,9 @@ spec:
                             description: "Format of the bootstrap data. Default: cloud-config for Linux."
                             properties:
                               platform:
-                                description: Operating system of the host. Default `linux`; `windows` is not supported yet.
+                                description: >-
+                                  Operating system of the host. Default `linux`; `windows` is experimental, and
+                                  only for workers.
                                 enum:
                                 - linux
                                 - windows
@@ -5097,7 +5117,7 @@ spec:
                               type:
                                 description: >-
                                   Format of the bootstrap data. Default `cloud-config`; `powershell` and
-                                  `powershell-xml` are not supported yet.
+                                  `powershell-xml` are for Windows.
                                 enum:
                                 - cloud-config
                                 - ignition
@@ -5435,8 +5455,8 @@ spec:
                             type: boolean
                           includeReferencedContent:
                             description: |-
-                              Whether a change of a Secret or ConfigMap in `contentFrom` replaces Machines. Default false; true is not supported
-                              yet.
+                              Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
+                              needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                             type: boolean
                         type: object
                       updateStrategy:
@@ -19825,6 +19845,25 @@ spec:
           spec:
             description: A host and its pool.
             properties:
+              capacity:
+                additionalProperties:
+                  anyOf:
+                  - type: integer
+                  - type: string
+                  pattern: >-
+                    ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                  x-kubernetes-int-or-string: true
+                description: |-
+                  Resources of the host, at least `cpu` and `memory`, for autoscalers that start from zero. They are not
+                  checked against the host.
+                type: object
+              failureDomain:
+                description: |-
+                  Failure domain of the host, such as its rack or site. A Machine gets a host of its own domain if one is free,
+                  and a K0sControlPlane spreads its Machines over the domains of its pool.
+                maxLength: 256
+                minLength: 1
+                type: string
               machine:
                 description: |-
                   Address of the host, and how to connect to it. These fields are copied to the RemoteMachine that takes the
@@ -19884,6 +19923,64 @@ spec:
                     required:
                     - name
                     type: object
+                  jumpHost:
+                    description: >-
+                      Connects through this SSH server, which resolves `address` and must allow TCP
+                      forwarding to it.
+                    properties:
+                      address:
+                        description: IP address or DNS name.
+                        minLength: 1
+                        type: string
+                      hostKeyPolicy:
+                        description: How its host key is checked, as for the machine.
+                        enum:
+                        - TrustOnFirstUse
+                        - Pinned
+                        - Insecure
+                        type: string
+                      hostKeys:
+                        description: Accepted host keys.
+                        items:
+                          type: string
+                        type: array
+                      hostKeysRef:
+                        description: Secret with accepted host keys, in the format of `known_hosts`.
+                        properties:
+                          key:
+                            description: Key in the Secret. Default `known_hosts`.
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      port:
+                        description: Port of its SSH server. Default 22.
+                        format: int64
+                        maximum: 65535.0
+                        minimum: 1.0
+                        type: integer
+                      sshKeyRef:
+                        description: "Secret with the private SSH key. Default: that of the machine."
+                        properties:
+                          key:
+                            description: "Key in the Secret. Default: `value` or `ssh-privatekey`. A passphrase is read from the key `passphrase`."
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      user:
+                        description: User to log in as. Default `root`.
+                        type: string
+                    required:
+                    - address
+                    type: object
                   port:
                     default: 22
                     description: Port of its SSH server. Default 22; 0 means 22.
@@ -19931,6 +20028,18 @@ spec:
                 x-kubernetes-validations:
                 - message: hostKeyPolicy Pinned requires hostKeys or hostKeysRef
                   rule: "!has(self.hostKeyPolicy) || self.hostKeyPolicy != 'Pinned' || (has(self.hostKeys) && self.hostKeys.size() > 0) || has(self.hostKeysRef)"
+              nodeInfo:
+                description: >-
+                  Architecture and operating system of the host, for autoscalers that start from
+                  zero.
+                properties:
+                  architecture:
+                    description: Processor architecture as Kubernetes names it, e.g. `amd64`.
+                    type: string
+                  operatingSystem:
+                    description: Operating system as Kubernetes names it, e.g. `linux`.
+                    type: string
+                type: object
               pool:
                 description: >-
                   Name of the pool. RemoteMachines in the same namespace with the same
@@ -20069,6 +20178,25 @@ spec:
           spec:
             description: A host and its pool.
             properties:
+              capacity:
+                additionalProperties:
+                  anyOf:
+                  - type: integer
+                  - type: string
+                  pattern: >-
+                    ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                  x-kubernetes-int-or-string: true
+                description: |-
+                  Resources of the host, at least `cpu` and `memory`, for autoscalers that start from zero. They are not
+                  checked against the host.
+                type: object
+              failureDomain:
+                description: |-
+                  Failure domain of the host, such as its rack or site. A Machine gets a host of its own domain if one is free,
+                  and a K0sControlPlane spreads its Machines over the domains of its pool.
+                maxLength: 256
+                minLength: 1
+                type: string
               machine:
                 description: |-
                   Address of the host, and how to connect to it. These fields are copied to the RemoteMachine that takes the
@@ -20128,6 +20256,64 @@ spec:
                     required:
                     - name
                     type: object
+                  jumpHost:
+                    description: >-
+                      Connects through this SSH server, which resolves `address` and must allow TCP
+                      forwarding to it.
+                    properties:
+                      address:
+                        description: IP address or DNS name.
+                        minLength: 1
+                        type: string
+                      hostKeyPolicy:
+                        description: How its host key is checked, as for the machine.
+                        enum:
+                        - TrustOnFirstUse
+                        - Pinned
+                        - Insecure
+                        type: string
+                      hostKeys:
+                        description: Accepted host keys.
+                        items:
+                          type: string
+                        type: array
+                      hostKeysRef:
+                        description: Secret with accepted host keys, in the format of `known_hosts`.
+                        properties:
+                          key:
+                            description: Key in the Secret. Default `known_hosts`.
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      port:
+                        description: Port of its SSH server. Default 22.
+                        format: int64
+                        maximum: 65535.0
+                        minimum: 1.0
+                        type: integer
+                      sshKeyRef:
+                        description: "Secret with the private SSH key. Default: that of the machine."
+                        properties:
+                          key:
+                            description: "Key in the Secret. Default: `value` or `ssh-privatekey`. A passphrase is read from the key `passphrase`."
+                            type: string
+                          name:
+                            description: Name of the Secret.
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      user:
+                        description: User to log in as. Default `root`.
+                        type: string
+                    required:
+                    - address
+                    type: object
                   port:
                     default: 22
                     description: Port of its SSH server. Default 22; 0 means 22.
@@ -20175,6 +20361,18 @@ spec:
                 x-kubernetes-validations:
                 - message: hostKeyPolicy Pinned requires hostKeys or hostKeysRef
                   rule: "!has(self.hostKeyPolicy) || self.hostKeyPolicy != 'Pinned' || (has(self.hostKeys) && self.hostKeys.size() > 0) || has(self.hostKeysRef)"
+              nodeInfo:
+                description: >-
+                  Architecture and operating system of the host, for autoscalers that start from
+                  zero.
+                properties:
+                  architecture:
+                    description: Processor architecture as Kubernetes names it, e.g. `amd64`.
+                    type: string
+                  operatingSystem:
+                    description: Operating system as Kubernetes names it, e.g. `linux`.
+                    type: string
+                type: object
               pool:
                 description: >-
                   Name of the pool. RemoteMachines in the same namespace with the same
@@ -20409,7 +20607,7 @@ spec:
                   type: object
                 type: array
               failureDomains:
-                description: Failure domains of the pools that this cluster uses.
+                description: Failure domains of the PooledRemoteMachines in this namespace.
                 items:
                   description: A failure domain.
                   properties:
@@ -20549,7 +20747,7 @@ spec:
                   type: object
                 type: array
               failureDomains:
-                description: Failure domains of the pools that this cluster uses.
+                description: Failure domains of the PooledRemoteMachines in this namespace.
                 items:
                   description: A failure domain.
                   properties:
@@ -20925,7 +21123,9 @@ spec:
                 - name
                 type: object
               jumpHost:
-                description: Connects through this host. Not supported yet.
+                description: >-
+                  Connects through this SSH server, which resolves `address` and must allow TCP
+                  forwarding to it.
                 properties:
                   address:
                     description: IP address or DNS name.
@@ -21001,14 +21201,12 @@ spec:
                 - message: providerID must have at most 512 characters
                   rule: self.size() <= 512
               provisionJob:
-                description: >-
-                  Provisions the host by a Job instead of the built-in SSH client. Not supported
-                  yet.
+                description: Provisions the host by a Job instead of the built-in SSH client.
                 properties:
                   jobSpecTemplate:
-                    description: >-
-                      Template of the Job. Its first container must contain the clients and the
-                      credentials.
+                    description: |-
+                      Template of the Job. Its first container must contain `sh`, the clients and the credentials. A name is
+                      used as a prefix.
                     properties:
                       metadata:
                         description: Standard object's metadata of the jobs created from this template.
@@ -26808,7 +27006,9 @@ spec:
                     type: object
                 type: object
               failureDomain:
-                description: Failure domain of the host.
+                description: >-
+                  Failure domain of the pooled host. It may differ from the one that the Machine
+                  asks for.
                 type: string
               hostKeyFingerprints:
                 description: Fingerprints of the accepted host keys of the SSH server.
@@ -26979,7 +27179,9 @@ spec:
                 - name
                 type: object
               jumpHost:
-                description: Connects through this host. Not supported yet.
+                description: >-
+                  Connects through this SSH server, which resolves `address` and must allow TCP
+                  forwarding to it.
                 properties:
                   address:
                     description: IP address or DNS name.
@@ -27055,14 +27257,12 @@ spec:
                 - message: providerID must have at most 512 characters
                   rule: self.size() <= 512
               provisionJob:
-                description: >-
-                  Provisions the host by a Job instead of the built-in SSH client. Not supported
-                  yet.
+                description: Provisions the host by a Job instead of the built-in SSH client.
                 properties:
                   jobSpecTemplate:
-                    description: >-
-                      Template of the Job. Its first container must contain the clients and the
-                      credentials.
+                    description: |-
+                      Template of the Job. Its first container must contain `sh`, the clients and the credentials. A name is
+                      used as a prefix.
                     properties:
                       metadata:
                         properties:
@@ -31227,7 +31427,9 @@ spec:
                     type: object
                 type: object
               failureDomain:
-                description: Failure domain of the host.
+                description: >-
+                  Failure domain of the pooled host. It may differ from the one that the Machine
+                  asks for.
                 type: string
               failureMessage:
                 description: >-
@@ -31410,14 +31612,12 @@ spec:
                         description: "The pool from which hosts are taken: the PooledRemoteMachines in the same namespace with this `spec.pool`."
                         type: string
                       provisionJob:
-                        description: >-
-                          Provisions the hosts by a Job instead of the built-in SSH client. Not supported
-                          yet.
+                        description: Provisions the hosts by a Job instead of the built-in SSH client.
                         properties:
                           jobSpecTemplate:
-                            description: >-
-                              Template of the Job. Its first container must contain the clients and the
-                              credentials.
+                            description: |-
+                              Template of the Job. Its first container must contain `sh`, the clients and the credentials. A name is
+                              used as a prefix.
                             properties:
                               metadata:
                                 description: Standard object's metadata of the jobs created from this template.
@@ -37099,7 +37299,9 @@ spec:
                   pattern: >-
                     ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                   x-kubernetes-int-or-string: true
-                description: Resources of one host.
+                description: |-
+                  The smallest `spec.capacity` of each resource in the pool. Empty if a host has none, or if `spec.nodeInfo`
+                  differs between hosts.
                 type: object
               nodeInfo:
                 description: Architecture and operating system of a host.
@@ -37188,14 +37390,12 @@ spec:
                         description: "The pool from which hosts are taken: the PooledRemoteMachines in the same namespace with this `spec.pool`."
                         type: string
                       provisionJob:
-                        description: >-
-                          Provisions the hosts by a Job instead of the built-in SSH client. Not supported
-                          yet.
+                        description: Provisions the hosts by a Job instead of the built-in SSH client.
                         properties:
                           jobSpecTemplate:
-                            description: >-
-                              Template of the Job. Its first container must contain the clients and the
-                              credentials.
+                            description: |-
+                              Template of the Job. Its first container must contain `sh`, the clients and the credentials. A name is
+                              used as a prefix.
                             properties:
                               metadata:
                                 properties:
@@ -41264,7 +41464,9 @@ spec:
                   pattern: >-
                     ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                   x-kubernetes-int-or-string: true
-                description: Resources of one host.
+                description: |-
+                  The smallest `spec.capacity` of each resource in the pool. Empty if a host has none, or if `spec.nodeInfo`
+                  differs between hosts.
                 type: object
               nodeInfo:
                 description: Architecture and operating system of a host.
@@ -48901,7 +49103,9 @@ spec:
                     self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
               role:
                 default: worker
-                description: "What joins with the token: a `worker` (default) or a `controller`, which is not supported yet."
+                description: |-
+                  What joins with the token: a `worker` (default) or a `controller`. A controller token gives access to the
+                  private key of the CA, and must be requested in the namespace of the Cluster.
                 enum:
                 - worker
                 - controller
@@ -49060,7 +49264,9 @@ spec:
                     self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
               role:
                 default: worker
-                description: "What joins with the token: a `worker` (default) or a `controller`, which is not supported yet."
+                description: |-
+                  What joins with the token: a `worker` (default) or a `controller`. A controller token gives access to the
+                  private key of the CA, and must be requested in the namespace of the Cluster.
                 enum:
                 - worker
                 - controller
@@ -49835,6 +50041,13 @@ rules:
   - create
   - delete
 - apiGroups:
+  - batch
+  resources:
+  - cronjobs
+  verbs:
+  - get
+  - delete
+- apiGroups:
   - k0smotron.io
   resources:
   - snapshots
@@ -50034,6 +50247,26 @@ rules:
   verbs:
   - get
 - apiGroups:
+  - ""
+  resources:
+  - secrets
+  verbs:
+  - create
+  - delete
+- apiGroups:
+  - ""
+  resources:
+  - pods
+  verbs:
+  - list
+  - watch
+- apiGroups:
+  - ""
+  resources:
+  - events
+  verbs:
+  - list
+- apiGroups:
   - cluster.x-k8s.io
   resources:
   - clusters
@@ -50069,6 +50302,21 @@ rules:
   - infrastructure.cluster.x-k8s.io
   resources:
   - remoteclusters
+  - remotemachinetemplates
+  verbs:
+  - get
+  - list
+  - watch
+- apiGroups:
+  - infrastructure.cluster.x-k8s.io
+  resources:
+  - remotemachinetemplates/status
+  verbs:
+  - patch
+- apiGroups:
+  - controlplane.cluster.x-k8s.io
+  resources:
+  - k0scontrolplanes
   verbs:
   - get
   - list
@@ -50880,6 +51128,33 @@ webhooks:
   sideEffects: None
   failurePolicy: Ignore
   timeoutSeconds: 5
+- name: validate-remotemachine-v1beta2.k0smotron.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      namespace: k0smotron
+      name: k0smotron-webhook-service
+      path: /validate-infrastructure-cluster-x-k8s-io-v1beta2-remotemachine
+  rules:
+  - apiGroups:
+    - infrastructure.cluster.x-k8s.io
+    apiVersions:
+    - v1beta2
+    resources:
+    - remotemachines
+    operations:
+    - CREATE
+    - UPDATE
+  matchPolicy: Equivalent
+  matchConditions:
+  - name: spec-changes
+    expression: >-
+      oldObject == null || !has(object.spec) || !has(oldObject.spec) || object.spec
+      != oldObject.spec
+  sideEffects: None
+  failurePolicy: Ignore
+  timeoutSeconds: 5
 - name: validate-remotemachinetemplate-v1beta2.k0smotron.io
   admissionReviewVersions:
   - v1
@@ -50922,6 +51197,33 @@ webhooks:
     - v1beta2
     resources:
     - clusters
+    operations:
+    - CREATE
+    - UPDATE
+  matchPolicy: Equivalent
+  matchConditions:
+  - name: spec-changes
+    expression: >-
+      oldObject == null || !has(object.spec) || !has(oldObject.spec) || object.spec
+      != oldObject.spec
+  sideEffects: None
+  failurePolicy: Ignore
+  timeoutSeconds: 5
+- name: validate-jointokenrequest-v1beta2.k0smotron.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      namespace: k0smotron
+      name: k0smotron-webhook-service
+      path: /validate-k0smotron-io-v1beta2-jointokenrequest
+  rules:
+  - apiGroups:
+    - k0smotron.io
+    apiVersions:
+    - v1beta2
+    resources:
+    - jointokenrequests
     operations:
     - CREATE
     - UPDATE

@@ -7631,7 +7631,9 @@ spec:
                     self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
               role:
                 default: worker
-                description: "What joins with the token: a `worker` (default) or a `controller`, which is not supported yet."
+                description: |-
+                  What joins with the token: a `worker` (default) or a `controller`. A controller token gives access to the
+                  private key of the CA, and must be requested in the namespace of the Cluster.
                 enum:
                 - worker
                 - controller
@@ -7790,7 +7792,9 @@ spec:
                     self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
               role:
                 default: worker
-                description: "What joins with the token: a `worker` (default) or a `controller`, which is not supported yet."
+                description: |-
+                  What joins with the token: a `worker` (default) or a `controller`. A controller token gives access to the
+                  private key of the CA, and must be requested in the namespace of the Cluster.
                 enum:
                 - worker
                 - controller
@@ -8494,6 +8498,13 @@ rules:
   - create
   - delete
 - apiGroups:
+  - batch
+  resources:
+  - cronjobs
+  verbs:
+  - get
+  - delete
+- apiGroups:
   - k0smotron.io
   resources:
   - snapshots
@@ -9113,6 +9124,33 @@ webhooks:
     - v1beta2
     resources:
     - clusters
+    operations:
+    - CREATE
+    - UPDATE
+  matchPolicy: Equivalent
+  matchConditions:
+  - name: spec-changes
+    expression: >-
+      oldObject == null || !has(object.spec) || !has(oldObject.spec) || object.spec
+      != oldObject.spec
+  sideEffects: None
+  failurePolicy: Ignore
+  timeoutSeconds: 5
+- name: validate-jointokenrequest-v1beta2.k0smotron.io
+  admissionReviewVersions:
+  - v1
+  clientConfig:
+    service:
+      namespace: k0smotron
+      name: k0smotron-webhook-service
+      path: /validate-k0smotron-io-v1beta2-jointokenrequest
+  rules:
+  - apiGroups:
+    - k0smotron.io
+    apiVersions:
+    - v1beta2
+    resources:
+    - jointokenrequests
     operations:
     - CREATE
     - UPDATE
