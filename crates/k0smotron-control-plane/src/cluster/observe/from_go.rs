@@ -27,6 +27,11 @@ impl Hosted {
         seen: &mut Observed,
     ) -> anyhow::Result<()> {
         seen.origin.go = recognition::inherited(seen);
+        // PVCs outlive the StatefulSets whose selectors lead to them.
+        if seen.deleting || ["app", "cluster"].iter().any(|key| seen.origin.labels.contains_key(*key)) {
+            let claims = all(reconcile.list_here(&self.claims, &[(CLUSTER_UID, &seen.origin.uid)]).await?);
+            add(&mut seen.claims, claims, |_| true);
+        }
         if seen.origin.go.is_none() {
             return Ok(());
         }
