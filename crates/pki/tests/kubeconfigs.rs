@@ -54,6 +54,12 @@ fn kubeconfigs_of_other_tools_are_read() {
     assert!(refusal.to_string().contains("there is no context \"x\""), "{refusal}");
 }
 
+#[test]
+fn a_no_break_space_at_the_end_of_the_file_belongs_to_the_name() {
+    let yaml = ClientKubeconfig { cluster: "a\u{a0}".into(), ..admin() }.issue(&ca(), now()).unwrap();
+    assert_eq!(Kubeconfig::parse(yaml.expose()).unwrap().context, "a-admin@a\u{a0}");
+}
+
 proptest! {
     #[test]
     fn what_is_written_is_read_back(

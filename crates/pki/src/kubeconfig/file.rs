@@ -119,8 +119,9 @@ impl Kubeconfig {
 
     /// Reads YAML or JSON. Only the current context counts, or the only one if none is current.
     pub fn parse(text: &[u8]) -> Result<Self, PkiError> {
-        let text = zeroize::Zeroizing::new(crate::secret_text(text).ok_or_else(|| wrong("it is not text"))?);
-        let file: File = serde_saphyr::from_str(&text)
+        let text =
+            zeroize::Zeroizing::new(crate::secret_document(text).ok_or_else(|| wrong("it is not text"))?);
+        let file: File = serde_saphyr::from_str(text.trim_ascii_end())
             .map_err(|why| wrong(first_line(&why.without_snippet().to_string())))?;
         let context = match file.contexts.iter().position(|context| context.name == file.current_context) {
             Some(place) => &file.contexts[place],
