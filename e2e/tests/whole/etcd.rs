@@ -38,10 +38,15 @@ async fn scenario(run: &TestRun, name: &str, port: u16) -> Result<()> {
         let of_etcd = json!({"storageClass": StorageClass::GrowsWhenMounted.name(), "size": size});
         let data =
             json!({"spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": size}}}});
+        // Gaps must come from the changes, not from other scenarios on this machine. Pods without requests share a
+        // twentieth of the CPU while the providers are busy, and fsync waits for the hosts' disk writes.
+        let cpu = |amount: &str| json!({"requests": {"cpu": amount}});
+        let etcd = json!({"scaleDownDelaySeconds": 0, "autoDeletePVCs": true, "persistence": of_etcd,
+            "resources": cpu("50m"), "args": ["--unsafe-no-fsync"]});
         let spec = json!({"version": version, "replicas": replicas, "k0sConfig": {"spec": {"api": {}}},
             "service": {"type": "NodePort", "apiPort": port, "konnectivityPort": port + 1},
             "persistence": {"type": "pvc", "autoDeletePVCs": true, "persistentVolumeClaim": data},
-            "storage": {"etcd": {"scaleDownDelaySeconds": 0, "autoDeletePVCs": true, "persistence": of_etcd}}});
+            "resources": cpu("10m"), "storage": {"etcd": etcd}});
         [hosted(name, &spec)]
     };
     let mut runs = (run.version().to_owned(), "1Gi");
@@ -52,7 +57,11 @@ async fn scenario(run: &TestRun, name: &str, port: u16) -> Result<()> {
     let acknowledged = |what: &str| {
         let gap = writer.longest_gap();
         run.log(&format!("{name}: {what}; longest gap {gap:.1} s"));
-        ensure!(gap < LONGEST_GAP, "{name}: {what}: {gap:.1} s without an acknowledged write (H-31)");
+        ensure!(
+            gap < LONGEST_GAP,
+            "{name}: {what}: {gap:.1} s without an acknowledged write (H-31); first error: {:?}",
+            writer.first_error()
+        );
         Ok(())
     };
 
