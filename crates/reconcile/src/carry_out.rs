@@ -16,6 +16,7 @@ use crate::entry::{Entry, Key};
 use crate::errors::{for_users, is_conflict};
 use crate::events::reference;
 use crate::pause;
+use crate::progress::Progress;
 use crate::status;
 use crate::writer::{Outdated, Writer};
 
@@ -66,7 +67,10 @@ impl<C: Controller> Driver<C> {
         }
         let step = plan.step;
         // Unchanged objects are among the effects too, so an object waits if its effects have changed nothing.
-        self.record_wait(key, (!changed && !failed && step != "Settled").then_some(step));
+        let (rests, is_settled) = (!changed && !failed, step == "Settled");
+        self.record_wait(key, (rests && !is_settled).then_some(step));
+        let progress = if rests && is_settled { Progress::Settled } else { Progress::Begun };
+        self.remember(key, |memory| memory.progress = progress(entry.generation()));
         Self::explain_failures(&mut plan, &failures);
         let live = status_of(&entry.fact)?;
         let object = reference::<C::Kind>(&entry.meta());

@@ -31,7 +31,8 @@ use crate::events::reference;
 use crate::metrics::Outcome;
 use crate::pause;
 use crate::permit::with_permit;
-use crate::queue::{Due, Queue};
+use crate::progress::{self, Progress};
+use crate::queue::{Lane, Queue};
 use crate::triggers::{Triggered, Triggers};
 use crate::writer::{self, Applied, Expected, Writer};
 
@@ -41,9 +42,8 @@ const DEBOUNCE: Duration = Duration::from_millis(10);
 /// How often this time is doubled, once for each failure of the object. It grows to 1.28 s, which is still soon after a
 /// user has removed the cause.
 const DEBOUNCE_DOUBLINGS: u32 = 7;
-/// An object that was just changed keeps its place in the queue, up to this age. Creating a cluster takes less time,
-/// but an object that changes all the time must not hold up the others for ever.
-const HEAD_START: Duration = Duration::from_secs(10);
+/// One in so many permits is kept for repairs, which would otherwise wait until a long reconcile ends.
+const PERMITS_PER_RESERVED: usize = 4;
 /// The delay after a decision that was based on outdated caches. It is doubled each time until they are current.
 const RETRY_OUTDATED: Duration = Duration::from_millis(200);
 /// The delay after a failure. The first time is doubled after each further failure, up to the second.
@@ -77,6 +77,7 @@ pub(crate) struct Memory {
     /// The same for guarded writes that have met a conflict.
     pub(crate) conflicts: u32,
     applied: Applied,
+    pub(crate) progress: Progress,
     /// The failure about which the last event was published.
     pub(crate) reported_failure: Option<String>,
     /// The events of the last plan that are published when they are new.
@@ -107,38 +108,26 @@ pub async fn run<C: Controller>(
     if context.stop().run_until_cancelled(driver.watches_begin()).await.is_none() {
         return;
     }
-    driver.enqueue_all();
+    // The first lists have triggered every object, but nothing has happened to them.
+    while triggers.try_recv().is_ok() {}
+    driver.enqueue_found();
     context.metrics().controller_runs(C::NAME, concurrency, driver.queue.clone());
     context.runs(C::NAME, C::IS_AWAITED);
 
-    let permits = Arc::new(Semaphore::new(concurrency.max(1)));
+    let reserved = concurrency / PERMITS_PER_RESERVED;
+    let [reserved, permits] = [reserved, concurrency.max(1) - reserved].map(|n| Arc::new(Semaphore::new(n)));
     let mut reconciles = tokio::task::JoinSet::new();
     loop {
-        // The object is chosen only when there is a permit, because another one may have become more urgent while this
-        // waited. While no object is due no permit is taken, because a reconcile that has got an answer may need it.
-        let next = async {
-            loop {
-                driver.queue.due().await;
-                let permit = permits.clone().acquire_owned().await;
-                if let Some((key, due)) = driver.queue.take() {
-                    return (permit, key, due);
-                }
-            }
-        };
         tokio::select! {
             biased; // A process that stops begins no reconcile.
             () = context.stop().cancelled() => break,
             Some(triggered) = triggers.recv() => match triggered {
                 Triggered::These(keys) => keys.into_iter().for_each(|key| driver.enqueue_changed(key)),
-                Triggered::All => driver.enqueue_all(),
+                Triggered::All => driver.enqueue_missed(),
             },
             Some(_) = reconciles.join_next() => {}
-            (permit, key, due) = next => {
-                // The semaphore is never closed, so there is no error.
-                if let Ok(permit) = permit {
-                    reconciles.spawn(driver.clone().process(key, due, permit));
-                }
-            }
+            Some(next) = driver.next(&reserved, Lane::Repair) => drop(reconciles.spawn(next)),
+            Some(next) = driver.next(&permits, Lane::Backlog) => drop(reconciles.spawn(next)),
         }
     }
     let finished = async { while reconciles.join_next().await.is_some() {} };
@@ -151,18 +140,47 @@ pub async fn run<C: Controller>(
 }
 
 impl<C: Controller> Driver<C> {
-    fn enqueue(&self, key: Key, after: Duration) {
-        self.enqueue_at(key, clock::instant() + after);
+    /// Waits for an object in a lane up to `last` and for a permit, and returns its reconcile.
+    ///
+    /// The object is chosen only when there is a permit, because another one may have become more urgent while this
+    /// waited. While no object is due no permit is taken, because a reconcile that has got an answer may need it.
+    async fn next(
+        self: &Arc<Self>,
+        permits: &Arc<Semaphore>,
+        last: Lane,
+    ) -> Option<impl Future<Output = ()> + use<C>> {
+        loop {
+            self.queue.due(last).await;
+            // The semaphore is never closed, so there is no error.
+            let permit = permits.clone().acquire_owned().await.ok()?;
+            if let Some((key, due)) = self.queue.take(last) {
+                return Some(self.clone().process(key, due, permit));
+            }
+        }
     }
 
-    fn enqueue_at(&self, key: Key, at: Instant) {
-        self.queue.add(key, at);
+    fn enqueue(&self, key: Key, lane: Lane, after: Duration) {
+        self.queue.add(key, lane, clock::instant() + after);
         self.context.metrics().enqueued(C::NAME);
     }
 
-    fn enqueue_all(&self) {
+    fn generation(&self, key: &Key) -> Option<i64> {
+        self.primary.get(key)?.generation()
+    }
+
+    /// The objects that exist when the controller starts.
+    fn enqueue_found(&self) {
         for key in self.primary.keys() {
-            self.enqueue(key, Duration::ZERO);
+            let found = Progress::Found(self.generation(&key));
+            self.remember(&key, |memory| memory.progress = found);
+            self.enqueue(key, Lane::Backlog, Duration::ZERO);
+        }
+    }
+
+    fn enqueue_missed(&self) {
+        for key in self.primary.keys() {
+            let lane = self.remember(&key, |memory| memory.progress.after_missed_changes());
+            self.enqueue(key, lane, Duration::ZERO);
         }
     }
 
@@ -170,15 +188,9 @@ impl<C: Controller> Driver<C> {
     /// does not wait until the back-off is over. But the change may also be the status that reports the failure, so it
     /// comes later after each failure.
     fn enqueue_changed(&self, key: Key) {
-        let failures = self.remember(&key, |memory| memory.failures);
-        self.enqueue(key, DEBOUNCE * (1 << failures.min(DEBOUNCE_DOUBLINGS)));
-    }
-
-    /// After a reconcile that has changed something: the next one sees the result. The object keeps its place before
-    /// those that were added later, otherwise none of many new clusters would be ready before nearly all of them are.
-    fn enqueue_next(&self, key: Key, due: Instant) {
-        let earliest = clock::instant().checked_sub(HEAD_START).unwrap_or(due);
-        self.enqueue_at(key, due.max(earliest));
+        let (failures, progress) = self.remember(&key, |memory| (memory.failures, memory.progress));
+        let lane = progress.after_change(self.generation(&key));
+        self.enqueue(key, lane, DEBOUNCE * (1 << failures.min(DEBOUNCE_DOUBLINGS)));
     }
 
     /// The objects of a Cluster of Cluster API that was paused or resumed.
@@ -202,21 +214,21 @@ impl<C: Controller> Driver<C> {
 
     /// Reconciles one object, in a task of its own, so that a panic ends only this reconcile. The permit is then free
     /// for others, but the next reconcile of this object begins only when the caches show what was written.
-    async fn process(self: Arc<Self>, key: Key, due: Due, permit: OwnedSemaphorePermit) {
+    async fn process(self: Arc<Self>, key: Key, due: Instant, permit: OwnedSemaphorePermit) {
         let metrics = self.context.metrics();
-        let started = metrics.reconcile_started(C::NAME, &key, due.since);
+        let started = metrics.reconcile_started(C::NAME, &key, due);
         let span = tracing::info_span!("reconcile", controller = C::NAME, controllerKind = %self.resource.kind,
             namespace = key.namespace, name = key.name, reconcileID = format!("{:016x}", clock::seed()));
         let task = AbortOnDropHandle::new(tokio::spawn({
             let (driver, key) = (self.clone(), key.clone());
-            with_permit(permit, async move { driver.reconcile(&key, due).await }).instrument(span)
+            with_permit(permit, async move { driver.reconcile(&key).await }).instrument(span)
         }));
         let (outcome, expected) = if let Ok(done) = task.await {
             done
         } else {
             metrics.panicked(C::NAME);
-            let again = self.failed(&key);
-            self.enqueue(key.clone(), again);
+            let (lane, again) = self.failed(&key);
+            self.enqueue(key.clone(), lane, again);
             (Outcome::Error, Vec::new())
         };
         metrics.reconcile_ended(&started, outcome);
@@ -225,10 +237,11 @@ impl<C: Controller> Driver<C> {
     }
 
     /// Also returns what the caches must show before the next reconcile of the object.
-    async fn reconcile(&self, key: &Key, due: Due) -> (Outcome, Vec<Expected>) {
+    async fn reconcile(&self, key: &Key) -> (Outcome, Vec<Expected>) {
         let entry = self.primary.get(key);
         if let Some(entry) = &entry {
             self.forget_former(key, entry.uid());
+            self.remember(key, |memory| memory.progress.begin(entry.generation()));
         }
         let applied = self.remember(key, |memory| std::mem::take(&mut memory.applied));
         let writer = Arc::new(Writer::new(self.context.clone(), C::NAME, C::FIELD_MANAGER, applied));
@@ -236,10 +249,10 @@ impl<C: Controller> Driver<C> {
             let result = self.look(key, &entry, &writer).await;
             self.publish_restored(&entry, writer.restored()).await;
             self.remember(key, |memory| memory.applied = writer.applied());
-            self.after(key, due, &reference::<C::Kind>(&entry.meta()), result).await
+            self.after(key, &reference::<C::Kind>(&entry.meta()), result).await
         } else if let Some(unreadable) = self.primary.unreadable(key) {
             let result = self.report_unreadable(key, &unreadable, &writer).await;
-            self.after(key, due, &reference::<C::Kind>(&unreadable.meta()), result).await
+            self.after(key, &reference::<C::Kind>(&unreadable.meta()), result).await
         } else {
             self.forget(key);
             Outcome::Success
@@ -248,33 +261,19 @@ impl<C: Controller> Driver<C> {
     }
 
     /// When the next reconcile comes. Publishes an event about a failure.
-    async fn after(
-        &self,
-        key: &Key,
-        due: Due,
-        object: &ObjectReference,
-        result: Result<Next, Failure>,
-    ) -> Outcome {
+    async fn after(&self, key: &Key, object: &ObjectReference, result: Result<Next, Failure>) -> Outcome {
         match result {
             Ok(next) => {
                 self.remember(key, |memory| (memory.failures, memory.reported_failure) = (0, None));
                 if let Some(period) = self.context.sync_period() {
-                    self.enqueue(key.clone(), clock::jittered(period));
+                    self.enqueue(key.clone(), Lane::Backlog, clock::jittered(period));
                 }
-                match next {
-                    Next::OnChange => Outcome::Success,
-                    Next::In(Duration::ZERO) => {
-                        self.enqueue_next(key.clone(), due.at);
-                        Outcome::Requeue
-                    }
-                    Next::In(after) => {
-                        self.enqueue(key.clone(), after);
-                        Outcome::RequeueAfter
-                    }
-                }
+                let Next::In(after) = next else { return Outcome::Success };
+                self.enqueue(key.clone(), Lane::Begun, after);
+                if after.is_zero() { Outcome::Requeue } else { Outcome::RequeueAfter }
             }
             Err(failure) => {
-                let mut again = self.failed(key);
+                let (lane, mut again) = self.failed(key);
                 if failure.explained {
                     again = again.min(RETRY_REFUSED);
                 }
@@ -287,7 +286,7 @@ impl<C: Controller> Driver<C> {
                 if !failure.explained {
                     self.publish_failure(key, object, &failure.error).await;
                 }
-                self.enqueue(key.clone(), again);
+                self.enqueue(key.clone(), lane, again);
                 Outcome::Error
             }
         }
@@ -394,14 +393,15 @@ impl<C: Controller> Driver<C> {
         }
     }
 
-    /// Counts a failure, and returns the delay before the next reconcile.
-    fn failed(&self, key: &Key) -> Duration {
+    /// Counts a failure, and returns the lane and the delay of the next reconcile.
+    fn failed(&self, key: &Key) -> (Lane, Duration) {
         let failures = self.remember(key, |memory| {
             memory.failures = memory.failures.saturating_add(1);
             memory.failures
         });
         let (first, last) = BACKOFF;
-        clock::jittered(first.saturating_mul(1 << (failures - 1).min(16)).min(last))
+        let delay = first.saturating_mul(1 << (failures - 1).min(16)).min(last);
+        (progress::after_failures(failures), clock::jittered(delay))
     }
 
     /// An object may be deleted and created again between two reconciles. What is remembered about the former one must

@@ -35,6 +35,7 @@ mod owners;
 mod pairs;
 mod pause;
 mod permit;
+mod progress;
 mod queue;
 mod redact;
 mod references;
