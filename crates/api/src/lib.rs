@@ -17,6 +17,7 @@ pub mod crd;
 mod decode;
 pub mod defaults;
 mod duration;
+pub mod first_answer;
 mod free_form;
 pub mod hosted;
 mod image;

@@ -34,10 +34,11 @@ reasons! {
             remedy: "Restore that Cluster, or remove the annotation that the message names.",
         }
         INFRASTRUCTURE_NOT_PROVISIONED "InfrastructureNotProvisioned" {
-            meaning: "The API answers, but the infrastructure object that k0smotron manages is not marked as \
+            meaning: "A replica is Ready, but the infrastructure object that k0smotron manages is not marked as \
                       provisioned, so the Cluster gets no workers.",
-            next: "The controller tries again to mark it.",
-            remedy: "Remove the cause that the condition Reconciled names.",
+            next: "The controller marks it when the API answers or the Cluster is two minutes old, and tries again \
+                   after a failure.",
+            remedy: "If the condition Reconciled names a cause, remove it.",
         }
         APPLY_FAILED "ApplyFailed" {
             meaning: "A `k0smotron.io` Cluster with the name that is needed exists and belongs to somebody \

@@ -4,12 +4,17 @@ reasons! {
     "RemoteCluster"
 
     condition ready "Ready" {
-        tells: "Whether the infrastructure is provisioned, which it always is, because the hosts exist \
-                already.",
+        tells: "Whether the infrastructure is provisioned. The hosts exist already, so there is nothing to create.",
 
         READY "Ready" {
             meaning: "The infrastructure is provisioned.",
             next: "There is nothing to do.",
+            remedy: "",
+        }
+        WAITING_FOR_API "WaitingForAPI" {
+            meaning: "The hosted control plane is new, and its API has not answered yet. If Cluster API tried to \
+                      connect now, it would not try again for 30 seconds.",
+            next: "The controller waits for the answer, at most until the Cluster is two minutes old.",
             remedy: "",
         }
     }

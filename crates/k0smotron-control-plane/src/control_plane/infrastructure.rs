@@ -9,13 +9,18 @@ use super::observe::Observed;
 /// Cluster API creates no worker before the infrastructure is provisioned, and repeats only `Available` in the Cluster.
 pub fn not_provisioned(observed: &Observed) -> Option<Condition> {
     let infrastructure = observed.cluster.as_ref()?.infrastructure.as_ref().filter(|it| it.waits_for_us())?;
-    let message = format!(
-        "The API answers, but no worker can be created: k0smotron manages {} {} and could not set its {}; see the \
-         condition Reconciled of the control plane",
-        infrastructure.reference.kind,
-        infrastructure.reference.name,
-        infrastructure.contract.provisioned_field()
-    );
+    let (kind, name) = (&infrastructure.reference.kind, &infrastructure.reference.name);
+    let message = if super::plan::awaits_api(observed).is_some() {
+        format!(
+            "Waiting up to two minutes for the first answer of the API, to mark {kind} {name} as provisioned"
+        )
+    } else {
+        format!(
+            "The API answers, but no worker can be created: k0smotron manages {kind} {name} and could not set its {}; \
+             see the condition Reconciled of the control plane",
+            infrastructure.contract.provisioned_field()
+        )
+    };
     Some(Condition::new(available::TYPE, false, available::INFRASTRUCTURE_NOT_PROVISIONED, message))
 }
 

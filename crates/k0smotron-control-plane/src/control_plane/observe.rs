@@ -1,6 +1,7 @@
 //! Everything that a decision looks at, and the reads that find it out.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use anyhow::Context as _;
 use api::backup::{REINITIALIZE, REPLACE_CAS};
@@ -90,6 +91,8 @@ pub struct ClusterFacts {
     pub uid: String,
     /// The id of its workload cluster, once that has answered.
     pub id: Option<String>,
+    /// How much longer its infrastructure waits for that answer (K-39).
+    pub awaits_api: Option<Duration>,
     /// It exists. An owner reference may name an object that is gone.
     pub exists: bool,
     /// It is being deleted.
@@ -274,6 +277,7 @@ async fn cluster(
         name: entry.name().to_owned(),
         uid: entry.uid().to_owned(),
         id: entry.annotation(api::records::CLUSTER_ID).map(str::to_owned),
+        awaits_api: api::first_answer::awaited(&entry.fact, reconcile.now),
         exists: true,
         deleting: entry.deleting(),
         network: spec.cluster_network.clone(),

@@ -1,5 +1,7 @@
 //! What follows from the step: effects, status and events.
 
+use std::time::Duration;
+
 use api::hosted::K0smotronControlPlaneStatus;
 use api::reasons::control_plane::{available, events, reconciled};
 use cluster_api::ApiEndpoint;
@@ -58,7 +60,7 @@ pub(super) fn plan(observed: &Observed) -> Plan<K0smotronControlPlaneStatus> {
         independent,
         status: has_status.then(|| status::status(observed, &step)),
         conditions,
-        next: Next::OnChange,
+        next: awaits_api(observed).map_or(Next::OnChange, Next::In),
         step: step_name(&step, observed),
         message: step.message(observed),
         events,
@@ -145,10 +147,16 @@ fn apply(object: anyhow::Result<DynamicObject>, events: &mut Vec<Event>) -> Opti
         .ok()
 }
 
-/// An infrastructure object that k0smotron manages is provisioned once the endpoint is known.
+/// An infrastructure object that k0smotron manages is provisioned once the API answers at the endpoint (K-39).
 fn provisioned(observed: &Observed, cluster: &ClusterFacts) -> Option<Effect> {
-    let infrastructure = cluster.infrastructure.as_ref().filter(|it| it.waits_for_us())?;
+    let is_due = awaits_api(observed).is_none();
+    let infrastructure = cluster.infrastructure.as_ref().filter(|it| is_due && it.waits_for_us())?;
     Some(Effect::ApplyStatus(Box::new(objects::infrastructure_provisioned(observed, infrastructure))))
+}
+
+/// How much longer the first answer of the API is awaited.
+pub(super) fn awaits_api(observed: &Observed) -> Option<Duration> {
+    observed.cluster.as_ref()?.awaits_api.filter(|_| workload_cluster_uid(observed).is_none())
 }
 
 fn workload_cluster_uid(observed: &Observed) -> Option<&str> {

@@ -244,6 +244,25 @@ fn managed_infrastructure_is_marked_by_its_contract_and_the_control_plane_is_not
 }
 
 #[test]
+fn k39_managed_infrastructure_is_marked_when_the_api_has_answered() {
+    let left = std::time::Duration::from_secs(7);
+    let marks =
+        |observed: &Observed| plan(observed).all_effects().any(|it| matches!(it, Effect::ApplyStatus(_)));
+    let mut observed = with_infrastructure(Contract::V1Beta2, true, &json!({}));
+    reports(&mut observed, "Available", "True", "Available");
+    observed.cluster.as_mut().unwrap().awaits_api = Some(left);
+    observed.hosted.as_mut().unwrap().status.dynamic_config = None;
+    assert!(!marks(&observed));
+    let waiting = plan(&observed);
+    assert_eq!(waiting.next, reconcile::Next::In(left));
+    assert!(waiting.conditions[0].message.contains("first answer"), "{:?}", waiting.conditions[0]);
+
+    let answered = api::hosted::DynamicConfigStatus { digest: "d".into(), workload_uid: Some("u".into()) };
+    observed.hosted.as_mut().unwrap().status.dynamic_config = Some(answered);
+    assert!(marks(&observed));
+}
+
+#[test]
 fn lost_data_is_not_hidden_by_the_replicas_that_it_keeps_down() {
     let mut observed = serving();
     let mut all = Vec::new();

@@ -44,6 +44,16 @@ async fn scenario(run: &mut Run) -> Result<()> {
 
     // Once the control plane answers at its endpoint, it is initialized, and both objects get the endpoint (K-25).
     set_address(&run.world, "127.0.0.7").await?;
+    // No API runs here, so the test records its first answer (K-39).
+    let id = format!("{}=kube-system:answered", api::records::CLUSTER_ID);
+    run.world.server.kubectl(&[
+        "-n",
+        run.world.namespace(),
+        "annotate",
+        "clusters.cluster.x-k8s.io",
+        "one",
+        &id,
+    ])?;
     run.until("the first endpoint", async |world| serves(world, "127.0.0.7").await).await?;
     run.settles("initialized").await?;
     let hosted = run.world.clusters().get("one").await?;

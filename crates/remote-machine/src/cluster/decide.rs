@@ -1,5 +1,7 @@
 //! What to do about a RemoteCluster: the rules, in order.
 
+use std::time::Duration;
+
 use cluster_api::names::ANNOTATION_MANAGED_BY;
 
 use super::observe::Observed;
@@ -11,6 +13,8 @@ pub enum Step {
     Leave,
     /// No Cluster owns it yet. Nothing is written.
     WaitForOwner,
+    /// Wait at most so long for the first answer of the hosted control plane.
+    WaitForApi(Duration),
     /// Report that it is provisioned.
     Report {
         /// Whether there is an endpoint; `None` if none is needed.
@@ -23,7 +27,8 @@ pub enum Step {
 /// 1. One that somebody else manages, by annotation `cluster.x-k8s.io/managed-by`, is not written, nor is one that is
 ///    being deleted.
 /// 2. Without an owner it waits (K-8).
-/// 3. Otherwise it is provisioned. If the control plane needs an endpoint, it is reported whether there is one.
+/// 3. Until a new hosted control plane answers, it waits, unless it is provisioned already (K-39).
+/// 4. Otherwise it is provisioned. If the control plane needs an endpoint, it is reported whether there is one.
 pub fn decide(observed: &Observed) -> Step {
     let metadata = &observed.remote.metadata;
     let managed = metadata.annotations.as_ref().is_some_and(|all| all.contains_key(ANNOTATION_MANAGED_BY));
@@ -31,6 +36,10 @@ pub fn decide(observed: &Observed) -> Step {
         return Step::Leave;
     }
     let Some(cluster) = &observed.cluster else { return Step::WaitForOwner };
+    let provisioned = observed.remote.status.as_ref().and_then(|it| it.initialization.as_ref()?.provisioned);
+    if let Some(left) = observed.awaits_api.filter(|_| provisioned != Some(true)) {
+        return Step::WaitForApi(left);
+    }
     let here = observed.remote.spec.control_plane_endpoint.as_ref().is_some_and(|endpoint| {
         endpoint.host.as_deref().is_some_and(|host| !host.is_empty())
             && endpoint.port.is_some_and(|port| port > 0)

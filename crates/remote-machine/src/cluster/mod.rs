@@ -2,7 +2,7 @@
 //!
 //! There is nothing to create. So a RemoteCluster is provisioned as soon as a Cluster owns it, and its deletion needs
 //! no clean-up. In particular it does not wait for an endpoint, because the control plane waits for the infrastructure
-//!
+//! . A hosted one does not, and is given a moment to answer first (K-39).
 //!
 //! It watches RemoteClusters and Clusters. A Cluster triggers the RemoteCluster that it refers to. For the failure
 //! domains it also watches PooledRemoteMachines, K0sControlPlanes and their templates, which trigger their namespace.

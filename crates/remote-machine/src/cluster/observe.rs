@@ -1,6 +1,7 @@
 //! What a reconcile looks at: everything is read once, into plain data.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use api::K0sControlPlaneSpec;
 use api::remote_cluster::RemoteCluster;
@@ -26,6 +27,9 @@ pub struct Observed {
     /// The pool of its K0sControlPlane. Only looked for if there are failure domains.
     #[serde(default)]
     pub control_plane_pool: Option<String>,
+    /// How much longer to wait for the first answer of a hosted control plane.
+    #[serde(default)]
+    pub awaits_api: Option<Duration>,
 }
 
 /// What is used of a Cluster.
@@ -60,11 +64,18 @@ pub(super) async fn observe(
         }
         _ => None,
     };
+    let awaits_api = cluster.as_ref().and_then(|it| api::first_answer::awaited(&it.fact, reconcile.now));
     let cluster = cluster.map(|entry| ClusterFacts {
         control_plane_kind: entry.fact.spec.control_plane_ref.as_ref().map(|one| one.kind.clone()),
         has_endpoint: entry.fact.endpoint().is_some(),
     });
-    Ok(Observed { remote: reconcile.object.as_ref().clone(), cluster, domains, control_plane_pool })
+    Ok(Observed {
+        remote: reconcile.object.as_ref().clone(),
+        cluster,
+        domains,
+        control_plane_pool,
+        awaits_api,
+    })
 }
 
 async fn control_plane_pool(

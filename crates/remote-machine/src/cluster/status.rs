@@ -19,6 +19,12 @@ pub(super) fn conditions(endpoint: Option<bool>) -> Vec<Condition> {
     [Condition::new(ready::TYPE, true, ready::READY, "")].into_iter().chain(endpoint).collect()
 }
 
+/// The only condition until a new hosted control plane answers.
+pub(super) fn waiting_for_api() -> Condition {
+    let message = "waiting up to two minutes for the first answer of the hosted control plane";
+    Condition::new(ready::TYPE, false, ready::WAITING_FOR_API, message)
+}
+
 /// The status without conditions.
 pub(super) fn status(observed: &Observed) -> RemoteClusterStatus {
     let mut status = observed.remote.status.clone().unwrap_or_default();

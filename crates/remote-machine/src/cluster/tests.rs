@@ -25,6 +25,19 @@ fn r26_it_is_provisioned_at_once_without_waiting_for_an_endpoint() {
 }
 
 #[test]
+fn k39_it_waits_for_a_new_hosted_control_plane_but_never_stops_being_provisioned() {
+    let left = std::time::Duration::from_secs(7);
+    let mut new = observed(&serde_json::json!({}), owner("K0smotronControlPlane", true));
+    new.awaits_api = Some(left);
+    let waiting = plan(&new);
+    assert_eq!((waiting.status.unwrap().initialization, waiting.next), (None, reconcile::Next::In(left)));
+    assert_eq!(waiting.conditions[0].reason, "WaitingForAPI");
+
+    new.remote.status = plan(&Observed { awaits_api: None, ..new.clone() }).status;
+    assert_eq!(decide(&new), Step::Report { endpoint: None });
+}
+
+#[test]
 fn r26_a_missing_endpoint_of_a_control_plane_on_machines_is_reported() {
     let missing = plan(&observed(&serde_json::json!({}), owner("K0sControlPlane", false)));
     assert_eq!(missing.conditions[1].reason, "EndpointMissing");
