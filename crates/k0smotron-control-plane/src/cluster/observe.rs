@@ -25,7 +25,7 @@ use api::{HostedCluster, JoinTokenRequest};
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use kube::api::{DynamicObject, ListParams};
 use kube::{Api, Resource as _, ResourceExt as _};
-use reconcile::{Cache, Entry, Key, Reconcile};
+use reconcile::{Cache, Entry, Key, Reads, Reconcile};
 
 use super::clients::hosted::Hosted;
 use super::model::facts::{self, BudgetFact, Seen};
@@ -40,6 +40,7 @@ use super::rules::recovery::request;
 use super::rules::spec::validation;
 use super::rules::storage::claims;
 use super::rules::storage::loss::{self, Loss};
+use super::rules::storage::replacement;
 
 pub use super::model::observed::{
     FollowedSpec, ForeignObject, MissingPods, Observed, RefusedExpansion, Request, WorkloadFacts, count,
@@ -165,18 +166,26 @@ async fn read_objects(
 ) -> anyhow::Result<()> {
     let (name, names) = (&*reconcile.key.name, Names::new(&reconcile.key.name));
     let (ours, of_secrets) = ([("app", "k0smotron"), ("cluster", name)], [(LABEL_CLUSTER_NAME, name)]);
-    seen.services = all(reconcile.list_here(&hosted.services, &ours).await?);
-    seen.secrets = all(reconcile.list_here(&hosted.secrets, &of_secrets).await?);
+    // A deletion is decided again for the sake of the data, which only StatefulSets and PVCs tell about. For each live list,
+    // the API server searches the whole namespace. In a hosting cluster, the root owner matters too.
+    let mut others = reconcile.clone();
+    if seen.deleting && hosted.remote.is_none() {
+        others.reads = Reads::Cached;
+    }
+    seen.services = all(others.list_here(&hosted.services, &ours).await?);
+    seen.secrets = all(others.list_here(&hosted.secrets, &of_secrets).await?);
     if hosted.remote.is_some() {
         let here = all(reconcile.list_here(&hosted.management.secrets, &of_secrets).await?);
         seen.secrets.retain(|secret| !names.is_in_management_cluster(&secret.name));
         seen.secrets.extend(here.into_iter().filter(|secret| names.is_in_management_cluster(&secret.name)));
     }
-    seen.config_maps = all(reconcile.list_here(&hosted.config_maps, &ours).await?);
+    seen.config_maps = all(others.list_here(&hosted.config_maps, &ours).await?);
     seen.claims = all(reconcile.list_here(&hosted.claims, &ours).await?);
     // No disruptive step depends on them.
     seen.policies = all(hosted.policies.list(&reconcile.key.namespace, &ours));
-    let pods = all(reconcile.list_here(&hosted.pods, &ours).await?);
+    // While a StatefulSet is replaced, its pods may have lost their owner.
+    let is_replacing = replacement::records(seen).next().is_some();
+    let pods = all(if is_replacing { reconcile } else { &others }.list_here(&hosted.pods, &ours).await?);
     // Other pods may have the same labels, such as those of Go's defragmentation Job.
     let (control_plane, etcd) = (names.control_plane(), names.etcd());
     (seen.etcd_pods, seen.pods) = pods.into_iter().partition(|pod| pod.stem() == etcd);

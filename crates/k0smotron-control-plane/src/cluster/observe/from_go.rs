@@ -28,8 +28,14 @@ impl Hosted {
     ) -> anyhow::Result<()> {
         seen.origin.go = recognition::inherited(seen);
         // PVCs outlive the StatefulSets whose selectors lead to them.
-        if seen.deleting || ["app", "cluster"].iter().any(|key| seen.origin.labels.contains_key(*key)) {
-            let claims = all(reconcile.list_here(&self.claims, &[(CLUSTER_UID, &seen.origin.uid)]).await?);
+        let by_uid = [(CLUSTER_UID, &*seen.origin.uid)];
+        let is_new = |claim: &str| seen.claims.iter().all(|known| known.name != claim);
+        let has_more =
+            || self.claims.list(&reconcile.key.namespace, &by_uid).iter().any(|it| is_new(it.name()));
+        if (seen.deleting && has_more())
+            || ["app", "cluster"].iter().any(|key| seen.origin.labels.contains_key(*key))
+        {
+            let claims = all(reconcile.list_here(&self.claims, &by_uid).await?);
             add(&mut seen.claims, claims, |_| true);
         }
         if seen.origin.go.is_none() {
