@@ -45,9 +45,10 @@ pub fn etcd_certificate(purpose: &str, names: &EtcdNames<'_>) -> CertificateTemp
     }
 }
 
-/// The client certificate with which the manager calls etcd.
+/// The client certificate with which the manager calls etcd. Only the manager uses its key, so that needs no slow RSA
+/// even if the CA has it.
 pub fn operator_etcd_client() -> CertificateTemplate {
-    client("k0smotron-operator", &[])
+    CertificateTemplate { key: Some(KeyKind::EcdsaP256), ..client("k0smotron-operator", &[]) }
 }
 
 /// The certificate that the replicas of NATS show to each other. They have names below `domain`. It is valid for as long

@@ -65,6 +65,7 @@ fn a_certificate_has_its_names_and_usages_and_is_valid_for_a_year() {
     let (_, certificate) = X509Certificate::from_der(&der).unwrap();
     let usage = certificate.extended_key_usage().unwrap().unwrap().value;
     assert!(usage.client_auth && !usage.server_auth);
+    assert_eq!(operator_etcd_client().key, Some(KeyKind::EcdsaP256), "also with an RSA CA");
 }
 
 #[test]
