@@ -10,7 +10,8 @@ use testbed::{Cluster, debian, machine};
 
 use crate::host_images::HostImages;
 use crate::k0s::K0s;
-use crate::{run, stand_in};
+pub use crate::unpacked::{K0S_UNPACKED, k0s_unpacked};
+use crate::{run, stand_in, unpacked};
 
 /// The default etcd image of hosted control planes.
 pub const ETCD: &str = "quay.io/k0sproject/etcd:v3.7.1";
@@ -34,7 +35,11 @@ pub fn k0s_name(version: &str) -> String {
 }
 
 /// Imports the image of hosted control planes: the archive in `K0S_IMAGE`, or one that is built from the program.
+/// If the managers use the image with shared binaries, that is imported too.
 pub fn import_k0s(cluster: &Cluster, k0s: &K0s) -> Result<()> {
+    if unpacked::is_selected() {
+        cluster.import(&k0s_unpacked(k0s)?)?;
+    }
     let Some(archive) = &k0s.image else { return cluster.import(&self::k0s(k0s)?) };
     let before = cluster.images()?;
     cluster.import(archive).with_context(|| format!("K0S_IMAGE={}", archive.display()))?;
@@ -57,7 +62,12 @@ pub fn k0s(k0s: &K0s) -> Result<PathBuf> {
 
 /// Begins that image.
 pub fn with_k0s(k0s: &K0s) -> Result<ImageBuilder> {
-    let mut image = with_busybox(&k0s_name(&k0s.version))?
+    with_k0s_as(k0s, &k0s_name(&k0s.version))
+}
+
+/// The same under another name.
+pub(crate) fn with_k0s_as(k0s: &K0s, name: &str) -> Result<ImageBuilder> {
+    let mut image = with_busybox(name)?
         .text("/etc/passwd", USERS, 0o644)
         .text("/etc/group", "root:x:0:\nnogroup:x:65533:\n", 0o644)
         // The entrypoint of the genuine image also executes its arguments.

@@ -22,4 +22,5 @@ pub mod site;
 pub mod stand_in;
 pub mod table;
 pub mod topology;
+pub mod unpacked;
 pub mod writer;

@@ -1,0 +1,66 @@
+//! The k0s image with shared binaries, made by the script that `images/k0s/Dockerfile` runs.
+
+use std::fs;
+use std::os::unix::fs::{PermissionsExt as _, symlink};
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, Result, ensure};
+use sha2::{Digest as _, Sha256};
+use testbed::tools;
+
+use crate::k0s::K0s;
+use crate::{images, repo, run};
+
+/// The repository of the k0s image with shared binaries. Its tags are those of the official image.
+pub const K0S_UNPACKED: &str = "testbed.local/k0s-unpacked";
+
+const K0S: &str = "usr/local/bin/k0s";
+
+/// Whether the managers of the test bed give that image to new clusters. clusterctl passes the variable on to them.
+pub fn is_selected() -> bool {
+    std::env::var_os("K0SMOTRON_UNPACKED_K0S_IMAGE").is_some_and(|name| name == K0S_UNPACKED)
+}
+
+/// The name of that image with this version of k0s.
+pub fn name(version: &str) -> String {
+    format!("{K0S_UNPACKED}:{}", version.replace("+k0s", "-k0s"))
+}
+
+/// Builds the image of hosted control planes with shared binaries.
+pub fn k0s_unpacked(k0s: &K0s) -> Result<PathBuf> {
+    ensure!(
+        k0s.genuine(),
+        "the k0s stand-in has no binaries to unpack; set K0S_BINARY to a release of k0s 1.36 or later"
+    );
+    let root = unpack(&k0s.binary).with_context(|| format!("K0S_BINARY={}", k0s.binary.display()))?;
+    let mut image = images::with_k0s_as(k0s, &name(&k0s.version))?;
+    // The link to k0s is not listed.
+    for file in run::output("find", &[&root.to_string_lossy(), "-type", "f"])?.lines().map(Path::new) {
+        let mode = fs::metadata(file)?.permissions().mode() & 0o7777;
+        image = image.file(file, &file.strip_prefix(&root)?.to_string_lossy(), mode);
+    }
+    image.build_cached()
+}
+
+/// The files that the script adds to an image with this k0s. They stay in the cache until k0s or the script changes.
+fn unpack(binary: &Path) -> Result<PathBuf> {
+    let script = repo::root().join("images/k0s/unpack.sh");
+    let (binary, found) = (binary.canonicalize()?, fs::metadata(binary)?);
+    let inputs = format!("{} {:?} {}", found.len(), found.modified()?, fs::read_to_string(&script)?);
+    let digest = |bytes: &[u8]| hex::encode(&Sha256::digest(bytes)[..8]);
+    let cache = tools::own_cache_dir()?.join("unpacked").join(digest(binary.as_os_str().as_encoded_bytes()));
+    let root = cache.join(digest(inputs.as_bytes()));
+    if root.exists() {
+        return Ok(root);
+    }
+    if cache.exists() {
+        fs::remove_dir_all(&cache)?;
+    }
+    let unfinished = cache.join("unfinished");
+    fs::create_dir_all(unfinished.join("usr/local/bin"))?;
+    symlink(&binary, unfinished.join(K0S))?;
+    // The official image has the shell and the commands of BusyBox too.
+    run::output("busybox", &["sh", &script.to_string_lossy(), &unfinished.to_string_lossy()])?;
+    fs::rename(unfinished, &root)?;
+    Ok(root)
+}
