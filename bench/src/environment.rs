@@ -1,20 +1,23 @@
 //! A cluster without kubelets: etcd, kube-apiserver, controller manager and scheduler are real, and kwok sets pods to
 //! Ready.
 
-use std::path::Path;
+mod programs;
+
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
-use k8s_openapi::api::core::v1::Node;
-use kube::api::ListParams;
+use futures::{StreamExt as _, TryStreamExt as _, stream};
+use k8s_openapi::api::core::v1::{Node, PersistentVolume};
+use kube::api::{ListParams, PostParams};
 use kube::{Api, Client};
 use serde_json::{Value, json};
 use testbed::ControlPlaneOnly;
 use testbed::control_plane::{AuditEntry, ControlPlaneOptions, apply};
-use testbed::process::{Lifetime, Process, Program};
-use testbed::tools::{self, Files, Tool};
+use testbed::process::Process;
+use testbed::tools::Tool;
 
-use crate::isolate;
+use self::programs::{controller_manager, kubeconfig, kwok, scheduler};
 
 /// The programs that it needs.
 pub const TOOLS: [Tool; 6] = [
@@ -30,6 +33,8 @@ pub const NAMESPACE: &str = "bench";
 /// The namespace of the probe, a cluster that is created to measure how soon the manager reacts. Its requests are not
 /// counted.
 pub const PROBE_NAMESPACE: &str = "bench-probe";
+/// The namespace of the clusters that the manager has to repair.
+pub const REPAIR_NAMESPACE: &str = "bench-repair";
 /// The user name of the manager.
 pub const USER: &str = "bench-manager";
 /// The default storage class.
@@ -38,6 +43,29 @@ const STORAGE_CLASS: &str = "bench";
 const PODS_PER_NODE: usize = 250;
 /// How long nodes may take to get Ready. Usually it takes a second or two.
 const TIMEOUT: Duration = Duration::from_mins(1);
+
+/// With this many concurrent requests, the API server is the limit.
+pub const CONCURRENT: usize = 20;
+
+/// What the cluster is prepared for.
+pub struct Needs {
+    /// Room for this number of pods.
+    pub pods: usize,
+    /// Volumes for this number of PVCs.
+    pub pvcs: usize,
+    /// Services get EndpointSlices. Their controller compares each pod with every Service of its namespace.
+    pub endpoints: bool,
+    /// Commands can be run in pods.
+    pub exec: Option<Exec>,
+}
+
+/// How kwok runs commands for simulated pods.
+pub struct Exec {
+    /// A folder that comes first in `PATH`.
+    pub programs: PathBuf,
+    /// kwok's `Exec` objects.
+    pub rules: Vec<Value>,
+}
 
 /// The running cluster.
 pub struct Environment {
@@ -49,18 +77,39 @@ pub struct Environment {
 }
 
 impl Environment {
-    /// Starts the cluster with room for this number of pods and PVCs.
+    /// Starts the cluster with our CRDs, and room for this number of pods and PVCs.
     pub async fn start(pods: usize, pvcs: usize) -> Result<Self> {
+        let environment = Self::without_crds(Needs { pods, pvcs, endpoints: false, exec: None }).await?;
+        environment.serve_our_kinds().await?;
+        Ok(environment)
+    }
+
+    /// Starts the cluster.
+    pub async fn without_crds(Needs { pods, pvcs, endpoints, exec }: Needs) -> Result<Self> {
+        let policy = tempfile::NamedTempFile::new()?;
+        std::fs::write(&policy, audit_policy().to_string())?;
+        let apiserver_args = vec![
+            format!("--audit-policy-file={}", policy.path().display()),
+            // No controller would remove the taint of a new node.
+            "--disable-admission-plugins=TaintNodesByCondition".to_owned(),
+        ];
         // The controller manager is started separately below, because with its default settings it would be too slow
         // for hundreds of StatefulSets.
-        let server = ControlPlaneOnly::start_with(ControlPlaneOptions::default()).await?;
-        server.apply_crds_dir(&e2e::repo::root().join("crds")).await?;
+        let options = ControlPlaneOptions { apiserver_args, ..Default::default() };
+        let server = ControlPlaneOnly::start_with(options).await?;
         let admin = server.client().await?;
-        let programs = vec![kwok(&server)?, controller_manager(&server)?, scheduler(&server)?];
+        let programs =
+            vec![kwok(&server, exec)?, controller_manager(&server, endpoints)?, scheduler(&server)?];
         apply(&admin, &objects(pods, pvcs)).await?;
+        create_volumes(&admin, pvcs).await?;
         let environment = Self { _programs: programs, server, admin };
         environment.nodes_ready().await?;
         Ok(environment)
+    }
+
+    /// Applies our CRDs, without webhooks.
+    pub async fn serve_our_kinds(&self) -> Result<()> {
+        self.server.apply_crds_dir(&e2e::repo::root().join("crds")).await
     }
 
     /// Serves the kinds of Cluster API, whose controllers do not run.
@@ -74,22 +123,28 @@ impl Environment {
     }
 
     /// Writes a kubeconfig file for the manager. It has all rights, because they are not measured here.
-    pub fn manager_kubeconfig(&self) -> Result<std::path::PathBuf> {
+    pub fn manager_kubeconfig(&self) -> Result<PathBuf> {
         self.kubeconfig_of(USER)
     }
 
     /// Writes a kubeconfig file with all rights for this user.
-    pub fn kubeconfig_of(&self, user: &str) -> Result<std::path::PathBuf> {
-        let path = self.dir().join(format!("{user}.kubeconfig"));
-        self.server.access(user, &["system:masters"])?.write(&path)?;
-        Ok(path)
+    pub fn kubeconfig_of(&self, user: &str) -> Result<PathBuf> {
+        kubeconfig(&self.server, user)
     }
 
     /// The requests of the manager so far.
     pub fn requests(&self) -> Result<Vec<AuditEntry>> {
-        let mut all = self.server.audit()?;
-        all.retain(|entry| entry.user == USER);
-        Ok(all)
+        self.server.audit()
+    }
+
+    /// The present end of the audit log.
+    pub fn audit_position(&self) -> Result<u64> {
+        self.server.audit_position()
+    }
+
+    /// The requests of the manager since a position of the audit log.
+    pub fn requests_since(&self, position: u64) -> Result<Vec<AuditEntry>> {
+        self.server.audit_since(position)
     }
 
     /// Copies the audit log, because it is deleted with the cluster.
@@ -121,9 +176,9 @@ impl Environment {
     }
 }
 
-/// Nodes, volumes and namespaces.
+/// Nodes, namespaces and the storage class.
 fn objects(pods: usize, pvcs: usize) -> Vec<Value> {
-    let mut all: Vec<Value> = [NAMESPACE, PROBE_NAMESPACE]
+    let mut all: Vec<Value> = [NAMESPACE, PROBE_NAMESPACE, REPAIR_NAMESPACE]
         .map(|name| json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": name}}))
         .into();
     // kwok sets these nodes to Ready, so that pods are scheduled.
@@ -142,66 +197,32 @@ fn objects(pods: usize, pvcs: usize) -> Vec<Value> {
             "provisioner": "kubernetes.io/no-provisioner",
         }));
     }
-    all.extend((0..pvcs).map(|number| {
-        json!({
-            "apiVersion": "v1", "kind": "PersistentVolume", "metadata": {"name": format!("simulated-{number}")},
+    all
+}
+
+async fn create_volumes(admin: &Client, count: usize) -> Result<()> {
+    let volumes: &Api<PersistentVolume> = &Api::all(admin.clone());
+    let created = stream::iter(0..count).map(|number| async move {
+        let volume = serde_json::from_value(json!({
+            "metadata": {"name": format!("simulated-{number}")},
             "spec": {
                 "accessModes": ["ReadWriteOnce"], "capacity": {"storage": "1Gi"}, "storageClassName": STORAGE_CLASS,
                 "hostPath": {"path": "/nowhere"},
             },
-        })
-    }));
-    all
+        }))?;
+        volumes.create(&PostParams::default(), &volume).await?;
+        anyhow::Ok(())
+    });
+    created.buffer_unordered(CONCURRENT).try_collect().await
 }
 
-fn kubeconfig(server: &ControlPlaneOnly, name: &str, user: &str) -> Result<String> {
-    let path = server.dir().join(format!("{name}.kubeconfig"));
-    server.access(user, &["system:masters"])?.write(&path)?;
-    Ok(format!("--kubeconfig={}", path.display()))
-}
-
-/// Higher rate limits, because these two programs would be the bottleneck with their defaults (20 and 50 requests a
-/// second).
-const RATE_LIMITS: [&str; 2] = ["--kube-api-qps=500", "--kube-api-burst=500"];
-
-fn controller_manager(server: &ControlPlaneOnly) -> Result<Process> {
-    let file = |name: &str| server.dir().join(name).display().to_string();
-    Program::new("kube-controller-manager", &tools::path(Tool::KubeControllerManager)?, Lifetime::ThisProcess)
-        .args([
-            kubeconfig(server, "controller-manager", "system:kube-controller-manager")?,
-            "--leader-elect=false".to_owned(),
-            "--secure-port=0".to_owned(),
-            // The controllers that are turned off need features that simulated nodes do not have.
-            "--controllers=*,-node-ipam-controller,-service-lb-controller,-node-route-controller".to_owned(),
-            format!("--flex-volume-plugin-dir={}", file("volume-plugins")),
-        ])
-        .args(RATE_LIMITS)
-        .start(server.dir())
-}
-
-fn scheduler(server: &ControlPlaneOnly) -> Result<Process> {
-    Program::new("kube-scheduler", &tools::path(Tool::KubeScheduler)?, Lifetime::ThisProcess)
-        .args([kubeconfig(server, "scheduler", "system:kube-scheduler")?])
-        .args(["--leader-elect=false", "--secure-port=0"])
-        .args(RATE_LIMITS)
-        .start(server.dir())
-}
-
-fn kwok(server: &ControlPlaneOnly) -> Result<Process> {
-    // These files tell kwok how nodes and pods change their state. Volumes are bound by the controller manager.
-    let stages = tools::files(Files::Kwok)?.join("kustomize/stage");
-    let kustomize = |stage: &str| server.kubectl(&["kustomize", &stages.join(stage).display().to_string()]);
-    let text = [kustomize("node/fast")?, kustomize("pod/fast")?].join("---\n");
-    let config = server.dir().join("kwok.yaml");
-    std::fs::write(&config, text).with_context(|| config.display().to_string())?;
-    Program::new("kwok", &tools::path(Tool::Kwok)?, Lifetime::ThisProcess)
-        .args([
-            kubeconfig(server, "kwok", "kwok")?,
-            format!("--config={}", config.display()),
-            "--manage-all-nodes".to_owned(),
-            "--node-lease-duration-seconds=40".to_owned(),
-            // The default network of kwok is too small for this number of pods.
-            format!("--cidr={}", isolate::PODS.replace(".0/", ".1/")),
-        ])
-        .start(server.dir())
+/// Logs one line for each request of the manager, and nothing else.
+fn audit_policy() -> Value {
+    json!({
+        "apiVersion": "audit.k8s.io/v1", "kind": "Policy", "omitStages": ["RequestReceived"],
+        "rules": [
+            {"level": "Metadata", "users": [USER], "verbs": ["watch"], "omitStages": ["ResponseComplete"]},
+            {"level": "Metadata", "users": [USER]},
+        ],
+    })
 }

@@ -27,6 +27,12 @@ pub fn run_isolated(given: Option<&Path>) -> Result<()> {
     }
 }
 
+fn memory_in_kib() -> Result<u64> {
+    let text = std::fs::read_to_string("/proc/meminfo")?;
+    let total = text.lines().find_map(|line| line.strip_prefix("MemTotal:")?.split_whitespace().next());
+    Ok(total.context("/proc/meminfo has no MemTotal")?.parse()?)
+}
+
 fn run_again(more: &[&Path]) -> Result<()> {
     let program = std::env::current_exe().context("cannot find the path of this program")?;
     let mut command = Command::new("unshare");
@@ -34,7 +40,14 @@ fn run_again(more: &[&Path]) -> Result<()> {
     if !geteuid().is_root() {
         command.arg("--map-root-user");
     }
-    let script = format!("ip link set lo up && ip route add local {PODS} dev lo && exec \"$0\" \"$@\"");
+    // The programs of the environment inherit these. etcd's default of 2 GiB is too little for 10,000 clusters, and the
+    // API server would let its heap grow to four times its caches.
+    command.env("ETCD_QUOTA_BACKEND_BYTES", (16_u64 << 30).to_string());
+    command.env("GOMEMLIMIT", format!("{}KiB", memory_in_kib()? * 2 / 5));
+    // The manager and this program need a file descriptor for each connection to a simulated cluster.
+    let files = "ulimit -n \"$(ulimit -H -n)\"";
+    let script =
+        format!("{files} && ip link set lo up && ip route add local {PODS} dev lo && exec \"$0\" \"$@\"");
     command.args(["--", "sh", "-c", &script]).arg(program);
     let status = command
         .args(std::env::args_os().skip(1))

@@ -12,6 +12,7 @@ mod isolate;
 mod jump_host;
 mod machines;
 mod manager;
+mod peer;
 mod ready;
 mod requests;
 mod scale;

@@ -11,11 +11,11 @@ use crate::http_get;
 use crate::usage::Usage;
 
 /// How long a start may take, which is many times as long as usual.
-const TIMEOUT: Duration = Duration::from_mins(2);
+const TIMEOUT: Duration = Duration::from_mins(5);
 /// Longer than the ten seconds after which the controller retries a workload cluster whose API did not answer.
 const SETTLED: Duration = Duration::from_secs(11);
 /// How long the manager may take to settle.
-const SETTLE_TIMEOUT: Duration = Duration::from_mins(3);
+const SETTLE_TIMEOUT: Duration = Duration::from_mins(10);
 
 /// Options for starting the manager.
 pub struct Start {
@@ -136,17 +136,19 @@ impl Manager {
 
     async fn unchanged(&self, time: Duration, of: impl Fn(Counters) -> f64) -> Result<()> {
         let (mut last, mut since, start) = (-1.0, Instant::now(), Instant::now());
-        while since.elapsed() < time {
+        loop {
             let now = of(self.counters().await?);
             if (now - last).abs() > 0.5 {
                 (last, since) = (now, Instant::now());
+            } else if since.elapsed() >= time {
+                return Ok(());
             }
             if start.elapsed() > SETTLE_TIMEOUT {
                 bail!("the manager is still busy after {SETTLE_TIMEOUT:?}");
             }
-            tokio::time::sleep(Duration::from_millis(250)).await;
+            // Each reading costs the manager CPU for every cluster.
+            tokio::time::sleep(time / 4).await;
         }
-        Ok(())
     }
 
     /// Sends SIGTERM. Returns the seconds until it has ended.

@@ -5,6 +5,7 @@ pub mod bed;
 pub mod by_hand;
 mod hosted;
 pub mod moments;
+mod peer;
 mod probe;
 mod report;
 
@@ -16,9 +17,12 @@ use crate::scale::Storage;
 /// Options of `bench ready`.
 #[derive(clap::Args)]
 pub struct Args {
-    /// Number of runs for each of the two
-    #[arg(long, default_value_t = 10)]
-    runs: usize,
+    /// Number of runs for each of the two [default: 10, or 2 with --peer]
+    #[arg(long)]
+    runs: Option<usize>,
+    /// Compare with the Go manager in $K0SMOTRON_GO_MANAGER, not with pods applied by hand
+    #[arg(long)]
+    peer: bool,
     /// Storage of the control planes
     #[arg(long, value_enum, default_value = "kine")]
     storage: Storage,
@@ -26,9 +30,18 @@ pub struct Args {
     bed: BedArgs,
 }
 
+impl Args {
+    fn runs(&self) -> usize {
+        self.runs.unwrap_or(if self.peer { 2 } else { 10 })
+    }
+}
+
 /// Runs the benchmark and prints the tables.
 pub async fn run(args: Args) -> Result<()> {
-    ensure!(args.runs > 0, "--runs must be at least 1");
+    ensure!(args.runs() > 0, "--runs must be at least 1");
+    if args.peer {
+        return Box::pin(peer::compare(&args)).await;
+    }
     let bed = bed::Bed::up(&args.bed).await?;
     let spec = hosted::Spec { storage: args.storage, version: bed.version.clone() };
     // The first run is not counted, because files are not in the page cache yet. Its objects are those that are
@@ -36,7 +49,7 @@ pub async fn run(args: Args) -> Result<()> {
     let (first, manifests) = hosted::first(&bed, &spec).await?;
     eprintln!("ready: the first was Available after {:.1} s; it is not counted", first.available);
     let (mut hands, mut ours) = (Vec::new(), Vec::new());
-    for run in 0..args.runs {
+    for run in 0..args.runs() {
         let hand = by_hand::run(&bed, &manifests).await?;
         let our = hosted::run(&bed, &spec, &format!("run{run}")).await?;
         eprintln!(

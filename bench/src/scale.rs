@@ -1,9 +1,12 @@
-//! Measures what many hosted control planes on simulated pods cost: their creation, idling, a restart of the manager,
-//! and their deletion.
+//! Measures what many hosted control planes on simulated pods cost: their creation, repairs meanwhile, idling, a restart
+//! of the manager, and their deletion.
 
+pub mod glance;
 mod ingress;
 mod keys;
+mod peer;
 mod population;
+mod repair;
 mod report;
 mod scenario;
 mod unchanged;
@@ -15,20 +18,24 @@ use anyhow::Result;
 pub use population::is_available;
 use testbed::tools::{self, Files, Tool};
 
+use crate::peer::Implementation;
 use crate::{isolate, manager};
 
 /// Options of `bench scale`.
 #[derive(clap::Args)]
 pub struct Args {
     /// Numbers of clusters, with one run for each
-    #[arg(long, value_delimiter = ',', default_value = "10,100")]
-    clusters: Vec<usize>,
+    #[arg(long, value_delimiter = ',', default_value = "10,100", value_parser = clap::value_parser!(u16).range(1..=30_000))]
+    clusters: Vec<u16>,
     /// Types of storage, with one run for each
     #[arg(long, value_enum, value_delimiter = ',', default_value = "kine,etcd")]
     storage: Vec<Storage>,
     /// The runs that have targets: 100 clusters with etcd, and 100 and 1,000 with kine
     #[arg(long, conflicts_with_all = ["clusters", "storage"])]
     targets: bool,
+    /// What is measured; the others need the clusters, so `create` is always among them
+    #[arg(long, value_enum, value_delimiter = ',', default_value = "create,repair,idle,restart,delete")]
+    phases: Vec<Phase>,
     /// Seconds for which the idle manager is observed
     #[arg(long, default_value_t = 300)]
     idle: u64,
@@ -44,7 +51,10 @@ pub struct Args {
     /// Put all clusters behind one Traefik, and check that each answers there with its own certificate
     #[arg(long)]
     ingress: bool,
-    /// Save the audit logs of the API server in this folder
+    /// Compare the creation with that by the Go manager in $K0SMOTRON_GO_MANAGER; with --targets, of 100 clusters with etcd
+    #[arg(long, conflicts_with_all = ["phases", "idle", "next_manager", "ingress"])]
+    peer: bool,
+    /// Save the manager's requests in this folder as audit logs, and with --peer the managers' own logs
     #[arg(long)]
     audit: Option<PathBuf>,
     /// The program already runs in its own network namespace
@@ -53,12 +63,30 @@ pub struct Args {
 }
 
 impl Args {
-    fn runs(&self) -> Vec<(Storage, usize)> {
+    fn runs(&self) -> Vec<(Storage, u16)> {
+        if self.targets && self.peer {
+            return vec![(Storage::Etcd, 100)];
+        }
         if self.targets {
             return vec![(Storage::Etcd, 100), (Storage::Kine, 100), (Storage::Kine, 1000)];
         }
         self.storage.iter().flat_map(|storage| self.clusters.iter().map(|count| (*storage, *count))).collect()
     }
+}
+
+/// A part of a run.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, clap::ValueEnum)]
+pub enum Phase {
+    /// All clusters are created at once
+    Create,
+    /// Other clusters lose a ConfigMap, before and during the creation
+    Repair,
+    /// Nothing changes
+    Idle,
+    /// The manager is stopped and started
+    Restart,
+    /// All clusters are deleted at once
+    Delete,
 }
 
 /// Type of storage.
@@ -108,19 +136,23 @@ impl Storage {
 /// Runs the benchmark for each combination and prints the tables.
 pub async fn run(args: Args) -> Result<()> {
     if !args.isolated {
+        if args.peer {
+            // Fails before anything is built.
+            Implementation::go()?;
+        }
         if args.ingress {
             tools::path(Tool::Traefik)?;
             tools::files(Files::GatewayApiOfTraefik)?;
         }
         return isolate::run_isolated(args.manager.as_deref());
     }
-    let keys = keys::cost()?;
     let program = manager::program(args.manager.as_deref())?;
     let mut outcomes = Vec::new();
     for (storage, count) in args.runs() {
         let plan = scenario::Plan {
             count,
             storage,
+            phases: args.phases.clone(),
             idle: Duration::from_secs(args.idle),
             version: args.version.clone(),
             program: program.clone(),
@@ -129,8 +161,14 @@ pub async fn run(args: Args) -> Result<()> {
             ingress: args.ingress,
         };
         eprintln!("scale: {} clusters with {}", plan.count, storage.name());
-        outcomes.push(scenario::run(&plan).await?);
+        if args.peer {
+            Box::pin(peer::compare(&plan)).await?;
+        } else {
+            outcomes.push(Box::pin(scenario::run(&plan)).await?);
+        }
     }
-    report::print(&outcomes, &keys);
+    if !args.peer {
+        report::print(&outcomes, &keys::cost()?);
+    }
     Ok(())
 }

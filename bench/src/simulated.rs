@@ -19,13 +19,16 @@ use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::server::Acceptor;
 use serde_json::{Value, json};
-use tokio::io::{AsyncRead, AsyncReadExt as _, AsyncWriteExt as _};
+use tokio::io::{AsyncBufRead, AsyncBufReadExt as _, AsyncReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 use tokio_rustls::LazyConfigAcceptor;
 
 /// The maximum size of a request. Those of the manager have a few hundred bytes.
 const MAX_SIZE: usize = 64 << 10;
+
+/// The default of `spec.service.apiPort`.
+pub const API_PORT: u16 = 30443;
 
 /// Namespace, name and address of a cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -55,10 +58,9 @@ enum Part {
 }
 
 impl Part {
-    /// The default of `spec.service.apiPort`, or the port of etcd.
     fn port(self) -> u16 {
         match self {
-            Self::Api => 30443,
+            Self::Api => API_PORT,
             Self::Etcd => 2379,
         }
     }
@@ -81,8 +83,11 @@ pub struct Simulated {
 impl Simulated {
     /// Starts the servers for these clusters. They answer as soon as the CAs exist.
     pub async fn serve(admin: &Client, places: Vec<Place>) -> Result<Self> {
+        let names = |(at, place): (usize, &Place)| [(place.host_name(), at), (member(place), at)];
         let servers = Arc::new(Servers {
             admin: admin.clone(),
+            by_address: places.iter().enumerate().map(|(at, place)| (place.address, at)).collect(),
+            by_name: places.iter().enumerate().flat_map(names).collect(),
             places,
             identities: Mutex::default(),
             requests: AtomicUsize::new(0),
@@ -130,6 +135,8 @@ impl Drop for Simulated {
 struct Servers {
     admin: Client,
     places: Vec<Place>,
+    by_address: HashMap<Ipv4Addr, usize>,
+    by_name: HashMap<String, usize>,
     identities: Mutex<HashMap<(Part, Ipv4Addr), Arc<ServerConfig>>>,
     requests: AtomicUsize,
     silent: watch::Sender<Option<&'static str>>,
@@ -139,13 +146,11 @@ struct Servers {
 impl Servers {
     async fn answer(&self, part: Part, stream: TcpStream) -> Result<()> {
         let IpAddr::V4(address) = stream.local_addr()?.ip() else { return Ok(()) };
+        stream.set_nodelay(true)?;
         let hello = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
         let called = hello.client_hello().server_name().unwrap_or_default().to_owned();
-        let place = self.places.iter().find(|place| match part {
-            Part::Api if called.is_empty() => place.address == address,
-            Part::Api => called == place.host_name(),
-            Part::Etcd => called == member(place),
-        });
+        let at = if called.is_empty() { self.by_address.get(&address) } else { self.by_name.get(&called) };
+        let place = at.map(|at| &self.places[*at]);
         let place = place.with_context(|| format!("there is no cluster at {address} {called}"))?;
         if part == Part::Api && !called.is_empty() {
             // An ingress controller that sent a client to the pod of another cluster would go unnoticed otherwise.
@@ -160,7 +165,7 @@ impl Servers {
             silent.changed().await?;
             return Ok(());
         }
-        let mut stream = hello.into_stream(self.identity(part, place).await?).await?;
+        let mut stream = BufReader::new(hello.into_stream(self.identity(part, place).await?).await?);
         while let Some((method, path)) = request(&mut stream).await? {
             self.requests.fetch_add(1, Ordering::Relaxed);
             let (status, body) = answer(place, &method, &path);
@@ -168,8 +173,7 @@ impl Servers {
             let length = body.len();
             let head =
                 format!("HTTP/1.1 {status}\r\nContent-Type: {kind}\r\nContent-Length: {length}\r\n\r\n");
-            stream.write_all(head.as_bytes()).await?;
-            stream.write_all(body.as_bytes()).await?;
+            stream.write_all((head + &body).as_bytes()).await?;
             stream.flush().await?;
         }
         Ok(())
@@ -215,12 +219,12 @@ fn member(place: &Place) -> String {
 }
 
 /// Reads a request and returns its method and path in lower case; `None` if the connection was closed.
-async fn request(stream: &mut (impl AsyncRead + Unpin)) -> Result<Option<(String, String)>> {
+async fn request(stream: &mut (impl AsyncBufRead + Unpin)) -> Result<Option<(String, String)>> {
     let mut head = Vec::new();
     while !head.ends_with(b"\r\n\r\n") {
-        let Ok(byte) = stream.read_u8().await else { return Ok(None) };
+        let mut limited = (&mut *stream).take(MAX_SIZE as u64);
+        let Ok(1..) = limited.read_until(b'\n', &mut head).await else { return Ok(None) };
         anyhow::ensure!(head.len() < MAX_SIZE, "the headers of a request have more than {MAX_SIZE} bytes");
-        head.push(byte);
     }
     let head = String::from_utf8_lossy(&head).to_lowercase();
     let length = head.lines().find_map(|line| line.strip_prefix("content-length:")?.trim().parse().ok());
@@ -259,7 +263,8 @@ fn answer(place: &Place, method: &str, path: &str) -> (&'static str, Value) {
     }
 }
 
-#[allow(clippy::disallowed_methods)] // the certificate is valid from now on
-fn now() -> jiff::Timestamp {
+/// The time from which a new certificate is valid.
+#[allow(clippy::disallowed_methods)] // there is no reconcile with a clock here
+pub fn now() -> jiff::Timestamp {
     jiff::Timestamp::now()
 }

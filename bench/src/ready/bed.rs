@@ -5,13 +5,14 @@ use std::path::PathBuf;
 
 use anyhow::{Context, Result};
 use e2e::images;
+use e2e::k0s::K0s;
 use kube::Client;
-use release::install::Manager;
 use serde_json::json;
 use testbed::control_plane::{AuditEntry, apply};
 use testbed::{Cluster, cluster_api};
 
 use crate::bed_args::BedArgs;
+use crate::peer::Implementation;
 
 /// The namespace of the control planes.
 pub const NAMESPACE: &str = "bench";
@@ -36,21 +37,32 @@ impl Bed {
         let (program, k0s) = args.programs()?;
         let files =
             [images::manager(&program)?, images::k0s(&k0s)?, images::etcd()?, testbed::image::busybox()?];
+        Self::with(args, &Implementation::ours(&program)?, &files, &k0s).await
+    }
+
+    /// The same with either implementation and these images.
+    pub async fn with(
+        args: &BedArgs,
+        manager: &Implementation,
+        images: &[PathBuf],
+        k0s: &K0s,
+    ) -> Result<Self> {
         let cluster = args.cluster().await?;
-        for file in files {
-            cluster.import(&file)?;
+        for file in images {
+            cluster.import(file)?;
         }
         let admin = cluster.client().await?;
-        let bundle = Manager { program: &program, image: images::MANAGER }.bundle("standalone")?;
-        let path = cluster.dir().join("standalone.yaml");
-        fs::write(&path, bundle).with_context(|| path.display().to_string())?;
+        let bundle = json!({"apiVersion": "v1", "kind": "List", "items": manager.objects});
+        let path = cluster.dir().join("standalone.json");
+        fs::write(&path, bundle.to_string()).with_context(|| path.display().to_string())?;
         let path = path.display().to_string();
         cluster.kubectl(&["apply", "--server-side", "-f", &path])?;
         let namespace = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}});
         apply(&admin, &[namespace]).await?;
         cluster_api::available(&cluster, e2e::bed::NAMESPACE).await?;
         eprintln!("ready: the manager is Available; using {}", k0s.describe());
-        Ok(Self { cluster, manager: program, admin, version: k0s.version.clone(), k0s: k0s.describe() })
+        let manager = manager.program.clone();
+        Ok(Self { cluster, manager, admin, version: k0s.version.clone(), k0s: k0s.describe() })
     }
 
     /// Uses a kept cluster with the manager that is installed there, or else starts one that ends with this value.

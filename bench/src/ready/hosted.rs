@@ -3,16 +3,14 @@
 use std::time::{Duration, Instant};
 
 use anyhow::Result;
-use api::HostedCluster;
-use kube::Api;
-use kube::api::PostParams;
 use serde_json::json;
+use testbed::control_plane::AuditEntry;
 
 use super::bed::{Bed, NAMESPACE};
 use super::by_hand::{self, Manifests};
 use super::moments::{self, Moments};
 use crate::requests::Requests;
-use crate::scale::Storage;
+use crate::scale::{Storage, glance};
 
 /// How long requests are counted after the control plane is Available, because the manager still writes objects that
 /// others do not wait for.
@@ -38,14 +36,19 @@ pub struct Measured {
 
 /// Creates a control plane, waits until it is Available, and removes it.
 pub async fn run(bed: &Bed, spec: &Spec, name: &str) -> Result<Measured> {
+    let (moments, requests) = follow(bed, spec, name).await?;
+    delete(bed, name).await?;
+    Ok(Measured { moments, requests: Requests::of(&requests) })
+}
+
+/// Creates a control plane and waits until it is Available. Also returns the requests of the manager.
+pub async fn follow(bed: &Bed, spec: &Spec, name: &str) -> Result<(Moments, Vec<AuditEntry>)> {
     let before = bed.requests()?.len();
     let start = Instant::now();
     create(bed, spec, name).await?;
     let moments = moments::follow(&bed.admin, name, spec.storage, true, start).await?;
     tokio::time::sleep(COUNTED_AFTER).await;
-    let requests = Requests::of(bed.requests()?.iter().skip(before));
-    delete(bed, name).await?;
-    Ok(Measured { moments, requests })
+    Ok((moments, bed.requests()?.split_off(before)))
 }
 
 /// Creates the first control plane, and reads its objects when all of them exist.
@@ -62,16 +65,10 @@ pub async fn first(bed: &Bed, spec: &Spec) -> Result<(Moments, Manifests)> {
     Ok((moments, manifests))
 }
 
-async fn create(bed: &Bed, spec: &Spec, name: &str) -> Result<()> {
-    let api: Api<HostedCluster> = Api::namespaced(bed.admin.clone(), NAMESPACE);
-    let cluster: HostedCluster = serde_json::from_value(json!({
-        "metadata": {"name": name, "namespace": NAMESPACE},
-        "spec": {
-            "version": spec.version, "storage": {"type": spec.storage.name()}, "service": {"type": "ClusterIP"},
-        },
-    }))?;
-    api.create(&PostParams::default(), &cluster).await?;
-    Ok(())
+/// Creates a control plane.
+pub async fn create(bed: &Bed, spec: &Spec, name: &str) -> Result<()> {
+    let spec = json!({"version": spec.version, "storage": {"type": spec.storage.name()}, "service": {"type": "ClusterIP"}});
+    glance::create(&bed.admin, NAMESPACE, name, &spec).await
 }
 
 async fn delete(bed: &Bed, name: &str) -> Result<()> {

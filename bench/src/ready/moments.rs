@@ -4,10 +4,9 @@ use std::fmt::Debug;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result};
-use api::HostedCluster;
 use futures::{StreamExt as _, TryStreamExt as _};
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::Pod;
+use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::core::NamespaceResourceScope;
 use kube::runtime::watcher::{self, Event};
 use kube::{Api, Client, ResourceExt as _};
@@ -15,7 +14,8 @@ use serde::de::DeserializeOwned;
 
 use super::bed::NAMESPACE;
 use super::probe;
-use crate::scale::{Storage, is_available};
+use crate::scale::Storage;
+use crate::scale::glance::Glance;
 
 /// How long it may take, which is many times as long as usual. A busy machine with two cores needs a minute.
 const TIMEOUT: Duration = Duration::from_mins(5);
@@ -31,6 +31,8 @@ pub struct Moments {
     pub answers: f64,
     /// Its pod was Ready.
     pub ready: f64,
+    /// The Secret with its kubeconfig existed. It is 0 for objects applied by hand.
+    pub kubeconfig: f64,
     /// The condition `Available` was True. It is 0 for objects applied by hand, which have none.
     pub available: f64,
 }
@@ -50,20 +52,24 @@ pub async fn follow(
         probe::until_ready(client, name).await?;
         anyhow::Ok(start.elapsed().as_secs_f64())
     };
-    let available = async { if hosted { available(client, name, start).await } else { Ok(0.0) } };
+    let reported = async {
+        let secret = format!("{name}-kubeconfig");
+        let kubeconfig = until::<Secret>(client, start, "the kubeconfig", |seen| seen.name_any() == secret);
+        if hosted { tokio::try_join!(kubeconfig, available(client, name, start)) } else { Ok((0.0, 0.0)) }
+    };
     let all = async {
         tokio::try_join!(
             objects(client, name, storage, start),
             runs,
             answers,
             ready(client, name, start),
-            available
+            reported
         )
     };
     let all = tokio::time::timeout(TIMEOUT, all).await;
-    let (objects, runs, answers, ready, available) =
+    let (objects, runs, answers, ready, (kubeconfig, available)) =
         all.with_context(|| format!("{name}: not ready after {TIMEOUT:?}"))??;
-    Ok(Moments { objects, runs, answers, ready, available })
+    Ok(Moments { objects, runs, answers, ready, kubeconfig, available })
 }
 
 /// Seconds until its pod is Ready.
@@ -74,8 +80,8 @@ pub async fn ready(client: &Client, name: &str, start: Instant) -> Result<f64> {
 
 /// Seconds until it is Available.
 pub async fn available(client: &Client, name: &str, start: Instant) -> Result<f64> {
-    until::<HostedCluster>(client, start, "the condition Available", |seen| {
-        seen.name_any() == name && is_available(seen)
+    until::<Glance>(client, start, "the condition Available", |seen| {
+        seen.name_any() == name && seen.is_available()
     })
     .await
 }

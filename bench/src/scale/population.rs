@@ -1,32 +1,35 @@
 //! The clusters of a run: all are created at the same time, and deleted at the same time.
 
-use std::collections::HashMap;
+use std::collections::{HashMap, HashSet};
 use std::net::Ipv4Addr;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result};
 use api::HostedCluster;
 use cluster_api::conditions::is_true;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use kube::api::{DeleteParams, ListParams, PostParams};
-use kube::runtime::watcher::{self, Event};
+use kube::api::DeleteParams;
+use kube::runtime::watcher::Event;
 use kube::{Api, Client, ResourceExt as _};
 use serde_json::json;
 
 use super::Storage;
-use crate::environment::{NAMESPACE, PROBE_NAMESPACE};
+use super::glance::{self, Glance};
+use crate::environment::{CONCURRENT, NAMESPACE, PROBE_NAMESPACE, REPAIR_NAMESPACE};
 use crate::simulated::Place;
+use crate::table::median;
 
-/// Number of concurrent requests, with which the API server is the limit.
-const CONCURRENT: usize = 20;
 /// How long a run may take: this, and the time for each cluster on a slow machine.
 const TIMEOUT: Duration = Duration::from_mins(1);
 const TIMEOUT_EACH: Duration = Duration::from_secs(4);
 
-/// The clusters of one run.
+/// Clusters in one namespace.
+#[derive(Clone)]
 pub struct Population {
     client: Client,
-    count: usize,
+    namespace: &'static str,
+    /// Their names and addresses.
+    pub places: Vec<Place>,
     storage: Storage,
     version: String,
     ingress: bool,
@@ -34,130 +37,141 @@ pub struct Population {
 
 /// Seconds until the clusters were Available.
 pub struct Created {
-    /// All of them, from the first create.
+    /// The last one, from the first create.
     pub all: f64,
+    /// The median one, from the first create.
+    pub half: f64,
     /// Each, from its own create.
     pub each: Vec<f64>,
 }
 
 impl Population {
-    /// Describes the clusters without creating them.
-    pub fn new(client: &Client, count: usize, storage: Storage, version: &str, ingress: bool) -> Self {
-        Self { client: client.clone(), count, storage, version: version.to_owned(), ingress }
+    /// Describes the measured clusters without creating them.
+    pub fn new(client: &Client, count: u16, storage: Storage, version: &str, ingress: bool) -> Self {
+        let (client, version) = (client.clone(), version.to_owned());
+        Self { client, namespace: NAMESPACE, places: measured(count), storage, version, ingress }
     }
 
-    fn api(&self, namespace: &str) -> Api<HostedCluster> {
-        Api::namespaced(self.client.clone(), namespace)
+    /// One more cluster of the same kind, for [`Self::until_noticed`].
+    pub fn probe(&self) -> Self {
+        Self { namespace: PROBE_NAMESPACE, places: places(PROBE_NAMESPACE, 2, 1), ..self.clone() }
     }
 
-    /// Namespaces, names and addresses of the clusters, including the probe.
-    pub fn places(&self) -> Vec<Place> {
-        (0..self.count).map(place).chain([probe()]).collect()
+    /// More clusters of the same kind, to be broken.
+    pub fn to_repair(&self, count: u16) -> Self {
+        Self { namespace: REPAIR_NAMESPACE, places: places(REPAIR_NAMESPACE, 3, count), ..self.clone() }
     }
 
-    fn cluster(&self, place: &Place) -> Result<HostedCluster> {
-        Ok(serde_json::from_value(json!({
-            "metadata": {"name": place.name, "namespace": place.namespace},
-            "spec": {
-                "externalAddress": place.address,
-                "ingress": self.ingress.then(|| super::ingress::spec(place)),
-                "version": self.version,
-                "storage": {"type": self.storage.name()},
-                "service": {"type": "ClusterIP"},
-            },
-        }))?)
+    fn api(&self) -> Api<Glance> {
+        Api::namespaced(self.client.clone(), self.namespace)
     }
 
-    fn timeout(&self) -> Duration {
-        TIMEOUT + TIMEOUT_EACH * u32::try_from(self.count).unwrap_or(u32::MAX)
+    /// Returns when the request was sent.
+    async fn send(&self, place: &Place) -> Result<Instant> {
+        let mut spec = json!({
+            "externalAddress": place.address,
+            "version": self.version,
+            "storage": {"type": self.storage.name()},
+            "service": {"type": "ClusterIP"},
+        });
+        if self.ingress {
+            spec["ingress"] = super::ingress::spec(place);
+        }
+        let at = Instant::now();
+        glance::create(&self.client, self.namespace, &place.name, &spec).await?;
+        Ok(at)
+    }
+
+    /// Fails if this takes much longer than a slow machine needs for these clusters.
+    pub async fn in_time<T>(&self, what: &str, work: impl Future<Output = Result<T>>) -> Result<T> {
+        let timeout = TIMEOUT + TIMEOUT_EACH * u32::try_from(self.places.len())?;
+        tokio::time::timeout(timeout, work).await.with_context(|| format!("not {what} after {timeout:?}"))?
     }
 
     /// Creates all clusters and waits until each is Available.
     pub async fn create(&self) -> Result<Created> {
         let start = Instant::now();
-        let api = self.api(NAMESPACE);
-        let creation = stream::iter(0..self.count)
-            .map(|number| {
-                let api = api.clone();
-                async move {
-                    let place = place(number);
-                    let at = Instant::now();
-                    api.create(&PostParams::default(), &self.cluster(&place)?).await?;
-                    anyhow::Ok((place.name, at))
-                }
-            })
+        let creation = stream::iter(&self.places)
+            .map(|place| async move { anyhow::Ok((&place.name, self.send(place).await?)) })
             .buffer_unordered(CONCURRENT)
-            .try_collect::<HashMap<String, Instant>>();
-        let availability = tokio::time::timeout(self.timeout(), self.available(&api));
-        let (created, seen) = tokio::join!(creation, availability);
-        let (created, seen) =
-            (created?, seen.with_context(|| format!("not Available after {:?}", self.timeout()))??);
+            .try_collect::<HashMap<_, _>>();
+        let availability = self.in_time("Available", self.first_seen(Glance::is_available));
+        let (created, seen) = tokio::try_join!(creation, availability)?;
         let since = |(name, at): (&String, &Instant)| Some((*at - *created.get(name)?).as_secs_f64());
-        let last = seen.values().max().context("no clusters")?;
-        Ok(Created { all: (*last - start).as_secs_f64(), each: seen.iter().filter_map(since).collect() })
+        let since_first: Vec<f64> = seen.values().map(|at| (*at - start).as_secs_f64()).collect();
+        Ok(Created {
+            all: since_first.iter().copied().fold(0.0, f64::max),
+            half: median(&since_first),
+            each: seen.iter().filter_map(since).collect(),
+        })
     }
 
-    /// When each cluster was first seen Available.
-    async fn available(&self, api: &Api<HostedCluster>) -> Result<HashMap<String, Instant>> {
-        let mut seen = HashMap::new();
-        let mut events = watcher::watcher(api.clone(), watcher::Config::default()).boxed();
-        while seen.len() < self.count {
-            let event = events.try_next().await?.context("the watch ended")?;
+    /// When each cluster was first seen in a state.
+    async fn first_seen(&self, wanted: fn(&Glance) -> bool) -> Result<HashMap<String, Instant>> {
+        let (mut seen, mut events) = (HashMap::new(), glance::watch(self.api()));
+        while seen.len() < self.places.len() {
+            let event = events.next().await.context("the watch ended")?;
             let (Event::Apply(cluster) | Event::InitApply(cluster)) = event else { continue };
-            if is_available(&cluster) {
-                seen.entry(cluster.name_any()).or_insert_with(Instant::now);
+            if wanted(&cluster) && !seen.contains_key(&cluster.name_any()) {
+                seen.insert(cluster.name_any(), Instant::now());
+                if seen.len().is_multiple_of(1000) {
+                    eprintln!("scale: {} of {}", seen.len(), self.places.len());
+                }
             }
         }
         Ok(seen)
     }
 
-    /// Creates another cluster in a separate namespace. Returns the seconds until it has the finalizer of the
-    /// manager.
-    pub async fn probe(&self) -> Result<f64> {
-        let api = self.api(PROBE_NAMESPACE);
+    /// Creates the clusters. Returns the seconds until they have the finalizer of the manager.
+    pub async fn until_noticed(&self) -> Result<f64> {
         let start = Instant::now();
-        let named = watcher::Config::default().fields("metadata.name=probe");
-        let mut events = watcher::watcher(api.clone(), named).boxed();
-        api.create(&PostParams::default(), &self.cluster(&probe())?).await?;
-        let seen = async {
-            loop {
-                let event = events.try_next().await?.context("the watch ended")?;
-                let (Event::Apply(cluster) | Event::InitApply(cluster)) = event else { continue };
-                if !cluster.finalizers().is_empty() {
-                    return anyhow::Ok(());
-                }
-            }
-        };
-        tokio::time::timeout(TIMEOUT, seen).await.context("the probe has no finalizer")??;
+        for place in &self.places {
+            self.send(place).await?;
+        }
+        self.in_time("noticed", self.first_seen(|cluster| !cluster.finalizers().is_empty())).await?;
         Ok(start.elapsed().as_secs_f64())
     }
 
     /// Deletes all clusters. Returns the seconds until none exists.
     pub async fn delete(&self) -> Result<f64> {
-        let start = Instant::now();
-        let api = self.api(NAMESPACE);
-        let background = DeleteParams::background();
-        api.delete_collection(&background, &ListParams::default()).await?;
-        while !api.list_metadata(&ListParams::default()).await?.items.is_empty() {
-            if start.elapsed() > self.timeout() {
-                bail!("not deleted after {:?}", self.timeout());
-            }
-            tokio::time::sleep(Duration::from_millis(100)).await;
-        }
+        let (start, api) = (Instant::now(), &self.api());
+        // One request for the collection would run into the API server's time limit.
+        let deletion = stream::iter(&self.places)
+            .map(|place| async move {
+                anyhow::Ok(api.delete(&place.name, &DeleteParams::background()).await.map(drop)?)
+            })
+            .buffer_unordered(CONCURRENT)
+            .try_collect::<()>();
+        tokio::try_join!(deletion, self.in_time("deleted", self.gone()))?;
         Ok(start.elapsed().as_secs_f64())
+    }
+
+    async fn gone(&self) -> Result<()> {
+        let (mut left, mut listed, mut events) = (HashSet::new(), false, glance::watch(self.api()));
+        while !listed || !left.is_empty() {
+            match events.next().await.context("the watch ended")? {
+                Event::Init => (left, listed) = (HashSet::new(), false),
+                Event::InitDone => listed = true,
+                Event::InitApply(cluster) | Event::Apply(cluster) => drop(left.insert(cluster.name_any())),
+                Event::Delete(cluster) => drop(left.remove(&cluster.name_any())),
+            }
+        }
+        Ok(())
     }
 }
 
-fn place(number: usize) -> Place {
-    let [.., high, low] = number.to_be_bytes();
-    let address = Ipv4Addr::new(127, 1, high, low);
-    let name = format!("c{number:04}");
-    Place { namespace: NAMESPACE, cas_of: name.clone(), name, address }
+/// Names and addresses of the measured clusters.
+pub fn measured(count: u16) -> Vec<Place> {
+    places(NAMESPACE, 1, count)
 }
 
-fn probe() -> Place {
-    let name = "probe".to_owned();
-    Place { namespace: PROBE_NAMESPACE, cas_of: name.clone(), name, address: Ipv4Addr::new(127, 2, 0, 1) }
+/// Clusters with addresses in `127.network.0.0/16`.
+fn places(namespace: &'static str, network: u8, count: u16) -> Vec<Place> {
+    let place = |number: u16| {
+        let ([high, low], name) = (number.to_be_bytes(), format!("c{number:05}"));
+        Place { namespace, cas_of: name.clone(), name, address: Ipv4Addr::new(127, network, high, low) }
+    };
+    (0..count).map(place).collect()
 }
 
 /// Whether the condition `Available` is True.

@@ -6,9 +6,10 @@ use std::time::Duration;
 use anyhow::Result;
 
 use super::population::{Created, Population};
+use super::repair::{self, Repairs, Times};
 use super::unchanged::Snapshot;
-use super::{Storage, ingress};
-use crate::environment::Environment;
+use super::{Phase, Storage, ingress};
+use crate::environment::{Environment, Needs, REPAIR_NAMESPACE};
 use crate::manager::{Counters, Manager, Start};
 use crate::requests::Requests;
 use crate::simulated::Simulated;
@@ -17,9 +18,11 @@ use crate::usage::Usage;
 /// The parameters of a run.
 pub struct Plan {
     /// How many clusters.
-    pub count: usize,
+    pub count: u16,
     /// Their storage.
     pub storage: Storage,
+    /// What is measured besides their creation.
+    pub phases: Vec<Phase>,
     /// How long the idle manager is observed.
     pub idle: Duration,
     /// Their version.
@@ -47,7 +50,7 @@ pub struct Cost {
     pub errors: f64,
     /// Requests to workload clusters and their etcds.
     pub workload_requests: usize,
-    /// Requests to the management cluster.
+    /// Requests to the management cluster, except those for the clusters that are repaired.
     pub requests: Requests,
     /// Resources at the end of the phase.
     pub usage: Usage,
@@ -57,6 +60,8 @@ pub struct Cost {
 pub struct Outcome {
     /// How many clusters.
     pub count: usize,
+    /// The same with those that are repaired.
+    pub managed: usize,
     /// Their storage.
     pub storage: Storage,
     /// Resources of the manager without clusters.
@@ -65,123 +70,190 @@ pub struct Outcome {
     pub created: Created,
     /// From the first creation until the manager has settled.
     pub creation: Cost,
+    /// Repairs of other clusters.
+    pub repairs: Option<Repaired>,
     /// While the manager is idle.
-    pub idle: Cost,
+    pub idle: Option<Cost>,
+    /// Its restart.
+    pub restart: Option<Restart>,
+    /// From the deletion until no cluster exists.
+    pub deletion: Option<Cost>,
+}
+
+/// The same repair at two times.
+pub struct Repaired {
+    /// Before the creation.
+    pub quiet: Times,
+    /// What those have cost.
+    pub quiet_cost: Cost,
+    /// During the creation.
+    pub burst: Times,
+}
+
+/// The measurements of a restart.
+pub struct Restart {
     /// Seconds from SIGTERM until the manager has ended.
     pub ended: f64,
     /// Seconds from the start of the next manager until its caches are filled.
     pub synced: f64,
     /// From that start until the manager is at rest, without the CPU time of a start without clusters.
-    pub restart: Cost,
+    pub cost: Cost,
     /// Seconds until a cluster that is created at another start has its finalizer.
     pub probe: f64,
-    /// From the deletion until no cluster exists.
-    pub deletion: Cost,
 }
 
 /// Runs the scenario in a new environment.
 pub async fn run(plan: &Plan) -> Result<Outcome> {
-    let Plan { count, storage, idle, version, program, next, audit, ingress: routed } = plan;
+    let &Plan { count, storage, ingress: routed, .. } = plan;
+    let wanted = |phase| plan.phases.contains(&phase);
+    let broken = if wanted(Phase::Repair) { repair::CLUSTERS } else { 0 };
+    let managed = usize::from(count + broken);
     // One more cluster is needed for the probe.
-    let environment = Environment::start((count + 1) * storage.pods(), (count + 1) * storage.pvcs()).await?;
+    let (pods, pvcs) = ((managed + 1) * storage.pods(), (managed + 1) * storage.pvcs());
+    let environment = Environment::without_crds(Needs { pods, pvcs, endpoints: routed, exec: None }).await?;
+    environment.serve_our_kinds().await?;
     let start = Start {
-        program: program.clone(),
+        program: plan.program.clone(),
         kubeconfig: environment.manager_kubeconfig()?,
         dir: environment.dir().to_owned(),
         controllers: "standalone",
     };
-    let population = Population::new(&environment.admin, *count, *storage, version, *routed);
-    let _traefik =
-        if *routed { Some(ingress::start(&environment, &population.places()).await?) } else { None };
-    let simulated = Simulated::serve(&environment.admin, population.places()).await?;
+    let population = Population::new(&environment.admin, count, storage, &plan.version, routed);
+    let (probe, to_repair) = (population.probe(), population.to_repair(broken));
+    let places = [&population, &probe, &to_repair].map(|it| it.places.as_slice()).concat();
+    let _traefik = if routed { Some(ingress::start(&environment, &places).await?) } else { None };
+    let simulated = Simulated::serve(&environment.admin, places).await?;
+    let meter = Meter { environment: &environment, simulated: &simulated };
 
-    let manager = Manager::start(&start)?;
+    let mut manager = Manager::start(&start)?;
     manager.synced().await?;
     let empty = manager.at_rest().await?;
 
-    let phase = Phase::begin(&environment, &simulated, &manager).await?;
-    let created = population.create().await?;
-    eprintln!("scale: all Available after {:.1} s", created.all);
+    let mut quiet = None;
+    if wanted(Phase::Repair) {
+        to_repair.create().await?;
+        let repairs = Repairs::prepare(&environment.admin, &to_repair.places).await?;
+        manager.settled().await?;
+        let mark = meter.mark(&manager).await?;
+        quiet = Some((repairs.one_by_one().await?, meter.since(mark, &manager).await?, repairs));
+    }
+    let mark = meter.mark(&manager).await?;
+    let (created, repairs) = match quiet {
+        Some((quiet, quiet_cost, repairs)) => {
+            let (created, burst) = repairs.during(count, population.create()).await?;
+            (created, Some(Repaired { quiet, quiet_cost, burst }))
+        }
+        None => (population.create().await?, None),
+    };
+    eprintln!("scale: half Available after {:.1} s, all after {:.1} s", created.half, created.all);
     manager.settled().await?;
-    let creation = phase.end(&environment, &simulated, &manager).await?;
-    if *routed {
-        ingress::check(&environment.admin, &population.places()).await?;
+    let creation = meter.since(mark, &manager).await?;
+    if routed {
+        ingress::check(&environment.admin, &population.places).await?;
     }
 
-    let phase = Phase::begin(&environment, &simulated, &manager).await?;
-    eprintln!("scale: idle for {} s", idle.as_secs());
-    tokio::time::sleep(*idle).await;
-    let idle = phase.end(&environment, &simulated, &manager).await?;
+    let (mut idle, mut restart, mut deletion) = (None, None, None);
+    if wanted(Phase::Idle) {
+        let mark = meter.mark(&manager).await?;
+        eprintln!("scale: idle for {} s", plan.idle.as_secs());
+        tokio::time::sleep(plan.idle).await;
+        idle = Some(meter.since(mark, &manager).await?);
+    }
+    if wanted(Phase::Restart) {
+        let next = Start { program: plan.next.clone(), ..start };
+        let measured;
+        (manager, measured) = restarted(meter, manager, &next, empty, &probe).await?;
+        restart = Some(measured);
+    }
+    if wanted(Phase::Delete) {
+        let mark = meter.mark(&manager).await?;
+        let seconds = population.delete().await?;
+        deletion = Some(Cost { seconds, ..meter.since(mark, &manager).await? });
+    }
+    manager.stop();
+    if let Some(folder) = &plan.audit {
+        environment.keep_audit(&folder.join(format!("{count}-{}.audit.log", storage.name())))?;
+    }
+    Ok(Outcome {
+        count: count.into(),
+        managed,
+        storage,
+        empty,
+        created,
+        creation,
+        repairs,
+        idle,
+        restart,
+        deletion,
+    })
+}
 
-    let before = Snapshot::take(&environment.admin).await?;
-    let (requests, workload_requests) = (environment.requests()?.len(), simulated.request_count());
+async fn restarted(
+    meter: Meter<'_>,
+    manager: Manager,
+    next: &Start,
+    empty: Usage,
+    probe: &Population,
+) -> Result<(Manager, Restart)> {
+    let before = Snapshot::take(&meter.environment.admin).await?;
+    // What a start costs without clusters is left out.
+    let mark =
+        Mark { seconds: 0.0, usage: empty, counters: Counters::default(), ..meter.mark(&manager).await? };
     let ended = manager.stop();
-    let start = Start { program: next.clone(), ..start };
-    let manager = Manager::start(&start)?;
+    let manager = Manager::start(next)?;
     let synced = manager.synced().await?;
     manager.at_rest().await?;
-    let restart = Phase {
-        requests,
-        workload_requests,
-        seconds: 0.0,
-        // What a start costs without clusters is left out.
-        usage: empty,
-        counters: Counters::default(),
-    };
-    let restart = restart.end(&environment, &simulated, &manager).await?;
-    before.ensure_unchanged(&environment.admin).await?;
+    let cost = meter.since(mark, &manager).await?;
+    before.ensure_unchanged(&meter.environment.admin).await?;
 
     // The keys of the new cluster would be most of the cost of that restart, so it gets one of its own.
     manager.stop();
-    let manager = Manager::start(&start)?;
-    let probe = population.probe().await?;
+    let manager = Manager::start(next)?;
+    let probe = probe.until_noticed().await?;
     manager.synced().await?;
     manager.at_rest().await?;
+    Ok((manager, Restart { ended, synced, cost, probe }))
+}
 
-    let phase = Phase::begin(&environment, &simulated, &manager).await?;
-    let deleted = population.delete().await?;
-    let mut deletion = phase.end(&environment, &simulated, &manager).await?;
-    deletion.seconds = deleted;
-    manager.stop();
-    if let Some(folder) = audit {
-        environment.keep_audit(&folder.join(format!("{count}-{}.audit.log", storage.name())))?;
-    }
-    let (count, storage) = (*count, *storage);
-    Ok(Outcome { count, storage, empty, created, creation, idle, ended, synced, restart, probe, deletion })
+/// Measures the cost of phases.
+#[derive(Clone, Copy)]
+struct Meter<'a> {
+    environment: &'a Environment,
+    simulated: &'a Simulated,
 }
 
 /// The values at the beginning of a phase.
-struct Phase {
-    requests: usize,
+struct Mark {
+    audit_position: u64,
     workload_requests: usize,
     seconds: f64,
     usage: Usage,
     counters: Counters,
 }
 
-impl Phase {
-    async fn begin(environment: &Environment, simulated: &Simulated, manager: &Manager) -> Result<Self> {
+impl Meter<'_> {
+    async fn mark(self, manager: &Manager) -> Result<Mark> {
         let counters = manager.counters().await?;
-        Ok(Self {
-            requests: environment.requests()?.len(),
-            workload_requests: simulated.request_count(),
+        Ok(Mark {
+            audit_position: self.environment.audit_position()?,
+            workload_requests: self.simulated.request_count(),
             seconds: manager.age(),
             usage: manager.usage()?,
             counters,
         })
     }
 
-    async fn end(self, environment: &Environment, simulated: &Simulated, manager: &Manager) -> Result<Cost> {
+    async fn since(self, mark: Mark, manager: &Manager) -> Result<Cost> {
         let (usage, counters) = (manager.usage()?, manager.counters().await?);
-        let seconds = manager.age() - self.seconds;
-        let requests = environment.requests()?;
+        let seconds = manager.age() - mark.seconds;
+        let requests = self.environment.requests_since(mark.audit_position)?;
         Ok(Cost {
             seconds,
-            cpu: usage.cpu - self.usage.cpu,
-            reconciles: counters.reconciles - self.counters.reconciles,
-            errors: counters.errors - self.counters.errors,
-            workload_requests: simulated.request_count() - self.workload_requests,
-            requests: Requests::of(requests.iter().skip(self.requests)),
+            cpu: usage.cpu - mark.usage.cpu,
+            reconciles: counters.reconciles - mark.counters.reconciles,
+            errors: counters.errors - mark.counters.errors,
+            workload_requests: self.simulated.request_count() - mark.workload_requests,
+            requests: Requests::of(requests.iter().filter(|it| it.namespace != REPAIR_NAMESPACE)),
             usage,
         })
     }

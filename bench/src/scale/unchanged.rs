@@ -1,16 +1,17 @@
 //! What a new manager must leave as it is, whichever release has created the clusters (H-28).
 
 use std::collections::BTreeMap;
+use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
 
 use anyhow::{Result, ensure};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::{Api, Client, ResourceExt as _};
-use serde_json::{Value, json};
+use serde_json::json;
 
-/// The uid and the content of each pod, StatefulSet and Secret.
-pub struct Snapshot(BTreeMap<String, Value>);
+/// A digest of the uid and the content of each pod, StatefulSet and Secret.
+pub struct Snapshot(BTreeMap<String, u64>);
 
 impl Snapshot {
     /// Reads them.
@@ -23,10 +24,17 @@ impl Snapshot {
         let mut all = BTreeMap::new();
         for (kind, content) in kinds {
             let api = Api::<DynamicObject>::all_with(client.clone(), &kind);
-            for object in api.list(&ListParams::default()).await? {
-                let name =
-                    format!("{} {}/{}", kind.kind, object.namespace().unwrap_or_default(), object.name_any());
-                all.insert(name, json!([object.uid(), object.data[content]]));
+            let mut params = ListParams::default().limit(500);
+            loop {
+                let page = api.list(&params).await?;
+                for object in &page {
+                    let namespace = object.namespace().unwrap_or_default();
+                    let text = json!([object.uid(), object.data[content]]).to_string();
+                    let digest = BuildHasherDefault::<DefaultHasher>::default().hash_one(text);
+                    all.insert(format!("{} {namespace}/{}", kind.kind, object.name_any()), digest);
+                }
+                let Some(next) = page.metadata.continue_.filter(|it| !it.is_empty()) else { break };
+                params = params.continue_token(&next);
             }
         }
         Ok(Self(all))
