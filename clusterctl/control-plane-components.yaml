@@ -26681,6 +26681,8 @@ spec:
           valueFrom:
             fieldRef:
               fieldPath: metadata.name
+        - name: K0SMOTRON_UNPACKED_K0S_IMAGE
+          value: ${K0SMOTRON_UNPACKED_K0S_IMAGE:=""}
         ports:
         - name: webhook-server
           containerPort: 9443

@@ -43,6 +43,7 @@
       "namespace" (join "," $values.namespaces)
       "log-level" $values.logLevel
       "image-registry" $values.images.registry
+      "unpacked-k0s-image" $values.images.unpackedK0s
       "webhook-certs" (ternary "files" "" (and (eq $values.webhooks.certs "files") (not ($values.certManager).enabled)))
     }}
     {{- if or $values.watchFilter $values.namespaces }}

@@ -149,6 +149,10 @@ pub struct Flags {
     /// Registry that replaces the one of default images, for new objects.
     #[arg(long, env = "K0SMOTRON_IMAGE_REGISTRY", default_value = "")]
     pub image_registry: String,
+    /// Repository of k0s images with unpacked binaries, which the pods on a node share. New hosted control planes with
+    /// k0s 1.36 or later use it unless they set `spec.image`; existing ones keep their image.
+    #[arg(long, env = "K0SMOTRON_UNPACKED_K0S_IMAGE", default_value = "", value_parser = repository)]
+    pub unpacked_k0s_image: String,
     /// DNS domain of the management cluster.
     #[arg(long, env = "K0SMOTRON_CLUSTER_DOMAIN", default_value = "cluster.local")]
     pub cluster_domain: String,
@@ -320,6 +324,23 @@ pub(crate) fn address(text: &str) -> anyhow::Result<SocketAddr> {
         .with_context(|| format!("address {text:?} must have the form [HOST]:PORT"))
 }
 
+/// Parses the name of an image without tag and digest, or an empty text.
+fn repository(text: &str) -> anyhow::Result<String> {
+    let name = unquoted(text);
+    if api::Image::of(name).name != name {
+        bail!("remove the tag or digest, because the tag follows from the version of each cluster");
+    }
+    let (host, path) = name.split_once('/').unwrap_or(("host", name));
+    let consists_of = |part: &str, others: &str| {
+        !part.is_empty() && part.chars().all(|it| it.is_ascii_alphanumeric() || others.contains(it))
+    };
+    let is_path = path.split('/').all(|part| consists_of(part, "._-")) && path == path.to_lowercase();
+    if name.is_empty() || (consists_of(host, "._-:[]") && is_path) {
+        return Ok(name.to_owned());
+    }
+    bail!("must be an image repository in lower case, such as registry.example.com/k0s-unpacked")
+}
+
 /// Parses a duration as Go writes it: `15s`, `1m30s`, `250ms`.
 pub(crate) fn go_duration(text: &str) -> anyhow::Result<Duration> {
     let mut total = Duration::ZERO;
@@ -393,6 +414,26 @@ mod tests {
             let error = parse(&args).unwrap_err();
             assert_eq!(error.exit_code(), 2);
             assert!(error.to_string().contains(args[0].split('=').next_back().unwrap()), "{error}");
+        }
+    }
+
+    #[test]
+    fn h_95_the_unpacked_image_is_a_repository_without_a_tag() {
+        let image = |value: &str| parse(&["--unpacked-k0s-image", value]).map(|it| it.unpacked_k0s_image);
+        for good in ["", "k0s", "example.com:5000/a/k0s-unpacked", "[::1]:5000/k0s"] {
+            assert_eq!(image(good).unwrap(), good);
+        }
+        assert_eq!(image(r#""""#).unwrap(), "", "the default of clusterctl");
+        for (bad, remedy) in [
+            ("example.com/k0s:v1.36.3-k0s.0", "remove the tag"),
+            ("example.com/k0s@sha256:12", "remove the tag or digest"),
+            ("https://example.com/k0s", "such as"),
+            ("ghcr.io/Acme/k0s", "lower case"),
+            ("example.com/", "such as"),
+            ("a b", "such as"),
+        ] {
+            let error = image(bad).unwrap_err().to_string();
+            assert!(error.contains("--unpacked-k0s-image") && error.contains(remedy), "{error}");
         }
     }
 

@@ -228,6 +228,7 @@ fn start_hosted(context: &Context, flags: &Flags, workloads: &WorkloadClusters) 
     let operator = cluster::Operator {
         cluster_domain: flags.cluster_domain.clone(),
         image_registry: Some(flags.image_registry.clone()).filter(|registry| !registry.is_empty()),
+        unpacked_k0s_image: Some(flags.unpacked_k0s_image.clone()).filter(|name| !name.is_empty()),
         namespace: own_namespace(),
         api_client_namespaces: flags
             .api_client_namespaces

@@ -301,6 +301,7 @@ records:
 - k0smotron.io/tunnel
 - k0smotron.io/tunnel-client
 - k0smotron.io/unhealthy-since
+- k0smotron.io/unpacked-k0s-image
 - k0smotron.io/update-attempt
 - k0smotron.io/update-digest
 - k0smotron.io/used-by

@@ -166,8 +166,12 @@ fn fill(object: &Value, field: &str, running: &Value, entry: &mut Entry) {
 }
 
 /// Go would never remove these, and copies a Cluster's annotations into its pods.
-const OUR_ANNOTATIONS: [&str; 3] =
-    [cluster_api::names::ANNOTATION_BLOCK_MOVE, "k0smotron.io/hosted-as", "k0smotron.io/served-as"];
+const OUR_ANNOTATIONS: [&str; 4] = [
+    cluster_api::names::ANNOTATION_BLOCK_MOVE,
+    "k0smotron.io/hosted-as",
+    "k0smotron.io/served-as",
+    "k0smotron.io/unpacked-k0s-image",
+];
 
 fn remove_annotations(object: &Value, entry: &mut Entry) {
     for key in OUR_ANNOTATIONS.into_iter().filter(|key| annotation(object, key).is_some()) {

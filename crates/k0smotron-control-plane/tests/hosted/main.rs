@@ -24,5 +24,6 @@ mod routing;
 mod runs;
 mod snapshot;
 mod stories;
+mod unpacked;
 mod unresponsive_etcd;
 mod world;

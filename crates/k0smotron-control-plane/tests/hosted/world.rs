@@ -238,12 +238,20 @@ pub struct Managers {
     pub cluster_api: bool,
     /// Reconciles at the same time, for each controller.
     pub concurrency: usize,
+    /// The settings of the next manager.
+    pub operator: Operator,
 }
 
 impl Managers {
     async fn of(server: &ControlPlaneOnly, namespace: &str, cluster_api: bool) -> Result<Self> {
         let config = server.access("manager", &["system:masters"])?.config().await?;
-        Ok(Self { config, namespace: namespace.to_owned(), cluster_api, concurrency: 16 })
+        Ok(Self {
+            config,
+            namespace: namespace.to_owned(),
+            cluster_api,
+            concurrency: 16,
+            operator: Operator::default(),
+        })
     }
 
     pub fn start(&self, faults: &FaultHandle) -> Result<Manager> {
@@ -262,7 +270,7 @@ impl Managers {
         }
         let workloads = WorkloadClusters::new(&context, false);
         let concurrency = self.concurrency;
-        let options = Options { operator: Operator::default(), workloads, concurrency };
+        let options = Options { operator: self.operator.clone(), workloads, concurrency };
         let hosted = cluster::run(context.clone(), options);
         let cluster_api = self.cluster_api;
         let task = tokio::spawn(async move {

@@ -28,7 +28,14 @@ pub(super) fn of_manager(bundle: Bundle, image: &str) -> Value {
         ports: &[("webhook-server", 9443), ("metrics", 8080), ("health", 8081)],
         of_cert_manager: format!("k0smotron-webhook-server-cert{}", bundle.suffix()),
     };
-    deployment(&program, image)
+    let mut object = deployment(&program, image);
+    if bundle == Bundle::ControlPlane
+        && let Some(env) = object["spec"]["template"]["spec"]["containers"][0]["env"].as_array_mut()
+    {
+        // A variable of clusterctl. An older manager would refuse it as a flag, so its image could not be set again.
+        env.push(json!({ "name": "K0SMOTRON_UNPACKED_K0S_IMAGE", "value": r#"${K0SMOTRON_UNPACKED_K0S_IMAGE:=""}"# }));
+    }
+    object
 }
 
 pub(super) fn deployment(program: &Program, image: &str) -> Value {

@@ -16,6 +16,7 @@ pub mod recovery;
 pub mod routes;
 pub mod served;
 pub mod storage;
+pub mod unpacked;
 pub mod wanted;
 
 pub use api::quantity;

@@ -11,8 +11,8 @@ use serde_json::{Map, Value, json};
 
 use super::labels::{Origin, clean};
 use super::names::{Names, mount_volume};
-use super::quantity;
 use super::storage::{Location, Source, Storage};
+use super::{quantity, unpacked};
 
 /// Settings of the manager that matter for each cluster.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
@@ -22,6 +22,8 @@ pub struct Operator {
     pub cluster_domain: String,
     /// The registry for default images of new clusters, instead of the usual one.
     pub image_registry: Option<String>,
+    /// The repository of k0s images with unpacked binaries, for new clusters (H-95).
+    pub unpacked_k0s_image: Option<String>,
     /// The version of new clusters whose spec has none.
     pub default_version: String,
     /// The namespace of the manager, if it runs in a pod.
@@ -39,6 +41,7 @@ impl Default for Operator {
         Self {
             cluster_domain: "cluster.local".to_owned(),
             image_registry: None,
+            unpacked_k0s_image: None,
             namespace: None,
             api_client_namespaces: Vec::new(),
             cross_namespace_grants: true,
@@ -95,6 +98,8 @@ pub struct Wanted<'a> {
     pub version: Version,
     /// Image of k0s with its tag, and with a digest if the user has set one.
     pub image: String,
+    /// Its repository, if the settings have just chosen it and the Cluster does not record that yet.
+    pub image_to_record: Option<String>,
     /// Image of etcd with its tag.
     pub etcd_image: String,
     /// Image of the proxy on workers.
@@ -135,6 +140,8 @@ pub struct Running<'a> {
     pub version: Option<&'a str>,
     /// The data source of kine names no server.
     pub source_in_pod: bool,
+    /// No pod of the control plane has ever run.
+    pub is_new: bool,
 }
 
 impl<'a> Wanted<'a> {
@@ -148,7 +155,13 @@ impl<'a> Wanted<'a> {
     ) -> Result<Self, Vec<ValidationError>> {
         let mut errors = Vec::new();
         let names = Names::new(&origin.name);
-        let (image, version) = image(spec, running, operator, &mut errors);
+        let (tag, version) = tag(spec, running, operator, &mut errors);
+        let newly_chosen = unpacked::newly_chosen(&origin, spec, &version, running, operator);
+        let runs = running.image.map(|image| Image::of(image).name);
+        let name = unpacked::repository(origin.unpacked_image().or(newly_chosen), runs, &version)
+            .map_or_else(|| operator.image(K0S_IMAGE), str::to_owned);
+        let mut image = spec.own_image().map_or(Image { name: &name, tag: None, digest: None }, Image::of);
+        image.tag.get_or_insert(&tag);
         let etcd_image = match (spec.own_etcd_image(), running.etcd_image) {
             (Some(image), _) | (None, Some(image)) => image.to_owned(),
             (None, None) => operator.image(ETCD_IMAGE),
@@ -196,7 +209,8 @@ impl<'a> Wanted<'a> {
             names,
             spec,
             version,
-            image,
+            image: image.to_string(),
+            image_to_record: newly_chosen.map(str::to_owned),
             etcd_image,
             proxy_image,
             monitoring_images,
@@ -271,7 +285,8 @@ pub fn is_authentication_flag(name: &str) -> bool {
     k0s::Flag { name, value: None }.sets_authentication()
 }
 
-fn image<'a>(
+/// The tag of the k0s image, and the version in it.
+fn tag<'a>(
     spec: &'a HostedControlPlaneSpec,
     running: &Running<'a>,
     operator: &Operator,
@@ -288,12 +303,7 @@ fn image<'a>(
     // The tags of k0s begin with `v`. Those in a repository of the user are as the user writes them.
     let is_mirror = own.is_some() || tag_of(runs).is_some_and(|tag| !tag.starts_with('v'));
     let without_v = !is_mirror && text.starts_with(|first: char| first.is_ascii_digit());
-    let tag = format!("{}{}", if without_v { "v" } else { "" }, k0s::image_tag(text));
-    let default = operator.image(K0S_IMAGE);
-    let name = runs.map_or(&*default, |runs| runs.name);
-    let mut image = own.unwrap_or(Image { name, tag: None, digest: None });
-    image.tag.get_or_insert(&tag);
-    (image.to_string(), version)
+    (format!("{}{}", if without_v { "v" } else { "" }, k0s::image_tag(text)), version)
 }
 
 /// An error in the flags, at the item that causes it.

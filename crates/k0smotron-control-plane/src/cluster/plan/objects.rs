@@ -1,5 +1,6 @@
 //! The set of objects that a cluster needs, in the order in which they are sent.
 
+use api::HostedCluster;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use kube::ResourceExt as _;
 use kube::api::DynamicObject;
@@ -16,6 +17,7 @@ use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::names::ordinal;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::record::Record;
+use crate::cluster::model::unpacked::UNPACKED_IMAGE;
 use crate::cluster::objects::inventory::{self, Item, Part};
 use crate::cluster::objects::{etcd, manifests, routes, script, service};
 use crate::cluster::rules::etcd::membership::{MemberStep, Membership};
@@ -25,9 +27,16 @@ use crate::cluster::rules::spec::accepted;
 use crate::cluster::rules::storage::{claims, retention, volumes};
 use crate::cluster::situation::{Situation, former_routes};
 
-/// What does not depend on the address of the Service: the finalizer, the Service itself, and the CAs.
+/// What does not depend on the address of the Service: the finalizer, the Service itself, the choice of the image, and
+/// the CAs.
 pub(super) fn open(situation: &Situation<'_>) -> Vec<Effect<Action>> {
     let mut effects = vec![Effect::AddFinalizer, Effect::apply(service::service(&situation.wanted))];
+    let origin = &situation.seen.origin;
+    effects.extend(situation.wanted.image_to_record.as_ref().map(|repository| Effect::Patch {
+        what: ObjectId::of::<HostedCluster>(&origin.namespace, &origin.name),
+        guard: Guard::Uid(origin.uid.clone()),
+        patch: json!({"metadata": {"annotations": {UNPACKED_IMAGE: repository}}}),
+    }));
     let (cas, certificates) = (&situation.certificates.missing, &situation.certificates.due);
     if !cas.is_empty() || !certificates.is_empty() {
         let (cas, certificates) = (cas.clone(), certificates.clone());

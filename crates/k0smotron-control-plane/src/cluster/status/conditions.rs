@@ -19,6 +19,7 @@ use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::observed::{FollowedSpec, Observed, count};
 use crate::cluster::model::record::{Phase, Record};
 use crate::cluster::model::routes::Obstacle;
+use crate::cluster::model::unpacked;
 use crate::cluster::objects::config::dynamic_part;
 use crate::cluster::objects::script;
 use crate::cluster::rules::address::exposure::Exposure;
@@ -160,7 +161,7 @@ fn functional(seen: &Observed) -> Condition {
     }
     let message = seen
         .pod_refusal()
-        .or_else(|| pod_problem(&seen.pods))
+        .or_else(|| Some(pod_problem(&seen.pods)? + unpacked::remedy(&seen.origin, &seen.pods)))
         .or_else(|| pod_problem(&seen.etcd_pods))
         .unwrap_or_else(|| "no replica is Ready yet".to_owned());
     Condition::new(functional::TYPE, false, functional::NO_READY_REPLICAS, message)
@@ -271,6 +272,7 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
         (situation.seen.pods.iter().collect(), situation.seen.etcd_pods.iter().collect());
     let rollouts = [situation.control_plane_rollout(&pods), situation.etcd_rollout(&etcd_pods)];
     if let Some(message) = rollouts.iter().flatten().find_map(Rollout::stalled) {
+        let message = message + unpacked::remedy(&situation.seen.origin, &situation.seen.pods);
         return Condition::new(up_to_date::TYPE, false, up_to_date::ROLLOUT_STALLED, message);
     }
     if let Some(Restart::OutsideWindow(opening)) =

@@ -35,5 +35,6 @@ mod routing;
 mod settled;
 mod storage;
 mod stored_formats;
+mod unpacked;
 mod volumes;
 mod world;

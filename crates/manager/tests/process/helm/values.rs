@@ -76,7 +76,8 @@ fn long_run_a_wrong_value_is_named() {
 fn long_run_each_value_reaches_its_field() -> Result<()> {
     let values = json!({
         "runtimeExtension": {"enabled": true}, "image": {"repository": "example.com:5000/m"},
-        "imagePullSecrets": [{"name": "s"}], "images": {"registry": "example.com"}, "replicas": 2,
+        "imagePullSecrets": [{"name": "s"}], "replicas": 2,
+        "images": {"registry": "example.com", "unpackedK0s": "example.com/u"},
         "resources": {"limits": {"memory": "2Gi"}}, "nodeSelector": {"a": "b"}, "tolerations": [{"key": "t"}],
         "priorityClassName": "p", "networkPolicy": {"enabled": false},
         "featureGates": {"CloudInitVars": false, "InPlaceUpdates": true}, "watchFilter": "w", "namespaces": ["x", "y"],
@@ -117,7 +118,8 @@ fn long_run_each_value_reaches_its_field() -> Result<()> {
         args[3..].join(" "),
         "--feature-gates=CloudInitVars=false,InPlaceUpdates=true --image-registry=example.com \
          --leader-election-id=d41d8cd98f00b204e9800998ecf8427e.k0smotron.io --log-level=debug \
-         --namespace=x,y --watch-filter=w --webhook-certs=files --concurrency=9"
+         --namespace=x,y --unpacked-k0s-image=example.com/u --watch-filter=w --webhook-certs=files \
+         --concurrency=9"
     );
     // The manager parses its flags before it looks at the subcommand.
     output(Command::new(MANAGER).args(args).arg("version")).map(drop)

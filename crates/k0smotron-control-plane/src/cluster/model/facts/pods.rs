@@ -41,6 +41,14 @@ impl PodFact {
         self.problem.as_deref().or(self.last_failure.as_deref())
     }
 
+    /// Whether an image cannot be pulled. The kubelet reports the second reason between two attempts.
+    pub fn lacks_image(&self) -> bool {
+        const REASONS: [&str; 4] =
+            ["ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"];
+        let problem = self.problem.as_deref().unwrap_or_default();
+        REASONS.iter().any(|reason| problem.starts_with(reason))
+    }
+
     /// Whether a container has run and failed.
     pub fn has_exited(&self) -> bool {
         self.problem.as_ref().is_some_and(|problem| problem.contains("(exit code "))

@@ -230,7 +230,7 @@ impl Rollout<'_> {
         let current_works = (!self.parallel || present >= self.replicas)
             && self.pods.iter().all(|pod| !self.is_current(pod) || pod.fact.ready_since.is_some());
         let late = unready_since.checked_add(self.deadline).is_ok_and(|until| until <= self.now);
-        let cannot_start = self.pods.iter().any(|pod| self.is_current(pod) && without_image(pod));
+        let cannot_start = self.pods.iter().any(|pod| self.is_current(pod) && pod.fact.lacks_image());
         let none_ready = self.pods.iter().all(|pod| pod.fact.ready_since.is_none());
         current_works || (late && !cannot_start && (none_ready || crashes(pod)))
     }
@@ -241,7 +241,7 @@ impl Rollout<'_> {
         let mut unready =
             self.pods.iter().filter(|pod| self.is_current(pod) && pod.fact.ready_since.is_none());
         let late = |pod: &&&Seen<PodFact>| self.deadline_of(pod).is_some_and(|until| until <= self.now);
-        if let Some(pod) = unready.clone().find(|pod| without_image(pod)) {
+        if let Some(pod) = unready.clone().find(|pod| pod.fact.lacks_image()) {
             return Some(format!("{} cannot start: {}", pod.name, pod.fact.problem.as_deref()?));
         }
         let pod = unready.find(late)?;
@@ -290,13 +290,6 @@ impl Rollout<'_> {
 /// Whether the container of a pod has failed several times.
 fn crashes(pod: &Seen<PodFact>) -> bool {
     pod.fact.problem.as_deref().is_some_and(|problem| problem.starts_with("CrashLoopBackOff"))
-}
-
-/// Whether the image of a pod cannot be pulled. The kubelet reports the second reason between two attempts.
-fn without_image(pod: &Seen<PodFact>) -> bool {
-    const REASONS: [&str; 4] = ["ErrImagePull", "ImagePullBackOff", "InvalidImageName", "ErrImageNeverPull"];
-    let problem = pod.fact.problem.as_deref().unwrap_or_default();
-    REASONS.iter().any(|reason| problem.starts_with(reason))
 }
 
 impl Expiry {

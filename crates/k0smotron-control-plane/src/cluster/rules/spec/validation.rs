@@ -62,6 +62,7 @@ pub fn wanted(seen: &Observed) -> Result<Wanted<'_>, Vec<ValidationError>> {
         etcd_image: etcd_image.as_deref(),
         version: seen.status.version.as_deref().or_else(|| seen.version_of_data()),
         source_in_pod: seen.storage().is_in_pod(),
+        is_new: !seen.has_run(),
     };
     let wanted = Wanted::of(seen.origin.clone(), &seen.spec, &running, &seen.operator)?;
     let mut errors = changed_network(seen, &wanted);

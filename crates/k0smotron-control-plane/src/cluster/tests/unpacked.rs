@@ -1,0 +1,116 @@
+//! Which clusters get the image with unpacked binaries (H-95).
+
+use super::settled::{ETCD, SQLITE, condition, settled};
+use super::world::{changed, effects, exposed, reconciled, running, with_keys, with_spec};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::unpacked::UNPACKED_IMAGE;
+use crate::cluster::plan::plan;
+
+const UNPACKED: &str = "example.com:5000/unpacked";
+const OFFICIAL: &str = api::defaults::K0S_IMAGE;
+
+fn with_setting(mut seen: Observed, setting: Option<&str>) -> Observed {
+    seen.operator.unpacked_k0s_image = setting.map(str::to_owned);
+    seen
+}
+
+fn new(spec: &str) -> Observed {
+    with_setting(exposed(with_keys(with_spec(spec))), Some(UNPACKED))
+}
+
+fn started(seen: Observed) -> Observed {
+    (0..4).fold(seen, |seen, _| running(reconciled(seen)))
+}
+
+fn image(seen: &Observed) -> String {
+    seen.control_plane.as_ref().unwrap().fact.image().unwrap()
+}
+
+fn template(seen: Observed) -> String {
+    reconciled(seen).control_plane.unwrap().fact.template
+}
+
+#[test]
+fn a_new_cluster_gets_it_unless_it_has_its_own_image_or_an_older_version() {
+    for (spec, repository, tag) in [
+        ("version: v1.36.3+k0s.2", UNPACKED, "v1.36.3-k0s.2"),
+        ("version: v1.36.1-rc.0+k0s.0", UNPACKED, "v1.36.1-rc.0-k0s.0"),
+        ("version: 1.37.0+k0s.0", UNPACKED, "v1.37.0-k0s.0"),
+        ("version: v1.36.3+k0s.2\nimage: quay.io/k0sproject/k0s", UNPACKED, "v1.36.3-k0s.2"),
+        ("version: v1.36.3+k0s.2\nimage: own/k0s", "own/k0s", "v1.36.3-k0s.2"),
+        ("version: v1.35.7+k0s.0", OFFICIAL, "v1.35.7-k0s.0"),
+    ] {
+        let seen = started(new(spec));
+        assert_eq!(image(&seen), format!("{repository}:{tag}"), "{spec}");
+        assert_eq!(seen.origin.unpacked_image(), (repository == UNPACKED).then_some(UNPACKED), "{spec}");
+    }
+}
+
+#[test]
+fn the_registry_of_default_images_applies_only_to_the_official_one() {
+    for (version, name) in [("v1.36.3", UNPACKED), ("v1.35.7", "mirror/k0sproject/k0s")] {
+        let mut seen = new(&format!("version: {version}+k0s.0"));
+        seen.operator.image_registry = Some("mirror".into());
+        assert_eq!(image(&started(seen)), format!("{name}:{version}-k0s.0"));
+    }
+}
+
+#[test]
+fn the_choice_is_recorded_once_and_before_any_stateful_set() {
+    for spec in [SQLITE, ETCD] {
+        let first = effects(&plan(&new(spec)));
+        let at = |text: &str| first.iter().position(|effect| effect.contains(text));
+        assert!(at(UNPACKED_IMAGE).unwrap() < at("apply StatefulSet").unwrap(), "{first:?}");
+        let second = effects(&plan(&reconciled(new(spec))));
+        assert!(!second.iter().any(|effect| effect.contains(UNPACKED_IMAGE)), "{second:?}");
+    }
+}
+
+#[test]
+fn no_setting_changes_an_existing_cluster_even_if_its_stateful_set_is_deleted() {
+    for existing in [settled(SQLITE), started(new(SQLITE))] {
+        let before = existing.control_plane.clone().unwrap().fact.template;
+        for setting in [None, Some(UNPACKED), Some("other/unpacked")] {
+            let mut seen = with_setting(existing.clone(), setting);
+            assert_eq!(template(seen.clone()), before, "{setting:?}");
+            assert_eq!(reconciled(seen.clone()).origin.unpacked_image(), existing.origin.unpacked_image());
+            (seen.control_plane, seen.pods) = (None, Vec::new());
+            assert_eq!(image(&reconciled(seen)), image(&existing), "{setting:?}");
+        }
+    }
+}
+
+#[test]
+fn an_update_stays_in_its_repository() {
+    let next = "version: v1.36.4+k0s.0\nstorage: {type: kine}";
+    let unpacked = with_setting(started(new(SQLITE)), None);
+    assert_eq!(image(&changed(unpacked, next)), format!("{UNPACKED}:v1.36.4-k0s.0"));
+    let official = with_setting(settled(SQLITE), Some(UNPACKED));
+    assert_eq!(image(&changed(official, next)), format!("{OFFICIAL}:v1.36.4-k0s.0"));
+}
+
+#[test]
+fn a_rollback_to_a_version_that_cannot_be_unpacked_gets_the_official_image() {
+    let mut seen = with_setting(started(new(SQLITE)), None);
+    seen.origin.annotations.insert("k0smotron.io/allow-downgrade".into(), "v1.35.7+k0s.0".into());
+    let seen = changed(seen, "version: v1.35.7+k0s.0\nstorage: {type: kine}");
+    assert_eq!(image(&seen), format!("{OFFICIAL}:v1.35.7-k0s.0"));
+}
+
+#[test]
+fn a_tag_that_was_never_published_is_explained_and_the_remedy_works() {
+    let without_image = |mut seen: Observed| {
+        seen.pods[0].fact.ready_since = None;
+        seen.pods[0].fact.problem = Some("ImagePullBackOff: not found".into());
+        seen
+    };
+    let seen = without_image(started(new(SQLITE)));
+    for type_ in ["ControlPlaneFunctional", "ControlPlaneUpToDate"] {
+        let message = |seen: &Observed| condition(&plan(seen), type_).message.clone();
+        let explained = message(&seen);
+        assert!(explained.contains("not found; the manager's --unpacked-k0s-image"), "{explained}");
+        assert!(message(&without_image(settled(SQLITE))).ends_with("not found"));
+    }
+    let seen = changed(seen, &format!("{SQLITE}\nimage: docker.io/k0sproject/k0s"));
+    assert_eq!(image(&seen), "docker.io/k0sproject/k0s:v1.36.3-k0s.2");
+}
