@@ -6,6 +6,7 @@
 mod bed_args;
 mod ci;
 mod convert;
+mod density;
 mod environment;
 mod http_get;
 mod isolate;
@@ -43,6 +44,8 @@ enum Command {
     Ready(ready::Args),
     /// Measures clusters of `kubectl k0smotron up`: their start alone and ten at once, idling, and their time to live
     Ci(ci::Args),
+    /// Measures memory, writes, CPU and start time of the pods of hosted clusters, with real k0s in both images
+    Density(density::Args),
     /// Compares a K0sControlPlane on hosts with the same joins by shell commands, and measures its requests and memory
     Machines(machines::Args),
     /// Compares the bootstrap of many hosts through one jump host with direct connections
@@ -69,6 +72,7 @@ async fn main() -> Result<()> {
         Command::Ready(args) => ready::run(args).await,
         Command::Snapshot(args) => Box::pin(snapshot::run(args)).await,
         Command::Ci(args) => Box::pin(ci::run(args)).await,
+        Command::Density(args) => Box::pin(density::run(args)).await,
         Command::Machines(args) => Box::pin(machines::run(args)).await,
         Command::JumpHost(args) => Box::pin(jump_host::run(args)).await,
         Command::Takeover(args) => Box::pin(takeover::run(args)).await,

@@ -1,0 +1,89 @@
+//! Measures what the pods of a hosted cluster cost on their node: idle, with the official layout of the k0s image and
+//! with the unpacked one, and filled with objects.
+
+mod clusters;
+mod filled;
+mod idle;
+mod objects;
+mod pod;
+mod report;
+
+use std::time::Duration;
+
+use anyhow::{Result, ensure};
+use clap::builder::RangedU64ValueParser;
+use e2e::images;
+
+use crate::bed_args::BedArgs;
+use crate::ready::bed::Bed;
+use crate::scale::Storage;
+use clusters::{Image, Shape};
+
+/// CPU is averaged over the end of the time to settle. It is twice the longest period of the probes and leases.
+const WINDOW: Duration = Duration::from_secs(20);
+
+/// Options of `bench density`.
+#[derive(clap::Args)]
+pub struct Args {
+    /// Numbers of idle clusters at which to measure, in ascending order
+    #[arg(long, value_delimiter = ',', default_value = "1,10", value_parser = count(100))]
+    clusters: Vec<usize>,
+    /// Storage of the idle clusters. With etcd, its pod is included
+    #[arg(long, value_enum, default_value = "kine")]
+    storage: Storage,
+    /// Number of clusters that start at the same time
+    #[arg(long, default_value_t = 2, value_parser = count(100))]
+    at_once: usize,
+    /// Seconds from the last change until the measurement; CPU is averaged over the last 20
+    #[arg(long, default_value_t = 60, value_parser = clap::value_parser!(u64).range(WINDOW.as_secs()..))]
+    settle: u64,
+    /// Also measure the unpacked image with this GOGC; can be repeated
+    #[arg(long)]
+    gogc: Vec<u16>,
+    /// Instead, fill one cluster with etcd up to these numbers of Nodes, each with its Pods and other objects
+    #[arg(long, value_name = "NODES", value_delimiter = ',', num_args = 0..=1, default_missing_values = ["10", "50", "250"],
+        value_parser = count(objects::MOST_NODES), conflicts_with_all = ["clusters", "storage", "at_once", "gogc"])]
+    fill: Vec<usize>,
+    #[command(flatten)]
+    bed: BedArgs,
+}
+
+fn count(most: u64) -> RangedU64ValueParser<usize> {
+    RangedU64ValueParser::new().range(1..=most)
+}
+
+/// Runs the benchmark and prints the tables.
+pub async fn run(args: Args) -> Result<()> {
+    for (option, numbers) in [("--clusters", &args.clusters), ("--fill", &args.fill)] {
+        ensure!(
+            numbers.is_sorted_by(|a, b| a < b),
+            "{option} is {numbers:?}; each number must exceed the one before"
+        );
+    }
+    let (_, k0s) = args.bed.programs()?;
+    ensure!(k0s.genuine(), "the stand-in does not cost what k0s costs; set K0S_BINARY to a release of k0s");
+    let unpacked = args.fill.is_empty().then(|| images::k0s_unpacked(&k0s)).transpose()?;
+    let bed = Bed::up(&args.bed).await?;
+    let settle = Duration::from_secs(args.settle);
+    let tables = match unpacked {
+        None => report::filled(&filled::run(&bed, &args.fill, settle).await?),
+        Some(archive) => {
+            bed.cluster.import(&archive)?;
+            let shape = |image, gogc| Shape { image, gogc, storage: args.storage };
+            let tuned = args.gogc.iter().map(|gogc| shape(Image::Unpacked, Some(*gogc)));
+            let mut all = Vec::new();
+            for shape in [shape(Image::Official, None), shape(Image::Unpacked, None)].into_iter().chain(tuned)
+            {
+                all.extend(idle::run(&bed, shape, &args.clusters, args.at_once, settle).await?);
+            }
+            report::idle(&all)
+        }
+    };
+    print(&format!("{}, measured after {} s\n\n{tables}", bed.k0s, args.settle));
+    bed.down()
+}
+
+#[allow(clippy::print_stdout)] // the result
+fn print(text: &str) {
+    println!("{text}");
+}
