@@ -3,6 +3,7 @@
 
 mod by_hand;
 mod copies;
+mod moments;
 mod rollout;
 
 use std::path::PathBuf;
@@ -31,6 +32,9 @@ pub struct Args {
     /// Number of control planes over which memory is averaged
     #[arg(long, default_value_t = 30)]
     copies: usize,
+    /// Measure only the creation, without memory and rollout
+    #[arg(long, conflicts_with = "copies")]
+    only_creation: bool,
     #[command(flatten)]
     bed: BedArgs,
 }
@@ -40,18 +44,21 @@ pub async fn run(args: Args) -> Result<()> {
     ensure!(args.copies > 0, "--copies must be at least 1");
     let (program, k0s) = args.bed.programs()?;
     let bed = args.bed.with_providers(&program, k0s).await?;
-    let table = Box::pin(measure(&bed, program, args.copies)).await?;
+    let table = Box::pin(measure(&bed, program, &args)).await?;
     println!("Three controllers and a worker, with {}\n\n{table}", bed.k0s.describe());
     bed.cluster.down()
 }
 
-async fn measure(bed: &Bed, program: PathBuf, copies: usize) -> Result<Table> {
+async fn measure(bed: &Bed, program: PathBuf, args: &Args) -> Result<Table> {
     let demo = Demo { name: "bench".into(), namespace: "default".into() };
     let pool = fresh_hosts(bed).await?;
-    let (mut cluster, by_hand) = ByHand::create(&pool, &pool.cluster(bed, &demo)?).await?;
+    let (mut cluster, moments_by_hand) = ByHand::create(&pool, &pool.cluster(bed, &demo)?).await?;
+    let by_hand = moments::last(&moments_by_hand);
     eprintln!("machines: {by_hand:.1} s by shell commands");
-    let (rollout_by_hand, gap_by_hand) = while_writing(&cluster.workload.clone(), cluster.roll_out()).await?;
-    eprintln!("machines: {rollout_by_hand:.1} s for a rollout by shell commands");
+    let mut rolled_out = None;
+    if !args.only_creation {
+        rolled_out = Some(while_writing(&cluster.workload.clone(), cluster.roll_out()).await?);
+    }
     drop(cluster);
     drop(pool);
 
@@ -62,8 +69,8 @@ async fn measure(bed: &Bed, program: PathBuf, copies: usize) -> Result<Table> {
     demo.apply_objects(bed, &objects)?;
     let kubeconfig = retry(async || demo.kubeconfig(&bed.cluster)).await?;
     let workload = client(&std::fs::read_to_string(kubeconfig)?).await?;
-    until_complete(&workload).await?;
-    let ours = began.elapsed().as_secs_f64();
+    let moments = moments::until_complete(&workload, began).await?;
+    let ours = moments::last(&moments);
     eprintln!("machines: {ours:.1} s with K0sControlPlane");
     let available = format!("jsonpath={{.status.availableReplicas}}={CONTROLLERS}");
     demo.wait(&bed.cluster, &format!("k0scontrolplane/{}", demo.name), &available).await?;
@@ -72,7 +79,11 @@ async fn measure(bed: &Bed, program: PathBuf, copies: usize) -> Result<Table> {
     let mut row = |what: &str, figure: f64, target: &str| table.row(what, [&format!("{figure:.2}"), target]);
     row("shell commands, s", by_hand, "");
     row("K0sControlPlane, s", ours, "");
-    row("ratio", ours / by_hand, "1.3");
+    row("ratio", ours / by_hand, "1.15");
+    for ((what, ours), (_, by_hand)) in moments.iter().zip(&moments_by_hand) {
+        row(&format!("{what}: shell commands, s"), *by_hand, "");
+        row(&format!("{what}: K0sControlPlane, s"), *ours, "");
+    }
     let audit = bed.cluster.audit()?.split_off(before);
     // The two other managers also serve the worker.
     for (mode, machines) in
@@ -84,7 +95,8 @@ async fn measure(bed: &Bed, program: PathBuf, copies: usize) -> Result<Table> {
         row(&format!("{mode}: writes per Machine"), as_f64(requests.writes) / as_f64(machines), "");
         row(&format!("{mode}: reads per Machine"), as_f64(requests.reads) / as_f64(machines), "");
     }
-    row("memory per settled control plane, MiB", copies::memory(bed, program, copies).await?, "0.5");
+    let Some((rollout_by_hand, gap_by_hand)) = rolled_out else { return Ok(table) };
+    row("memory per settled control plane, MiB", copies::memory(bed, program, args.copies).await?, "0.5");
     let (rollout, gap) = while_writing(&workload, rollout::run(bed, &demo.name, &workload)).await?;
     row("rollout: shell commands, s", rollout_by_hand, "");
     row("rollout: K0sControlPlane, s", rollout, "");
@@ -115,12 +127,6 @@ async fn client(kubeconfig: &str) -> Result<Client> {
         Config::from_custom_kubeconfig(Kubeconfig::from_yaml(kubeconfig)?, &KubeConfigOptions::default())
             .await?;
     Ok(Client::try_from(config)?)
-}
-
-/// The end of both measurements: all controllers vote, and all Nodes are Ready.
-async fn until_complete(workload: &Client) -> Result<()> {
-    until_true(workload, MEMBERS, "Joined", CONTROLLERS).await?;
-    until_true(workload, "/api/v1/nodes", "Ready", CONTROLLERS + 1).await
 }
 
 /// Waits until a condition is True for this many objects of a list.

@@ -10,7 +10,8 @@ use kube::Client;
 use serde_json::{Value, json};
 use testbed::machine::Machine;
 
-use super::{CONTROLLERS, MEMBERS, client, retry, until_complete, until_true};
+use super::moments::{Moments, until_complete};
+use super::{CONTROLLERS, MEMBERS, client, retry, until_true};
 
 /// A running cluster.
 pub struct ByHand<'a> {
@@ -23,8 +24,8 @@ pub struct ByHand<'a> {
 }
 
 impl<'a> ByHand<'a> {
-    /// Takes configuration and arguments from the K0sControlPlane among the objects. Also returns the seconds that it took.
-    pub async fn create(pool: &'a Pool, objects: &[Value]) -> Result<(Self, f64)> {
+    /// Takes configuration and arguments from the K0sControlPlane among the objects. Also returns how long it took.
+    pub async fn create(pool: &'a Pool, objects: &[Value]) -> Result<(Self, Moments)> {
         let [first, joiners @ .., worker, spare] = &pool.hosts[..] else { bail!("too few hosts") };
         let control_plane = objects.iter().find(|object| object["kind"] == "K0sControlPlane");
         let spec = &control_plane.context("no K0sControlPlane")?["spec"]["k0sConfigSpec"];
@@ -41,13 +42,17 @@ impl<'a> ByHand<'a> {
         let workload = client(&kubeconfig).await?;
         let mut this =
             Self { workload, controllers: [first].into(), spare, config: config.to_string(), arguments };
-        this.join(worker, "worker", &WORKER_ARGS.join(" ")).await?;
-        for host in joiners {
-            until_true(&this.workload, MEMBERS, "Joined", this.controllers.len()).await?;
-            this.add_controller(host).await?;
-        }
-        until_complete(&this.workload).await?;
-        Ok((this, began.elapsed().as_secs_f64()))
+        let workload = this.workload.clone();
+        let joins = async {
+            this.join(worker, "worker", &WORKER_ARGS.join(" ")).await?;
+            for host in joiners {
+                until_true(&this.workload, MEMBERS, "Joined", this.controllers.len()).await?;
+                this.add_controller(host).await?;
+            }
+            anyhow::Ok(())
+        };
+        let ((), moments) = tokio::try_join!(joins, until_complete(&workload, began))?;
+        Ok((this, moments))
     }
 
     /// Replaces each controller. The host of one that has left serves for the next one.
@@ -72,7 +77,7 @@ impl<'a> ByHand<'a> {
             let delete = format!("k0s kubectl delete --ignore-not-found etcdmember,controlnode,node {old}");
             retry(async || new.exec(&delete).await).await?;
         }
-        until_complete(&self.workload).await
+        until_complete(&self.workload, Instant::now()).await.map(drop)
     }
 
     async fn add_controller(&mut self, host: &'a Machine) -> Result<()> {

@@ -9,7 +9,8 @@ use kube::api::{Api, ListParams, Patch, PatchParams};
 use kube::{Client, ResourceExt as _};
 use serde_json::json;
 
-use super::{CONTROLLERS, retry, until_complete};
+use super::moments::until_complete;
+use super::{CONTROLLERS, retry};
 
 /// Adds an argument, and waits until all controllers have it. The minute after each join in which no controller is
 /// removed is skipped, by moving the recorded time of the join into the past.
@@ -43,5 +44,5 @@ pub async fn run(bed: &Bed, name: &str, workload: &Client) -> Result<()> {
         Ok(())
     })
     .await?;
-    until_complete(workload).await
+    until_complete(workload, std::time::Instant::now()).await.map(drop)
 }
