@@ -166,3 +166,19 @@ async fn the_service_of_a_former_type_stays_for_some_time() -> Result<()> {
     assert!(services.get_opt("kmc-one").await?.is_some(), "it was deleted too early");
     Ok(())
 }
+
+/// The API server searches the whole namespace for each list, which adds up when a thousand clusters are deleted.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_deletion_reads_the_pvcs_again_but_lists_nothing_else() -> Result<()> {
+    let world = World::new().await?;
+    let faults = FaultHandle::new();
+    let _manager = world.manager(&faults)?;
+    world.create("one", sqlite()).await?;
+    world.until("one", "available", available).await?;
+    faults.reset_counts();
+    world.delete("one").await?;
+    world.eventually("it is gone", || async { Ok(world.clusters().get_opt("one").await?.is_none()) }).await?;
+    let lists = faults.requests().into_keys().filter(|(verb, _)| verb == "list");
+    assert_eq!(lists.map(|(_, resource)| resource).collect::<Vec<_>>(), ["persistentvolumeclaims"]);
+    Ok(())
+}

@@ -1,6 +1,7 @@
 //! The driver with a real API server and the controller in `toy.rs`.
 #![allow(clippy::unwrap_used, reason = "a test")]
 
+mod burst;
 mod created_again;
 mod failures;
 mod forbidden;
