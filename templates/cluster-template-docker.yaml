@@ -9,6 +9,11 @@
 #   WORKER_MACHINE_COUNT         0
 #   POD_CIDR                     ["192.168.0.0/16"]
 #   SERVICE_CIDR                 ["10.128.0.0/12"]
+# Requests, by default those of a small cluster in docs/sizing.md:
+#   CONTROL_PLANE_CPU_REQUEST     100m
+#   CONTROL_PLANE_MEMORY_REQUEST  1Gi
+#   ETCD_CPU_REQUEST              50m
+#   ETCD_MEMORY_REQUEST           128Mi
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: Cluster
 metadata:
@@ -39,3 +44,17 @@ spec:
       - class: worker
         name: workers
         replicas: ${WORKER_MACHINE_COUNT:=0}
+    variables:
+    - name: resources
+      value:
+        requests:
+          cpu: "${CONTROL_PLANE_CPU_REQUEST:=100m}"
+          memory: "${CONTROL_PLANE_MEMORY_REQUEST:=1Gi}"
+    - name: storage
+      value:
+        type: etcd
+        etcd:
+          resources:
+            requests:
+              cpu: "${ETCD_CPU_REQUEST:=50m}"
+              memory: "${ETCD_MEMORY_REQUEST:=128Mi}"

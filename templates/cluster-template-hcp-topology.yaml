@@ -18,6 +18,11 @@
 #   POOLED_REMOTE_MACHINE_PORT   22
 #   POOLED_REMOTE_MACHINE_USER   root; other users need sudo without a password, and POOLED_REMOTE_MACHINE_SUDO=true
 #   POOLED_REMOTE_MACHINE_SUDO   false
+# Requests, by default those of a small cluster in docs/sizing.md:
+#   CONTROL_PLANE_CPU_REQUEST     100m
+#   CONTROL_PLANE_MEMORY_REQUEST  1Gi
+#   ETCD_CPU_REQUEST              50m
+#   ETCD_MEMORY_REQUEST           128Mi
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: Cluster
 metadata:
@@ -51,6 +56,19 @@ spec:
     variables:
     - name: pool
       value: "${POOL_NAME:=default}"
+    - name: resources
+      value:
+        requests:
+          cpu: "${CONTROL_PLANE_CPU_REQUEST:=100m}"
+          memory: "${CONTROL_PLANE_MEMORY_REQUEST:=1Gi}"
+    - name: storage
+      value:
+        type: etcd
+        etcd:
+          resources:
+            requests:
+              cpu: "${ETCD_CPU_REQUEST:=50m}"
+              memory: "${ETCD_MEMORY_REQUEST:=128Mi}"
 ---
 apiVersion: v1
 kind: Secret

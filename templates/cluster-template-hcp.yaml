@@ -14,6 +14,11 @@
 #   REMOTE_MACHINE_PORT          22
 #   REMOTE_MACHINE_USER          root; other users need sudo without a password, and REMOTE_MACHINE_SUDO=true
 #   REMOTE_MACHINE_SUDO          false
+# Requests, by default those of a small cluster in docs/sizing.md:
+#   CONTROL_PLANE_CPU_REQUEST     100m
+#   CONTROL_PLANE_MEMORY_REQUEST  1Gi
+#   ETCD_CPU_REQUEST              50m
+#   ETCD_MEMORY_REQUEST           128Mi
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: Cluster
 metadata:
@@ -47,8 +52,17 @@ spec:
   version: "${KUBERNETES_VERSION}+k0s"
   service:
     type: ${CONTROL_PLANE_SERVICE_TYPE:=NodePort}
+  resources:
+    requests:
+      cpu: "${CONTROL_PLANE_CPU_REQUEST:=100m}"
+      memory: "${CONTROL_PLANE_MEMORY_REQUEST:=1Gi}"
   storage:
     type: etcd
+    etcd:
+      resources:
+        requests:
+          cpu: "${ETCD_CPU_REQUEST:=50m}"
+          memory: "${ETCD_MEMORY_REQUEST:=128Mi}"
 ---
 apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
 kind: RemoteCluster

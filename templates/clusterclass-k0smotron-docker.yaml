@@ -186,6 +186,19 @@ spec:
         required: [snapshot]
         properties:
           snapshot: {type: string, minLength: 1}
+  - name: resources
+    required: false
+    schema:
+      openAPIV3Schema:
+        description: Requests and limits of the control plane pods, as in `spec.resources` of the control plane. By default there are none.
+        type: object
+        properties:
+          requests:
+            type: object
+            additionalProperties: {type: string, pattern: '^[0-9]+(\.[0-9]+)?([KMGT]i|[mkMGT])?$'}
+          limits:
+            type: object
+            additionalProperties: {type: string, pattern: '^[0-9]+(\.[0-9]+)?([KMGT]i|[mkMGT])?$'}
   patches:
   - name: k0sConfig
     enabledIf: "{{ if .k0sConfig }}true{{ end }}"
@@ -340,6 +353,19 @@ spec:
         path: /spec/template/spec/restore
         valueFrom:
           variable: restore
+  - name: resources
+    enabledIf: "{{ if .resources }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/resources
+        valueFrom:
+          variable: resources
 ---
 apiVersion: infrastructure.cluster.x-k8s.io/v1beta2
 kind: DevClusterTemplate

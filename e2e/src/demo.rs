@@ -246,6 +246,12 @@ pub fn adapt_to_test_bed(object: &mut Value, k0s: &K0s) -> Result<()> {
                 object["spec"]["version"] = version.into();
             }
             for_workers(&mut object["spec"], k0s)?;
+            // A dozen control planes share two cores here. Those with requests would starve the others and the managers.
+            for parent in ["/spec", "/spec/storage/etcd"] {
+                if let Some(Value::Object(fields)) = object.pointer_mut(parent) {
+                    fields.remove("resources");
+                }
+            }
         }
         Some("K0sControlPlane") => {
             if !version.ends_with("+k0s.0") {

@@ -66,7 +66,8 @@ fn misfits(path: &str, variable: &Value, field: &Value) -> Vec<String> {
 /// A class without the variables that were added later. These must change nothing for a Cluster that does not set them.
 fn as_published(class: &str) -> Vec<Value> {
     let mut objects = objects(class);
-    for name in ["backup", "restore"] {
+    let hosted = class.starts_with("k0smotron-").then_some("resources");
+    for name in ["backup", "restore"].into_iter().chain(hosted) {
         let [variable, patch] = ["variables", "patches"].map(|list| {
             let list = objects[0]["spec"][list].as_array_mut().unwrap();
             list.remove(list.iter().position(|it| it["name"] == name).unwrap())
@@ -101,6 +102,26 @@ fn each_class_has_a_cluster_template_with_the_version_that_kubelets_report() {
         let topology = &template[0]["spec"]["topology"];
         assert_eq!(topology["classRef"]["name"], class);
         assert_eq!(topology["version"], "${KUBERNETES_VERSION}+k0s");
+    }
+}
+
+#[test]
+fn the_hosted_templates_request_what_the_manual_recommends_for_a_small_cluster() {
+    let manual = std::fs::read_to_string(path("docs/sizing.md")).unwrap();
+    let small = manual.lines().find(|line| line.starts_with("| small |")).unwrap();
+    for flavor in ["hcp", "hcp-topology", "docker"] {
+        let objects =
+            testbed::yaml::read(&path(&format!("templates/cluster-template-{flavor}.yaml"))).unwrap();
+        let field = |name: &str| match objects[0]["spec"]["topology"]["variables"].as_array() {
+            Some(variables) => &variables.iter().find(|it| it["name"] == name).unwrap()["value"],
+            None => &objects[1]["spec"][name],
+        };
+        let [control_plane, etcd] =
+            [field("resources"), &field("storage")["etcd"]["resources"]].map(|resources| {
+                let default = |name: &str| text(&resources["requests"][name]).split_once(":=").unwrap().1;
+                format!("{}, {}", default("cpu"), default("memory")).replace('}', "")
+            });
+        assert!(small.contains(&format!("| {control_plane} | {etcd} |")), "{flavor}: {small}");
     }
 }
 

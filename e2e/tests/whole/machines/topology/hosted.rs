@@ -28,12 +28,17 @@ pub async fn a_hosted_cluster_of_the_shipped_class_is_changed_through_its_topolo
     let this = OnMachines::of_class(run, pool, "hcp-topology", 1, |cluster| {
         set_variable(cluster, "k0s", downloads.variable());
         // Two pods would otherwise get three members.
-        set_variable(cluster, "storage", json!({"etcd": {"replicas": 1, "autoDeletePVCs": true}}));
+        let etcd = &mut topology::variable(cluster, "storage")["etcd"];
+        (etcd["replicas"], etcd["autoDeletePVCs"]) = (json!(1), json!(true));
     })?;
     let steps = async {
         this.until_available(1).await?;
         clusterctl_shows_all_objects_available(run, &this.demo).await?;
         this.log("the class has created a cluster");
+        for pod in [format!("kmc-{NAME}-0"), format!("kmc-{NAME}-etcd-0")] {
+            let class = run.get(POD, &pod).await?["status"]["qosClass"].take();
+            ensure!(class == "Burstable", "{pod} is {class}, although the template has requests");
+        }
         this.variables_that_the_control_plane_would_refuse_are_refused_at_once().await?;
         this.a_changed_variable_reaches_the_workers(1).await?;
         this.a_second_machine_deployment_has_its_own_pool().await?;
