@@ -19,7 +19,7 @@ use crate::ready::bed::Bed;
 use crate::scale::Storage;
 use clusters::{Image, Shape};
 
-/// CPU is averaged over the end of the time to settle. It is twice the longest period of the probes and leases.
+/// CPU is averaged over the end of the time to settle. It is the longest period of the probes.
 const WINDOW: Duration = Duration::from_secs(20);
 
 /// Options of `bench density`.
