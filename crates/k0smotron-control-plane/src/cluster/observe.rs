@@ -31,7 +31,7 @@ use super::clients::hosted::Hosted;
 use super::model::facts::{self, BudgetFact, Seen};
 use super::model::hosting::{Hosting, Problem};
 use super::model::labels::{CLUSTER_UID, FINALIZER, Origin};
-use super::model::names::Names;
+use super::model::names::{Names, replaced};
 use super::objects::inventory;
 use super::rules::address::exposure;
 use super::rules::adoption::former;
@@ -40,7 +40,6 @@ use super::rules::recovery::request;
 use super::rules::spec::validation;
 use super::rules::storage::claims;
 use super::rules::storage::loss::{self, Loss};
-use super::rules::storage::replacement;
 
 pub use super::model::observed::{
     FollowedSpec, ForeignObject, MissingPods, Observed, RefusedExpansion, Request, WorkloadFacts, count,
@@ -166,10 +165,15 @@ async fn read_objects(
 ) -> anyhow::Result<()> {
     let (name, names) = (&*reconcile.key.name, Names::new(&reconcile.key.name));
     let (ours, of_secrets) = ([("app", "k0smotron"), ("cluster", name)], [(LABEL_CLUSTER_NAME, name)]);
-    // A deletion is decided again for the sake of the data, which only StatefulSets and PVCs tell about. For each live list,
-    // the API server searches the whole namespace. In a hosting cluster, the root owner matters too.
+    // For each live list, the API server searches the whole namespace. What a deletion may delete follows from StatefulSets
+    // and PVCs alone, except in a hosting cluster, and while a record stands in for a StatefulSet.
+    let has_record =
+        |set: String| hosted.secrets.get(&Key::new(&*reconcile.key.namespace, replaced(&set))).is_some();
+    let is_replacing = || {
+        seen.status.volume_resize.is_some() || has_record(names.etcd()) || has_record(names.control_plane())
+    };
     let mut others = reconcile.clone();
-    if seen.deleting && hosted.remote.is_none() {
+    if seen.deleting && hosted.remote.is_none() && !is_replacing() {
         others.reads = Reads::Cached;
     }
     seen.services = all(others.list_here(&hosted.services, &ours).await?);
@@ -183,9 +187,7 @@ async fn read_objects(
     seen.claims = all(reconcile.list_here(&hosted.claims, &ours).await?);
     // No disruptive step depends on them.
     seen.policies = all(hosted.policies.list(&reconcile.key.namespace, &ours));
-    // While a StatefulSet is replaced, its pods may have lost their owner.
-    let is_replacing = replacement::records(seen).next().is_some();
-    let pods = all(if is_replacing { reconcile } else { &others }.list_here(&hosted.pods, &ours).await?);
+    let pods = all(others.list_here(&hosted.pods, &ours).await?);
     // Other pods may have the same labels, such as those of Go's defragmentation Job.
     let (control_plane, etcd) = (names.control_plane(), names.etcd());
     (seen.etcd_pods, seen.pods) = pods.into_iter().partition(|pod| pod.stem() == etcd);
