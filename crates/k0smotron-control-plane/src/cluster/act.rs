@@ -106,17 +106,24 @@ impl Hosted {
     ) -> anyhow::Result<bool> {
         let (now, wanted) = (reconcile.now, &situation.wanted);
         let purposes: Vec<_> = cas.iter().copied().map(purpose).collect();
+        let mut etcd_ca = None;
         for (ca, pair) in cas.iter().zip(keys::generate_cas(purposes, KeyKind::EcdsaP256, now).await?) {
             reconcile
                 .create_new(&secrets::pair(wanted, &wanted.certificate_secret(*ca), &pair, None))
                 .await?;
+            if *ca == CertificateType::Etcd {
+                etcd_ca = Some((pair.certificate.into_bytes(), Some(pair.key.expose().to_vec())));
+            }
         }
         let mut changed = !cas.is_empty();
         if certificates.is_empty() {
             return Ok(changed);
         }
         let name = wanted.certificate_secret(CertificateType::Etcd);
-        let (ca, key) = keys::read_ca(self.context.client(), &wanted.origin.namespace, &name).await?;
+        let (ca, key) = match etcd_ca {
+            Some(generated) => generated,
+            None => keys::read_ca(self.context.client(), &wanted.origin.namespace, &name).await?,
+        };
         let ca_digest = pki::certificates_digest(&ca)?;
         let mut issuing = Vec::new();
         for certificate in certificates.iter().copied() {
