@@ -10,7 +10,7 @@ use crate::clock;
 use crate::entry::Key;
 
 /// After so many reconciles have overtaken the object that has waited longest, it is next, whatever its lane. A new
-/// cluster needs half as many, so a burst is still finished faster than it is begun.
+/// cluster needs about twenty, so a burst is still finished faster than it is begun.
 const MOST_OVERTAKINGS: u32 = 32;
 
 /// Why an object waits, most urgent first (P-42).

@@ -147,7 +147,7 @@ fn apply(object: anyhow::Result<DynamicObject>, events: &mut Vec<Event>) -> Opti
         .ok()
 }
 
-/// An infrastructure object that k0smotron manages is provisioned once the API answers at the endpoint (K-39).
+/// An infrastructure object that k0smotron manages is provisioned once the endpoint is known and the API answers (K-39).
 fn provisioned(observed: &Observed, cluster: &ClusterFacts) -> Option<Effect> {
     let is_due = awaits_api(observed).is_none();
     let infrastructure = cluster.infrastructure.as_ref().filter(|it| is_due && it.waits_for_us())?;

@@ -45,8 +45,8 @@ pub fn repository<'a>(chosen: Option<&'a str>, runs: Option<&'a str>, version: &
 pub fn remedy(origin: &Origin, pods: &[Seen<PodFact>]) -> &'static str {
     let is_unpacked = |pod: &PodFact| origin.unpacked_image() == Some(Image::of(&pod.image).name);
     if pods.iter().any(|pod| pod.fact.lacks_image() && is_unpacked(&pod.fact)) {
-        "; the manager's --unpacked-k0s-image chose this repository: publish the tag there, or set spec.image to \
-         docker.io/k0sproject/k0s or another mirror of the official image"
+        "; the manager's --unpacked-k0s-image chose this repository: publish the tag there, or set spec.image (with \
+         Cluster API, that of the K0smotronControlPlane) to docker.io/k0sproject/k0s or another mirror of the official image"
     } else {
         ""
     }
