@@ -34,6 +34,7 @@ mod support;
 mod template;
 mod trials;
 mod troubles;
+mod unpacked;
 mod versions;
 mod workers_in_pods;
 
@@ -68,6 +69,7 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
         "standalone" => {}
         "smoke" => Box::pin(smoke(run)).await?,
         "hosted" => Box::pin(hosted(run)).await?,
+        unpacked::NAME => Box::pin(unpacked::a_volume_moves_between_the_images(run)).await?,
         "machines" => Box::pin(on_machines(run)).await?,
         "faults" => with_other_namespaces_left_alone(run, &[], Box::pin(faults(run))).await?,
         "upgrade" => Box::pin(upgrade(run)).await?,
@@ -294,6 +296,9 @@ impl Hosted {
         let (storages, ()) =
             try_join!(others, hosts::the_errors_of_a_host_are_reported_and_it_recovers(run, &fleet, &demo))?;
         joining::a_worker_joins_by_hand_with_a_token(run, &fleet).await?;
+        if e2e::unpacked::is_selected() {
+            unpacked::all_pods_share_their_binaries(run).await?;
+        }
         Ok(Self { demo, storages, fleet })
     }
 

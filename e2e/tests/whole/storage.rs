@@ -179,7 +179,7 @@ async fn uid(run: &TestRun, cluster: &str, pod: &str) -> Result<Option<String>> 
 
 const NOTE: &str = "note";
 
-async fn write(run: &TestRun, name: &str) -> Result<()> {
+pub async fn write(run: &TestRun, name: &str) -> Result<()> {
     let api: Api<ConfigMap> = Api::namespaced(workload_client(run, name).await?, "default");
     let data = BTreeMap::from([("cluster".to_owned(), name.to_owned())]);
     let metadata = ObjectMeta { name: Some(NOTE.to_owned()), ..ObjectMeta::default() };
@@ -193,7 +193,7 @@ async fn write(run: &TestRun, name: &str) -> Result<()> {
 }
 
 /// The value that was written; `None` if it is lost.
-async fn read(run: &TestRun, name: &str) -> Result<Option<String>> {
+pub async fn read(run: &TestRun, name: &str) -> Result<Option<String>> {
     let api: Api<ConfigMap> = Api::namespaced(workload_client(run, name).await?, "default");
     let note = api.get_opt(NOTE).await?;
     Ok(note.and_then(|note| note.data?.get("cluster").cloned()))
