@@ -12,22 +12,21 @@
 # Variables with a default:
 #   CONTROL_PLANE_MACHINE_COUNT  1; number of control plane pods, at most 10
 #   WORKER_MACHINE_COUNT         0
+#   CLUSTER_SIZE                 small; or medium or large, for the requests in docs/sizing.md
 #   POD_CIDR                     ["192.168.0.0/16"]
 #   SERVICE_CIDR                 ["10.128.0.0/12"]
 #   POOL_NAME                    default
 #   POOLED_REMOTE_MACHINE_PORT   22
 #   POOLED_REMOTE_MACHINE_USER   root; other users need sudo without a password, and POOLED_REMOTE_MACHINE_SUDO=true
 #   POOLED_REMOTE_MACHINE_SUDO   false
-# Requests, by default those of a small cluster in docs/sizing.md:
-#   CONTROL_PLANE_CPU_REQUEST     100m
-#   CONTROL_PLANE_MEMORY_REQUEST  1Gi
-#   ETCD_CPU_REQUEST              50m
-#   ETCD_MEMORY_REQUEST           128Mi
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: Cluster
 metadata:
   name: "${CLUSTER_NAME}"
   namespace: "${NAMESPACE}"
+  annotations:
+    # Not a variable, which an older copy of the class would refuse.
+    k0smotron.io/size: "${CLUSTER_SIZE:=small}"
 spec:
   clusterNetwork:
     pods:
@@ -56,19 +55,6 @@ spec:
     variables:
     - name: pool
       value: "${POOL_NAME:=default}"
-    - name: resources
-      value:
-        requests:
-          cpu: "${CONTROL_PLANE_CPU_REQUEST:=100m}"
-          memory: "${CONTROL_PLANE_MEMORY_REQUEST:=1Gi}"
-    - name: storage
-      value:
-        type: etcd
-        etcd:
-          resources:
-            requests:
-              cpu: "${ETCD_CPU_REQUEST:=50m}"
-              memory: "${ETCD_MEMORY_REQUEST:=128Mi}"
 ---
 apiVersion: v1
 kind: Secret

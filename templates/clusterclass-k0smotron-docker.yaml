@@ -161,7 +161,7 @@ spec:
     required: false
     schema:
       openAPIV3Schema:
-        description: Encrypted snapshots in S3, as in `spec.backup` of the control plane. By default there are none.
+        description: Encrypted snapshots in S3, as in `spec.backup` of the control plane. They replace those of the annotation k0smotron.io/size.
         type: object
         required: [encryptionSecretName, s3]
         properties:
@@ -199,6 +199,13 @@ spec:
           limits:
             type: object
             additionalProperties: {type: string, pattern: '^[0-9]+(\.[0-9]+)?([KMGT]i|[mkMGT])?$'}
+  - name: image
+    required: false
+    schema:
+      openAPIV3Schema:
+        description: The repository of the k0s image, as in `spec.image` of the control plane. By default the manager chooses it.
+        type: string
+        minLength: 1
   patches:
   - name: k0sConfig
     enabledIf: "{{ if .k0sConfig }}true{{ end }}"
@@ -353,6 +360,53 @@ spec:
         path: /spec/template/spec/restore
         valueFrom:
           variable: restore
+  # The requests of docs/sizing.md. Those in the variables `resources` and `storage` win.
+  - name: size
+    enabledIf: '{{ if dig "metadata" "annotations" "k0smotron.io/size" "" .builtin.cluster }}true{{ end }}'
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/resources
+        valueFrom:
+          template: |
+            {{ $size := index .builtin.cluster.metadata.annotations "k0smotron.io/size" }}
+            {{ if eq $size "small" }}requests: {cpu: 100m, memory: 1Gi}
+            {{ else if eq $size "medium" }}requests: {cpu: 200m, memory: 1280Mi}
+            {{ else if eq $size "large" }}requests: {cpu: 500m, memory: 2560Mi}
+            {{ else }}{{ fail "set the annotation k0smotron.io/size to small, medium or large, or remove it" }}
+            {{ end }}
+      - op: add
+        path: /spec/template/spec/storage
+        valueFrom:
+          template: |
+            {{ $size := index .builtin.cluster.metadata.annotations "k0smotron.io/size" }}
+            {{ $requests := dict
+              "small" (dict "cpu" "50m" "memory" "128Mi")
+              "medium" (dict "cpu" "75m" "memory" "192Mi")
+              "large" (dict "cpu" "150m" "memory" "384Mi") }}
+            {{ if and (eq .storage.type "etcd") (not (dig "etcd" "resources" "" .storage)) }}
+            {{ merge .storage (dict "etcd" (dict "resources" (dict "requests" (get $requests $size)))) | toJson }}
+            {{ else }}
+            {{ toJson .storage }}
+            {{ end }}
+  - name: image
+    enabledIf: "{{ if .image }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/image
+        valueFrom:
+          variable: image
   - name: resources
     enabledIf: "{{ if .resources }}true{{ end }}"
     definitions:

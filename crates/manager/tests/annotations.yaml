@@ -9,6 +9,10 @@ sections:
     effect: >-
       Deletes the cluster when its [time to live](../kubectl-k0smotron.md#time-to-live) is over.
       **The time counts from creation, so an older cluster is deleted at once.**
+  - name: k0smotron.io/size
+    place: Annotation on a Cluster API Cluster of the class `k0smotron-remote` or `k0smotron-docker`
+    value: "`small`, `medium` or `large`"
+    effect: Gives the control plane and etcd pods the [requests](../sizing.md#requests) of that size. A change restarts them.
   - name: k0smotron.io/allow-downgrade
     place: Annotation on a K0sControlPlane or a `k0smotron.io` Cluster
     value: the target k0s version

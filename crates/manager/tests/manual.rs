@@ -118,7 +118,7 @@ fn is_qualified_name(text: &str) -> bool {
         })
 }
 
-/// The qualified names in the tenant policy and in the string literals of shipped code.
+/// The qualified names in the tenant policy, in a shipped class and in the string literals of shipped code.
 /// Most constants are private, so this reads the sources.
 fn names_in_code() -> Result<BTreeSet<String>> {
     let (mut names, mut paths) = (BTreeSet::new(), vec![manual::file("crates")]);
@@ -135,6 +135,8 @@ fn names_in_code() -> Result<BTreeSet<String>> {
         }
     }
     let policy = fs::read_to_string(manual::file("install/tenant-policy.yaml"))?;
+    let class = fs::read_to_string(manual::file("templates/clusterclass-k0smotron-remote.yaml"))?;
+    names.extend(class.split('"').filter(|it| is_qualified_name(it)).map(str::to_owned));
     let words = policy.split(|it: char| it.is_whitespace() || "'\"{:".contains(it));
     names.extend(words.filter(|it| is_qualified_name(it)).map(str::to_owned));
     Ok(names)

@@ -66,8 +66,16 @@ fn misfits(path: &str, variable: &Value, field: &Value) -> Vec<String> {
 /// A class without the variables that were added later. These must change nothing for a Cluster that does not set them.
 fn as_published(class: &str) -> Vec<Value> {
     let mut objects = objects(class);
-    let hosted = class.starts_with("k0smotron-").then_some("resources");
-    for name in ["backup", "restore"].into_iter().chain(hosted) {
+    let mut names = vec!["backup", "restore"];
+    if class.starts_with("k0smotron-") {
+        names.extend(["resources", "image"]);
+        let patches = objects[0]["spec"]["patches"].as_array_mut().unwrap();
+        let size = patches.remove(patches.iter().position(|it| it["name"] == "size").unwrap());
+        let if_annotated =
+            r#"{{ if dig "metadata" "annotations" "k0smotron.io/size" "" .builtin.cluster }}true{{ end }}"#;
+        assert_eq!(size["enabledIf"], if_annotated, "{class}");
+    }
+    for name in names {
         let [variable, patch] = ["variables", "patches"].map(|list| {
             let list = objects[0]["spec"][list].as_array_mut().unwrap();
             list.remove(list.iter().position(|it| it["name"] == name).unwrap())
@@ -106,22 +114,40 @@ fn each_class_has_a_cluster_template_with_the_version_that_kubelets_report() {
 }
 
 #[test]
-fn the_hosted_templates_request_what_the_manual_recommends_for_a_small_cluster() {
+fn the_hosted_templates_request_what_the_manual_recommends() {
     let manual = std::fs::read_to_string(path("docs/sizing.md")).unwrap();
-    let small = manual.lines().find(|line| line.starts_with("| small |")).unwrap();
-    for flavor in ["hcp", "hcp-topology", "docker"] {
-        let objects =
-            testbed::yaml::read(&path(&format!("templates/cluster-template-{flavor}.yaml"))).unwrap();
-        let field = |name: &str| match objects[0]["spec"]["topology"]["variables"].as_array() {
-            Some(variables) => &variables.iter().find(|it| it["name"] == name).unwrap()["value"],
-            None => &objects[1]["spec"][name],
-        };
-        let [control_plane, etcd] =
-            [field("resources"), &field("storage")["etcd"]["resources"]].map(|resources| {
-                let default = |name: &str| text(&resources["requests"][name]).split_once(":=").unwrap().1;
-                format!("{}, {}", default("cpu"), default("memory")).replace('}', "")
-            });
-        assert!(small.contains(&format!("| {control_plane} | {etcd} |")), "{flavor}: {small}");
+    // CPU and memory of the control plane, then of etcd.
+    let recommended = |size: &str| -> Vec<&str> {
+        let row = manual.lines().find(|line| line.starts_with(&format!("| {size} |"))).unwrap();
+        row.split('|').skip(3).take(2).flat_map(|cell| cell.split(',')).map(str::trim).collect()
+    };
+    let template =
+        |flavor| testbed::yaml::read(&path(&format!("templates/cluster-template-{flavor}.yaml"))).unwrap();
+    let spec = &template("hcp")[1]["spec"];
+    let defaults = [&spec["resources"], &spec["storage"]["etcd"]["resources"]].map(|it| {
+        ["cpu", "memory"]
+            .map(|name| text(&it["requests"][name]).split_once(":=").unwrap().1.trim_end_matches('}'))
+    });
+    assert_eq!(defaults.concat(), recommended("small"));
+
+    for (class, flavor, _) in CLASSES.into_iter().filter(|(class, ..)| class.starts_with("k0smotron-")) {
+        assert_eq!(
+            template(flavor)[0]["metadata"]["annotations"]["k0smotron.io/size"],
+            "${CLUSTER_SIZE:=small}"
+        );
+        let sources: String =
+            patches(&objects(class)[0]).iter().map(|(_, it)| text(&it["valueFrom"]["template"])).collect();
+        for size in ["small", "medium", "large"] {
+            let [cpu, memory, etcd_cpu, etcd_memory] = recommended(size)[..] else {
+                panic!("{size} lacks a request")
+            };
+            for line in [
+                format!(r#""{size}" }}}}requests: {{cpu: {cpu}, memory: {memory}}}"#),
+                format!(r#""{size}" (dict "cpu" "{etcd_cpu}" "memory" "{etcd_memory}")"#),
+            ] {
+                assert!(sources.contains(&line), "{class} lacks {line}");
+            }
+        }
     }
 }
 
@@ -143,6 +169,7 @@ fn no_template_depends_on_versions_replicas_or_the_uid_of_the_cluster() {
     for (class, objects) in all() {
         for (kind, patch) in patches(&objects[0]) {
             let source = patch["valueFrom"].to_string().replace("builtin.cluster.name ", "");
+            let source = source.replace("builtin.cluster.metadata.annotations ", "");
             assert!(!source.contains("builtin"), "{class}: {kind}: {patch}");
         }
         for object in &objects[1..] {
@@ -160,6 +187,7 @@ fn service_and_storage_are_patched_whole() {
             let mut paths: Vec<_> =
                 patches(&objects[0]).iter().map(|(_, patch)| text(&patch["path"])).collect();
             paths.retain(|path| path.starts_with(field));
+            paths.dedup();
             assert_eq!(paths, [field], "{class}");
         }
     }

@@ -18,8 +18,8 @@ impl OnDocker<'_> {
         let mut objects = topology::generate(&run.bed, &self.demo(), "docker", &variables)?;
         topology::set_variable(topology::cluster(&mut objects)?, "nodeImage", json!(NODE_IMAGE));
         // A volume that stayed would hold up the next run on the same test bed.
-        topology::variable(topology::cluster(&mut objects)?, "storage")["etcd"]["autoDeletePVCs"] =
-            json!(true);
+        let storage = json!({"type": "etcd", "etcd": {"autoDeletePVCs": true}});
+        topology::set_variable(topology::cluster(&mut objects)?, "storage", storage);
         self.apply(&objects)?;
         let has_worker = |it: &Value| it["status"]["workers"]["readyReplicas"] == 1;
         run.until(CAPI_CLUSTER, self.name, "its worker is ready", has_worker).await?;

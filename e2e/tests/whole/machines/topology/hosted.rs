@@ -28,8 +28,7 @@ pub async fn a_hosted_cluster_of_the_shipped_class_is_changed_through_its_topolo
     let this = OnMachines::of_class(run, pool, "hcp-topology", 1, |cluster| {
         set_variable(cluster, "k0s", downloads.variable());
         // Two pods would otherwise get three members.
-        let etcd = &mut topology::variable(cluster, "storage")["etcd"];
-        (etcd["replicas"], etcd["autoDeletePVCs"]) = (json!(1), json!(true));
+        set_variable(cluster, "storage", json!({"etcd": {"replicas": 1, "autoDeletePVCs": true}}));
     })?;
     let steps = async {
         this.until_available(1).await?;
