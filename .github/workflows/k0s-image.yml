@@ -28,7 +28,7 @@ jobs:
         skopeo list-tags "docker://$OFFICIAL" >official
         if ! skopeo list-tags "docker://ghcr.io/${GITHUB_REPOSITORY,,}/k0s-unpacked" >ours 2>refusal; then
           cat refusal
-          grep --quiet --extended-regexp 'name unknown|not known to registry|404' refusal
+          grep --quiet --extended-regexp 'name unknown|not known to registry|StatusCode: 404|404 Not Found' refusal
           echo '{"Tags": []}' >ours
         fi
         tags=$(jq --compact-output --slurp '.[0].Tags - .[1].Tags
@@ -69,7 +69,7 @@ jobs:
   publish:
     needs: [missing, build]
     # A version that fails to build must not hold back the others.
-    if: ${{ !cancelled() && needs.build.result != 'skipped' }}
+    if: ${{ !cancelled() && needs.build.result != 'skipped' && github.ref == 'refs/heads/main' }}
     strategy:
       fail-fast: false
       matrix:
@@ -94,5 +94,11 @@ jobs:
         ls dist/k0smotron-image-{amd64,arm64}.tar
         repository=ghcr.io/${GITHUB_REPOSITORY,,}/k0s-unpacked
         docker login --username "$GITHUB_ACTOR" --password-stdin ghcr.io <<<"$GH_TOKEN"
+        if skopeo inspect --raw "docker://$repository:$TAG" >/dev/null 2>refusal; then
+          echo "$repository:$TAG exists, and is never replaced" >&2
+          exit 1
+        fi
+        cat refusal
+        grep --quiet --extended-regexp '(manifest|name) unknown' refusal
         digest=$(hack/push-image dist "$repository:$TAG")
         cosign sign --yes --recursive "$repository@$digest"
