@@ -248,6 +248,14 @@ fn answer(place: &Place, method: &str, path: &str) -> (&'static str, Value) {
             let metadata = json!({"name": "kube-system", "uid": format!("simulated-{name}")});
             ("200 OK", json!({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}))
         }
+        // The Go manager discovers the resources first.
+        (_, "/api") => ("200 OK", json!({"kind": "APIVersions", "versions": ["v1"]})),
+        (_, "/apis") => ("200 OK", json!({"apiVersion": "v1", "kind": "APIGroupList", "groups": []})),
+        (_, "/api/v1") => {
+            let one =
+                json!({"name": "namespaces", "kind": "Namespace", "namespaced": false, "verbs": ["get"]});
+            ("200 OK", json!({"kind": "APIResourceList", "groupVersion": "v1", "resources": [one]}))
+        }
         (_, "/v3/cluster/member/list") => {
             let peer = format!("https://{}:2380", member(place));
             let one = json!({"ID": ID, "name": format!("kmc-{name}-etcd-0"), "peerURLs": [peer]});

@@ -19,6 +19,11 @@ pub fn issue(objects: &mut Vec<Value>) -> Result<Pair> {
     let (pair, bundle) = (ca.server("webhooks", &names)?, json!(STANDARD.encode(ca.certificate())));
     objects.retain(|it| it["apiVersion"] != "cert-manager.io/v1");
     for object in &mut *objects {
+        // The test bed's signer would put its own CA there.
+        if let Some(annotations) = object.pointer_mut("/metadata/annotations").and_then(Value::as_object_mut)
+        {
+            annotations.remove("cert-manager.io/inject-ca-from");
+        }
         if let Some(config) = object.pointer_mut("/spec/conversion/webhook/clientConfig") {
             config["caBundle"] = bundle.clone();
         }

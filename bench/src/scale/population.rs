@@ -19,8 +19,9 @@ use crate::environment::{CONCURRENT, NAMESPACE, PROBE_NAMESPACE, REPAIR_NAMESPAC
 use crate::simulated::Place;
 use crate::table::median;
 
-/// How long a run may take: this, and the time for each cluster on a slow machine.
-const TIMEOUT: Duration = Duration::from_mins(1);
+/// How long a run may take: this, and the time for each cluster on a slow machine. The Go manager may look at a
+/// cluster only once a minute.
+const TIMEOUT: Duration = Duration::from_mins(3);
 const TIMEOUT_EACH: Duration = Duration::from_secs(4);
 
 /// Clusters in one namespace.

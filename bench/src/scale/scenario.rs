@@ -107,9 +107,9 @@ pub async fn run(plan: &Plan) -> Result<Outcome> {
     let &Plan { count, storage, ingress: routed, .. } = plan;
     let wanted = |phase| plan.phases.contains(&phase);
     let broken = if wanted(Phase::Repair) { repair::CLUSTERS } else { 0 };
-    let managed = usize::from(count + broken);
+    let total = usize::from(count + broken);
     // One more cluster is needed for the probe.
-    let (pods, pvcs) = ((managed + 1) * storage.pods(), (managed + 1) * storage.pvcs());
+    let (pods, pvcs) = ((total + 1) * storage.pods(), (total + 1) * storage.pvcs());
     let environment = Environment::without_crds(Needs { pods, pvcs, endpoints: routed, exec: None }).await?;
     environment.serve_our_kinds().await?;
     let start = Start {
@@ -176,7 +176,7 @@ pub async fn run(plan: &Plan) -> Result<Outcome> {
     }
     Ok(Outcome {
         count: count.into(),
-        managed,
+        managed: total,
         storage,
         empty,
         created,
