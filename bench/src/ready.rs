@@ -43,7 +43,7 @@ pub async fn run(args: Args) -> Result<()> {
         return Box::pin(peer::compare(&args)).await;
     }
     let bed = bed::Bed::up(&args.bed).await?;
-    let spec = hosted::Spec { storage: args.storage, version: bed.version.clone() };
+    let spec = hosted::Spec { storage: args.storage, version: bed.version.clone(), service: "ClusterIP" };
     // The first run is not counted, because files are not in the page cache yet. Its objects are those that are
     // applied by hand later.
     let (first, manifests) = hosted::first(&bed, &spec).await?;

@@ -24,6 +24,8 @@ pub struct Spec {
     pub storage: Storage,
     /// Its version.
     pub version: String,
+    /// The type of its Service.
+    pub service: &'static str,
 }
 
 /// The measurements of a control plane.
@@ -67,7 +69,7 @@ pub async fn first(bed: &Bed, spec: &Spec) -> Result<(Moments, Manifests)> {
 
 /// Creates a control plane.
 pub async fn create(bed: &Bed, spec: &Spec, name: &str) -> Result<()> {
-    let spec = json!({"version": spec.version, "storage": {"type": spec.storage.name()}, "service": {"type": "ClusterIP"}});
+    let spec = json!({"version": spec.version, "storage": {"type": spec.storage.name()}, "service": {"type": spec.service}});
     glance::create(&bed.admin, NAMESPACE, name, &spec).await
 }
 

@@ -1,7 +1,7 @@
 //! `bench ready --peer`: each implementation starts the same control planes on a test bed of its own.
 
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use e2e::images;
@@ -10,15 +10,15 @@ use testbed::control_plane::AuditEntry;
 use testbed::image::ImageBuilder;
 
 use super::bed::Bed;
-use super::moments::{self, Moments};
-use super::{Args, by_hand, hosted};
+use super::moments::Moments;
+use super::{Args, by_hand, hosted, probe};
 use crate::peer::{self, Comparison, Implementation};
 use crate::requests::Requests;
 use crate::table::{as_f64, median};
 
 /// Our time until Available, as a part of Go's.
 const TARGET: f64 = 0.25;
-/// How long the first pod may take to get Ready.
+/// How long the first API may take to answer.
 const TIMEOUT: Duration = Duration::from_mins(5);
 
 struct Measured {
@@ -68,14 +68,15 @@ pub async fn compare(args: &Args) -> Result<()> {
 
 async fn measure(args: &Args, side: &Implementation, images: &[PathBuf], k0s: &K0s) -> Result<Measured> {
     let bed = Bed::with(&args.bed, side, images, k0s).await?;
-    let spec = hosted::Spec { storage: args.storage, version: bed.version.clone() };
+    // With ClusterIP, the Go manager waits for an external address and never reports Available.
+    let spec = hosted::Spec { storage: args.storage, version: bed.version.clone(), service: "NodePort" };
 
     // The first one is not counted, because files are not in the page cache yet.
     let mut name = "first".to_owned();
     hosted::create(&bed, &spec, &name).await?;
-    let ready = tokio::time::timeout(TIMEOUT, moments::ready(&bed.admin, &name, Instant::now())).await;
+    let ready = tokio::time::timeout(TIMEOUT, probe::until_ready(&bed.admin, &name)).await;
     ready.with_context(|| {
-        format!("the first pod of the {} manager is not Ready after {TIMEOUT:?}", side.name)
+        format!("the first API of the {} manager does not answer after {TIMEOUT:?}", side.name)
     })??;
 
     let (mut all, mut requests) = (Vec::new(), Vec::<AuditEntry>::new());
