@@ -31,7 +31,7 @@ use super::clients::hosted::Hosted;
 use super::model::facts::{self, BudgetFact, Seen};
 use super::model::hosting::{Hosting, Problem};
 use super::model::labels::{CLUSTER_UID, FINALIZER, Origin};
-use super::model::names::{Names, replaced};
+use super::model::names::Names;
 use super::objects::inventory;
 use super::rules::address::exposure;
 use super::rules::adoption::former;
@@ -167,11 +167,9 @@ async fn read_objects(
     let (ours, of_secrets) = ([("app", "k0smotron"), ("cluster", name)], [(LABEL_CLUSTER_NAME, name)]);
     // For each live list, the API server searches the whole namespace. What a deletion may delete follows from StatefulSets
     // and PVCs alone, except in a hosting cluster, and while a record stands in for a StatefulSet.
-    let has_record =
-        |set: String| hosted.secrets.get(&Key::new(&*reconcile.key.namespace, replaced(&set))).is_some();
-    let is_replacing = || {
-        seen.status.volume_resize.is_some() || has_record(names.etcd()) || has_record(names.control_plane())
-    };
+    let exists = |record: String| hosted.secrets.get(&Key::new(&*reconcile.key.namespace, record)).is_some();
+    let is_replacing =
+        || seen.status.volume_resize.is_some() || names.replaced_sets().into_iter().any(exists);
     let mut others = reconcile.clone();
     if seen.deleting && hosted.remote.is_none() && !is_replacing() {
         others.reads = Reads::Cached;

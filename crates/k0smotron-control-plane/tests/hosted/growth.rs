@@ -9,7 +9,7 @@ use k8s_openapi::api::storage::v1 as storage;
 use kube::api::{Api, Patch, PatchParams, PostParams};
 use serde_json::{Value, json};
 use testbed::agent::{StorageClass, provide_volumes};
-use testbed::faults::FaultHandle;
+use testbed::faults::{Fault, FaultHandle, Rule};
 
 use crate::etcds::Etcds;
 use crate::lifecycle::ctl;
@@ -206,6 +206,56 @@ async fn h35_a_stateful_set_stays_if_a_policy_would_refuse_its_successor() -> Re
             .patch("one", json!({"spec": {"persistence": data_volume(StorageClass::GrowsInUse, "3Gi")}}))
             .await?;
         world.eventually("one is enough", || async { Ok(sizes(&world)? == ["3Gi", "3Gi"]) }).await
+    };
+    with_volumes(&world, Box::pin(scenario)).await
+}
+
+/// Without a StatefulSet, only the record shows that garbage collection has orphaned the cluster's objects.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn h35_an_orphaning_deletion_keeps_the_pvc_even_if_the_cached_record_is_outdated() -> Result<()> {
+    let world = World::new().await?;
+    let faults = FaultHandle::new();
+    let _manager = world.manager(&faults)?;
+    let get =
+        |object, field| world.kubectl(&["get", object, "-o", &format!("jsonpath={{.metadata.{field}}}")]);
+    let set = |object, metadata: Value| {
+        world.kubectl(&["patch", object, "--type=merge", "-p", &json!({"metadata": metadata}).to_string()])
+    };
+    let refuse = |verb, resource| faults.fail(Rule::every(Fault::Status(500)).verb(verb).resource(resource));
+    let is_gone = || async { Ok(world.clusters().get_opt("one").await?.is_none()) };
+    let scenario = async {
+        world.create("one", on_a_volume(StorageClass::GrowsInUse)).await?;
+        world.until("one", "up to date", up_to_date).await?;
+        set("statefulset/kmc-one", json!({"finalizers": ["example.com/hold"]}))?;
+        let larger = data_volume(StorageClass::GrowsInUse, "2Gi");
+        world.patch("one", json!({"spec": {"persistence": larger}})).await?;
+        let is_held = || async {
+            Ok(!get("statefulset/kmc-one", "deletionTimestamp")?.is_empty()
+                && !get("statefulset/kmc-one", "finalizers")?.contains("orphan"))
+        };
+        world.eventually("only the test holds the StatefulSet", is_held).await?;
+        refuse("create", "statefulsets");
+        refuse("patch", "statefulsets");
+        faults.reset_counts();
+        set("statefulset/kmc-one", json!({"finalizers": null}))?;
+        let is_missed = || async { Ok(faults.writes().iter().any(|it| it.resource == "statefulsets")) };
+        world.eventually("the manager tries to create it again", is_missed).await?;
+
+        // The manager sees the deletion, and reads live only after the record has lost its owner.
+        refuse("get", "clusters");
+        world.delete("one").await?;
+        world.quiet(&faults, Duration::from_secs(1)).await?;
+        faults.hold_watches();
+        set("secret/kmc-one-replaced", json!({"ownerReferences": null}))?;
+        faults.reset_counts();
+        faults.heal();
+        let has_decided =
+            || async { Ok(faults.count("list", "persistentvolumeclaims") > 1 || is_gone().await?) };
+        world.eventually("the manager has decided on live reads", has_decided).await?;
+        faults.release_watches();
+        world.eventually("the cluster is gone", is_gone).await?;
+        ensure!(get("pvc/data-kmc-one-0", "deletionTimestamp")?.is_empty(), "the PVC was deleted");
+        Ok(())
     };
     with_volumes(&world, Box::pin(scenario)).await
 }

@@ -58,6 +58,11 @@ impl Names {
         Self { cluster: cluster.to_owned() }
     }
 
+    /// The Secrets that record its StatefulSets while they are replaced.
+    pub fn replaced_sets(&self) -> [String; 2] {
+        [self.etcd(), self.control_plane()].map(|set| replaced(&set))
+    }
+
     /// The ConfigMap that owns everything in a hosting cluster.
     pub fn root_owner(&self) -> String {
         format!("{}{ROOT_OWNER}", self.cluster)

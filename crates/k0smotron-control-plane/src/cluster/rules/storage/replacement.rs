@@ -73,8 +73,7 @@ pub fn confirmed_record(seen: &Observed) -> Option<&Seen<SecretFact>> {
 
 /// The records of a cluster, whoever owns them.
 pub fn records(seen: &Observed) -> impl Iterator<Item = &Seen<SecretFact>> {
-    let names = seen.names();
-    [names.etcd(), names.control_plane()].into_iter().filter_map(|set| seen.secret(&names::replaced(&set)))
+    seen.names().replaced_sets().into_iter().filter_map(|name| seen.secret(&name))
 }
 
 /// The writes for such a step.
