@@ -237,6 +237,7 @@ async fn request(stream: &mut (impl AsyncBufRead + Unpin)) -> Result<Option<(Str
 
 fn answer(place: &Place, method: &str, path: &str) -> (&'static str, Value) {
     const ID: &str = "2";
+    const K0S: &str = "k0s.k0sproject.io/v1beta1";
     let header = json!({"cluster_id": "1", "member_id": ID});
     let name = &place.name;
     match (method, path.split('?').next().unwrap_or_default()) {
@@ -248,13 +249,21 @@ fn answer(place: &Place, method: &str, path: &str) -> (&'static str, Value) {
             let metadata = json!({"name": "kube-system", "uid": format!("simulated-{name}")});
             ("200 OK", json!({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}))
         }
-        // The Go manager discovers the resources first.
+        // The Go manager discovers the resources first, and writes the ClusterConfig.
         (_, "/api") => ("200 OK", json!({"kind": "APIVersions", "versions": ["v1"]})),
-        (_, "/apis") => ("200 OK", json!({"apiVersion": "v1", "kind": "APIGroupList", "groups": []})),
-        (_, "/api/v1") => {
-            let one =
-                json!({"name": "namespaces", "kind": "Namespace", "namespaced": false, "verbs": ["get"]});
-            ("200 OK", json!({"kind": "APIResourceList", "groupVersion": "v1", "resources": [one]}))
+        (_, "/api/v1") => ("200 OK", resources("v1", "namespaces", "Namespace")),
+        (_, "/apis") => {
+            let version = json!({"groupVersion": K0S, "version": "v1beta1"});
+            let group =
+                json!({"name": "k0s.k0sproject.io", "versions": [version], "preferredVersion": version});
+            ("200 OK", json!({"apiVersion": "v1", "kind": "APIGroupList", "groups": [group]}))
+        }
+        (_, "/apis/k0s.k0sproject.io/v1beta1") => {
+            ("200 OK", resources(K0S, "clusterconfigs", "ClusterConfig"))
+        }
+        (_, "/apis/k0s.k0sproject.io/v1beta1/namespaces/kube-system/clusterconfigs/k0s") => {
+            let metadata = json!({"name": "k0s", "namespace": "kube-system"});
+            ("200 OK", json!({"apiVersion": K0S, "kind": "ClusterConfig", "metadata": metadata, "spec": {}}))
         }
         (_, "/v3/cluster/member/list") => {
             let peer = format!("https://{}:2380", member(place));
@@ -269,6 +278,13 @@ fn answer(place: &Place, method: &str, path: &str) -> (&'static str, Value) {
             ("404 Not Found", failure)
         }
     }
+}
+
+/// The discovery document of a group with one resource.
+fn resources(version: &str, name: &str, kind: &str) -> Value {
+    let one =
+        json!({"name": name, "kind": kind, "namespaced": kind != "Namespace", "verbs": ["get", "patch"]});
+    json!({"kind": "APIResourceList", "groupVersion": version, "resources": [one]})
 }
 
 /// The time from which a new certificate is valid.
