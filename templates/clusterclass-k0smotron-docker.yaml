@@ -161,7 +161,7 @@ spec:
     required: false
     schema:
       openAPIV3Schema:
-        description: Encrypted snapshots in S3, as in `spec.backup` of the control plane. They replace those of the annotation k0smotron.io/size.
+        description: Encrypted snapshots in S3, as in `spec.backup` of the control plane. By default there are none.
         type: object
         required: [encryptionSecretName, s3]
         properties:
@@ -190,7 +190,7 @@ spec:
     required: false
     schema:
       openAPIV3Schema:
-        description: Requests and limits of the control plane pods, as in `spec.resources` of the control plane. By default there are none.
+        description: Requests and limits of the control plane pods, as in `spec.resources` of the control plane. They replace those of the annotation k0smotron.io/size.
         type: object
         properties:
           requests:
