@@ -128,8 +128,7 @@ impl Hosted {
         let mut issuing = Vec::new();
         for certificate in certificates.iter().copied() {
             let (ca, key, template) = (ca.clone(), key.clone(), certificate.template(wanted));
-            let pair =
-                tokio::task::spawn_blocking(move || Ca::parse(&ca, key.as_deref())?.issue(&template, now));
+            let pair = keys::in_background(move || Ca::parse(&ca, key.as_deref())?.issue(&template, now));
             issuing.push(async move { (certificate, pair.await) });
         }
         for (certificate, pair) in futures::future::join_all(issuing).await {
@@ -160,7 +159,7 @@ impl Hosted {
         let name = wanted.certificate_secret(CertificateType::Ca);
         let (ca, key) = keys::read_ca(self.context.client(), &wanted.origin.namespace, &name).await?;
         let signer = Ca::parse(&ca, key.as_deref())?;
-        Ok((tokio::task::spawn_blocking(move || signer.issue(&template, now)).await??, ca))
+        Ok((keys::in_background(move || signer.issue(&template, now)).await??, ca))
     }
 
     async fn write_worker_proxy(

@@ -11,24 +11,24 @@ use pki::{Ca, CaKind, ClientKubeconfig, KeyKind, PemPair, SecretBytes};
 use reconcile::Reconcile;
 use serde_json::{Value, json};
 
+use super::background::in_background;
 use super::rules::{ISSUED_FOR, Purpose, issued};
 use crate::data_digest;
 
 /// Generates a key pair for each purpose. The key for service accounts is always RSA, because the identity services of some
 /// clouds accept no other tokens.
 ///
-/// All keys are generated at the same time on threads for blocking work, because an RSA key takes a good part of a
-/// second.
+/// All keys are generated at the same time, because an RSA key takes a good part of a second.
 pub async fn generate_cas(
     purposes: impl IntoIterator<Item = Purpose>,
     key: KeyKind,
     now: Timestamp,
 ) -> anyhow::Result<Vec<PemPair>> {
-    let spawn = |purpose| tokio::task::spawn_blocking(move || generate(purpose, key, now));
+    let spawn = |purpose| in_background(move || generate(purpose, key, now));
     let generating: Vec<_> = purposes.into_iter().map(spawn).collect();
     let mut pairs = Vec::new();
     for pair in generating {
-        pairs.push(pair.await.context("a key could not be generated")??);
+        pairs.push(pair.await??);
     }
     Ok(pairs)
 }

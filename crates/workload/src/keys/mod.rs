@@ -6,6 +6,7 @@
 //! A control plane on machines calls [`Keys::observe`], [`check`] and [`Keys::act`]. Hosted control planes have more
 //! Secrets and let users name them, so they call the functions for single Secrets of which these consist.
 
+mod background;
 mod issue;
 mod owners;
 mod rules;
@@ -24,6 +25,7 @@ use reconcile::{Cache, Context, Key, Reads, Reconcile, Triggers};
 
 use crate::{References, SecretFact};
 
+pub use background::in_background;
 pub use issue::{generate_cas, issue_kubeconfig, pair_data, read_ca, secret_body};
 pub use owners::{mend_kubeconfigs, take_back_cas};
 pub use rules::{CaState, ISSUED_FOR, KubeconfigState, Purpose, check_ca, check_expiry, issued};
