@@ -238,13 +238,18 @@ async fn h35_an_orphaning_deletion_keeps_the_pvc_even_if_the_cached_record_is_ou
         refuse("patch", "statefulsets");
         faults.reset_counts();
         set("statefulset/kmc-one", json!({"finalizers": null}))?;
-        let is_missed = || async { Ok(faults.writes().iter().any(|it| it.resource == "statefulsets")) };
+        let is_missed = || async {
+            Ok(faults.count("create", "statefulsets") + faults.count("patch", "statefulsets") > 0)
+        };
         world.eventually("the manager tries to create it again", is_missed).await?;
 
         // The manager sees the deletion, and reads live only after the record has lost its owner.
         refuse("get", "clusters");
+        faults.reset_counts();
         world.delete("one").await?;
-        world.quiet(&faults, Duration::from_secs(1)).await?;
+        world
+            .eventually("it is about to delete", || async { Ok(faults.count("get", "clusters") > 0) })
+            .await?;
         faults.hold_watches();
         set("secret/kmc-one-replaced", json!({"ownerReferences": null}))?;
         faults.reset_counts();
