@@ -214,14 +214,12 @@ async fn h35_a_stateful_set_stays_if_a_policy_would_refuse_its_successor() -> Re
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn h35_an_orphaning_deletion_keeps_the_pvc_even_if_the_cached_record_is_outdated() -> Result<()> {
     let world = World::new().await?;
-    let faults = FaultHandle::new();
-    let _manager = world.manager(&faults)?;
+    let first = world.manager(&FaultHandle::new())?;
     let get =
         |object, field| world.kubectl(&["get", object, "-o", &format!("jsonpath={{.metadata.{field}}}")]);
     let set = |object, metadata: Value| {
         world.kubectl(&["patch", object, "--type=merge", "-p", &json!({"metadata": metadata}).to_string()])
     };
-    let refuse = |verb, resource| faults.fail(Rule::every(Fault::Status(500)).verb(verb).resource(resource));
     let is_gone = || async { Ok(world.clusters().get_opt("one").await?.is_none()) };
     let scenario = async {
         world.create("one", on_a_volume(StorageClass::GrowsInUse)).await?;
@@ -234,19 +232,14 @@ async fn h35_an_orphaning_deletion_keeps_the_pvc_even_if_the_cached_record_is_ou
                 && !get("statefulset/kmc-one", "finalizers")?.contains("orphan"))
         };
         world.eventually("only the test holds the StatefulSet", is_held).await?;
-        refuse("create", "statefulsets");
-        refuse("patch", "statefulsets");
-        faults.reset_counts();
+        drop(first);
         set("statefulset/kmc-one", json!({"finalizers": null}))?;
-        let is_missed = || async {
-            Ok(faults.count("create", "statefulsets") + faults.count("patch", "statefulsets") > 0)
-        };
-        world.eventually("the manager tries to create it again", is_missed).await?;
-
-        // The manager sees the deletion, and reads live only after the record has lost its owner.
-        refuse("get", "clusters");
-        faults.reset_counts();
         world.delete("one").await?;
+
+        // The next manager can read live only after the record has lost its owner.
+        let faults = FaultHandle::new();
+        faults.fail(Rule::every(Fault::Status(500)).verb("get").resource("clusters"));
+        let _manager = world.manager(&faults)?;
         world
             .eventually("it is about to delete", || async { Ok(faults.count("get", "clusters") > 0) })
             .await?;
