@@ -171,8 +171,7 @@ impl<C: Controller> Driver<C> {
     /// The objects that exist when the controller starts.
     fn enqueue_found(&self) {
         for key in self.primary.keys() {
-            let found = Progress::Found(self.generation(&key));
-            self.remember(&key, |memory| memory.progress = found);
+            self.remember(&key, |memory| memory.progress = Progress::Found);
             self.enqueue(key, Lane::Backlog, Duration::ZERO);
         }
     }

@@ -11,8 +11,9 @@ pub(crate) enum Progress {
     /// It was created while the controller ran, and has had no reconcile.
     #[default]
     New,
-    /// It existed when the controller started, and has had no reconcile. Most such objects are settled.
-    Found(Option<i64>),
+    /// It existed when the controller started, and has had no reconcile. A change is no reason for a repair yet,
+    /// because it may be a late trigger from the first lists, which concern all objects.
+    Found,
     /// Its last reconcile has written something, failed, or waits.
     Begun(Option<i64>),
     /// Its last reconcile had nothing to do.
@@ -32,7 +33,7 @@ impl Progress {
     pub(crate) fn after_change(self, generation: Option<i64>) -> Lane {
         match self {
             Self::New => Lane::Backlog,
-            Self::Found(known) | Self::Settled(known) if known == generation => Lane::Repair,
+            Self::Settled(known) if known == generation => Lane::Repair,
             Self::Begun(known) if known == generation => Lane::Begun,
             _ => Lane::Changed,
         }
@@ -41,7 +42,7 @@ impl Progress {
     /// The lane if changes of any object may have been missed.
     pub(crate) fn after_missed_changes(self) -> Lane {
         match self {
-            Self::New | Self::Found(_) => Lane::Backlog,
+            Self::New | Self::Found => Lane::Backlog,
             Self::Begun(_) | Self::Settled(_) => Lane::Changed,
         }
     }
@@ -59,9 +60,9 @@ mod tests {
 
     #[test]
     fn p42_only_a_change_beside_the_spec_of_a_settled_object_is_a_repair() {
-        let all = [New, Found(Some(1)), Begun(Some(1)), Settled(Some(1))];
+        let all = [New, Found, Begun(Some(1)), Settled(Some(1))];
         let lanes = |generation| all.map(|progress| progress.after_change(Some(generation)));
-        assert_eq!(lanes(1), [Lane::Backlog, Lane::Repair, Lane::Begun, Lane::Repair]);
+        assert_eq!(lanes(1), [Lane::Backlog, Lane::Changed, Lane::Begun, Lane::Repair]);
         assert_eq!(lanes(2), [Lane::Backlog, Lane::Changed, Lane::Changed, Lane::Changed]);
     }
 }

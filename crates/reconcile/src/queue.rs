@@ -20,7 +20,7 @@ pub(crate) enum Lane {
     Repair,
     /// Work that has begun goes on.
     Begun,
-    /// The object was edited or deleted, or changes may have been missed.
+    /// The object was edited or deleted, has changed before its first check, or changes may have been missed.
     Changed,
     /// New objects, routine checks, and those that keep failing.
     Backlog,
