@@ -1,4 +1,4 @@
-//! The upgrade by clusterctl from the manager of the commit in `e2e/upgrade-from`, with pods and hosts (H-28, R-2).
+//! The upgrade by clusterctl from a release in `e2e/upgrade-from`, with pods and hosts (H-28, R-2).
 
 use anyhow::{Context as _, Result, ensure};
 use e2e::bed::{self, NAMESPACE};

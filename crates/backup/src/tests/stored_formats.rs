@@ -62,3 +62,21 @@ fn a_failure_has_a_valid_reason_whatever_its_annotation_says() {
         assert_eq!(snapshot.failure(), Some(expected));
     }
 }
+
+#[test]
+fn the_manifests_and_keys_that_5146e430_stored_open_whole() {
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../snapshot/tests/buckets/format-1/5146e430");
+    let read = |name: &str| std::fs::read_to_string(format!("{folder}/{name}")).unwrap();
+    let identities = snapshot_format::Identities::parse(read("identity.txt").as_bytes()).unwrap();
+    for manifest in ["etcd.yaml", "sqlite.yaml"].map(read) {
+        let spec = serde_saphyr::from_str::<Snapshot>(&manifest).unwrap().spec;
+        assert_eq!(json!(spec), serde_saphyr::from_str::<Value>(&manifest).unwrap()["spec"]);
+        assert_eq!(cluster_api::Validate::errors(&spec), []);
+        let stored = spec.stored.unwrap();
+        let keys = identities.open(&stored.sealed_keys, &stored.sha256).unwrap();
+        for purpose in ["ca", "etcd", "proxy", "sa"] {
+            assert_eq!(keys.cluster[purpose].public, format!("public {purpose}\n"));
+            assert_eq!(keys.cluster[purpose].private.expose(), format!("private {purpose}\n"));
+        }
+    }
+}

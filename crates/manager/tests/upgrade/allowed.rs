@@ -2,11 +2,12 @@
 
 use testbed::control_plane::AuditEntry;
 
+use crate::managers::Release;
 use crate::snapshot::Change;
 
-/// The plural of a kind, and the beginning of the paths of the fields that may change. Each entry needs a comment that says
-/// why it restarts no pod and replaces no Machine.
-const ALLOWED: &[(&str, &str)] = &[
+/// What may change between 138be96 and later releases; between those, nothing may. An entry has the plural of a kind and
+/// the prefix of field paths, and needs a comment that says why it restarts no pod and replaces no Machine.
+const SINCE_THE_FIRST_RELEASE: &[(&str, &str)] = &[
     // Only a message: it gives the size of large bootstrap data.
     ("k0scontrollerconfigs", "/status/conditions/DataSecretAvailable/message"),
     // Only metadata: SSH keys are held, and what a restore would lose with the status is recorded.
@@ -42,9 +43,15 @@ const WITH_NEW_POLICY: &[(&str, &str, &str)] = &[
     ("events", "members", "/RolloutFinished"),
 ];
 
+/// Both releases have the same version number, but only 138be96 lacks Snapshots.
+fn is_first_release(base: &Release) -> bool {
+    !base.bundle.iter().any(|it| it["metadata"]["name"] == "snapshots.k0smotron.io")
+}
+
 /// Whether a write may be the one that gives a CA bundle to a CRD or to webhooks that the base lacks.
-pub fn is_for_new_webhook(write: &AuditEntry) -> bool {
-    write.verb == "patch"
+pub fn is_for_new_webhook(base: &Release, write: &AuditEntry) -> bool {
+    is_first_release(base)
+        && write.verb == "patch"
         && write.subresource.is_empty()
         && matches!(
             (write.resource.as_str(), write.name.as_str()),
@@ -54,13 +61,13 @@ pub fn is_for_new_webhook(write: &AuditEntry) -> bool {
 }
 
 /// The writes and the changes that the list does not cover. Writes also show changes that were undone later.
-pub fn findings(writes: &[AuditEntry], changes: &[Change]) -> Vec<String> {
+pub fn findings(base: &Release, writes: &[AuditEntry], changes: &[Change]) -> Vec<String> {
     let is_allowed = |change: &Change| {
         let (plural, _, name) = &change.object;
         // An event is named after its object, with a suffix.
         let name = name.split('.').next().unwrap_or_default();
         WITH_NEW_POLICY.contains(&(plural, name, &change.path))
-            || ALLOWED
+            || SINCE_THE_FIRST_RELEASE
                 .iter()
                 .any(|(plural, path)| change.object.0 == *plural && change.path.starts_with(path))
     };
@@ -74,7 +81,7 @@ pub fn findings(writes: &[AuditEntry], changes: &[Change]) -> Vec<String> {
         })
     };
     let writes = writes.iter().filter(|it| !is_explained(it)).map(|it| format!("{} {}", it.verb, it.uri));
-    let changes = changes.iter().filter(|it| !is_allowed(it));
+    let changes = changes.iter().filter(|it| !(is_first_release(base) && is_allowed(it)));
     writes
         .chain(
             changes.map(|it| format!("{:?} {}: {:.300} -> {:.300}", it.object, it.path, it.before, it.after)),

@@ -1,4 +1,4 @@
-//! The upgrade from the manager of the commit in `e2e/upgrade-from`, and the way back (H-22, H-28).
+//! The upgrade from a release in `e2e/upgrade-from`, and the way back (H-22, H-28).
 //!
 //! Both managers are real binaries with their own CRDs, roles and webhooks. API servers and members of etcd are real too.
 //! Kubelets, hosts, k0s and Cluster API are played by the simulators of the controllers' own tests.
@@ -54,10 +54,10 @@ async fn there_and_back(base: Release, new: Release) -> Result<()> {
     let mut bed = Box::pin(Bed::with_clusters_of(&base)).await?;
     let mut findings = Vec::new();
     for release in [&new, &base] {
-        findings.extend(Box::pin(switch(&mut bed, release)).await?);
+        findings.extend(Box::pin(switch(&mut bed, &base, release)).await?);
     }
     Box::pin(operations::are_completed_by_another_release(&mut bed, &base, &new)).await?;
-    findings.extend(Box::pin(switch(&mut bed, &base)).await?);
+    findings.extend(Box::pin(switch(&mut bed, &base, &base)).await?);
     ensure!(
         findings.is_empty(),
         "allowed.rs does not list {} of the writes and changes above",
@@ -67,7 +67,7 @@ async fn there_and_back(base: Release, new: Release) -> Result<()> {
 }
 
 /// Gives settled clusters to a release, and returns what that does although it may not.
-async fn switch(bed: &mut Bed, release: &Release) -> Result<Vec<String>> {
+async fn switch(bed: &mut Bed, base: &Release, release: &Release) -> Result<Vec<String>> {
     bed.manager.stop();
     let (before, position) = (bed.snapshot().await?, bed.audit_position()?);
     bed.manager.start(&bed.world, release).await?;
@@ -75,9 +75,9 @@ async fn switch(bed: &mut Bed, release: &Release) -> Result<Vec<String>> {
     let changes = snapshot::changes(&before, &bed.snapshot().await?);
     let mut writes = bed.writes_since(&position)?;
     if release.name == "new" {
-        writes.retain(|it| !allowed::is_for_new_webhook(it));
+        writes.retain(|it| !allowed::is_for_new_webhook(base, it));
     }
-    let findings = allowed::findings(&writes, &changes);
+    let findings = allowed::findings(base, &writes, &changes);
     eprintln!("the {} manager has taken over", release.name);
     for finding in &findings {
         eprintln!("  not allowed: {finding}");

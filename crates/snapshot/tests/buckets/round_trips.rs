@@ -172,3 +172,22 @@ fn a_stored_snapshot_of_format_1_is_restored() -> Result<()> {
     }))??;
     Database::start(&world, Storage::Sqlite)?.is_restored(2).map(drop)
 }
+
+#[test]
+fn the_snapshots_that_5146e430_stored_are_restored() -> Result<()> {
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/buckets/format-1/5146e430");
+    let identities = Identities::parse(&fs::read(format!("{folder}/identity.txt"))?)?;
+    for (bucket, name, storage) in
+        [("released-etcd", "etcd", Storage::Etcd), ("released-sqlite", "sqlite", Storage::Sqlite)]
+    {
+        let world = World::new(bucket)?;
+        let manifest = testbed::yaml::objects(&fs::read_to_string(format!("{folder}/{name}.yaml"))?)?;
+        let stored = &manifest[0]["spec"]["stored"];
+        let [path, sha256, sealed] = ["path", "sha256", "sealedKeys"].map(|it| stored[it].as_str().unwrap());
+        let (size, keys) = (stored["size"].as_u64().unwrap(), identities.open(sealed, sha256)?);
+        world.s3.put(bucket, path, &fs::read(format!("{folder}/{name}.age"))?)?;
+        world.run(&fill(File { path, sha256, size, storage, key: &keys.file }))??;
+        Database::start(&world, storage)?.is_restored(3)?;
+    }
+    Ok(())
+}
