@@ -54,7 +54,7 @@ jobs:
     - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
       with: {persist-credentials: false}
     - run: |
-        sudo apt-get update && sudo apt-get install --yes buildah
+        sudo apt-get update && sudo apt-get install --yes --no-remove buildah
         sudo buildah build --build-arg "K0S_IMAGE=$OFFICIAL:$TAG" --tag "oci-archive:$ARCHIVE" \
           --label "org.opencontainers.image.source=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY" images/k0s
     - name: Check that the binaries in the archive have the time of k0s, which would copy them otherwise

@@ -43,7 +43,7 @@ jobs:
     - run: mkdir -p "programs/$PLATFORM"
     - if: runner.os == 'Linux'
       run: |
-        sudo apt-get update && sudo apt-get install --yes musl-tools
+        sudo apt-get update && sudo apt-get install --yes --no-remove musl-tools
         built=$(hack/build-program manager aarch64-unknown-linux-gnu)
         "$built" version
         cp "$built" "programs/$PLATFORM"

@@ -1,8 +1,6 @@
 //! A cluster from the shipped template, with a hosted control plane and a worker on a host that is reached over SSH.
 
-use std::fs::{self, OpenOptions};
-use std::io::Write;
-use std::os::unix::fs::OpenOptionsExt;
+use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 
@@ -10,6 +8,7 @@ use anyhow::{Context, Result, ensure};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
+use testbed::certificates::write_private;
 use testbed::cluster::network::NODE_IP;
 use testbed::machine::fleet::FleetMachine;
 use testbed::tools::{self, Tool};
@@ -31,7 +30,7 @@ pub struct Demo {
 }
 
 /// How long a step may take before it counts as failed, which is many times as long as usual.
-const TIMEOUT: &str = "5m";
+const TIMEOUT_MINUTES: u64 = 5;
 
 impl Demo {
     /// Applies the template, adapted to the test bed. `edit` can change each object.
@@ -88,9 +87,10 @@ impl Demo {
     /// Applies objects with one `kubectl apply`.
     pub fn apply_objects(&self, bed: &Bed, objects: &[Value]) -> Result<()> {
         let file = bed.cluster.dir().join(format!("{}-{}.json", self.namespace, self.name));
-        fs::write(
+        // It has root's SSH key for hosts, which can take over this computer.
+        write_private(
             &file,
-            serde_json::to_string(&json!({"apiVersion": "v1", "kind": "List", "items": objects}))?,
+            &serde_json::to_string(&json!({"apiVersion": "v1", "kind": "List", "items": objects}))?,
         )?;
         if self.namespace != "default" {
             let _ = bed.cluster.kubectl(&["create", "namespace", &self.namespace]);
@@ -127,8 +127,7 @@ impl Demo {
         ])?;
         let path = cluster.dir().join(format!("{}.kubeconfig", self.name));
         let text = STANDARD.decode(value.trim()).context("cannot decode the kubeconfig Secret")?;
-        let mut file = OpenOptions::new().create(true).truncate(true).write(true).mode(0o600).open(&path)?;
-        file.write_all(&reachable(text)?)?;
+        write_private(&path, &String::from_utf8(reachable(text)?)?)?;
         Ok(path)
     }
 
@@ -184,14 +183,15 @@ async fn wait(kubeconfig: PathBuf, namespace: &str, object: &str, condition: &st
     let [namespace, object, condition] = [namespace, object, condition].map(str::to_owned);
     tokio::task::spawn_blocking(move || {
         let run = |args: &[&str]| kubectl(&kubeconfig, &[args, &["-n", &namespace, &object]].concat());
-        run(&["wait", "--for", &condition, "--timeout", TIMEOUT]).map(drop).with_context(|| {
+        let timeout = format!("{}s", testbed::timeout::minutes(TIMEOUT_MINUTES).as_secs());
+        run(&["wait", "--for", &condition, "--timeout", &timeout]).map(drop).with_context(|| {
             format!("the status is {}", run(&["get", "-o", "jsonpath={.status}"]).unwrap_or_default())
         })
     })
     .await?
 }
 
-/// The k0s configuration of a control plane whose workers are hosts of the test bed. These have cgroups of version 1.
+/// The k0s configuration of a control plane whose workers are hosts of the test bed. These may have cgroup v1.
 /// The kubelet must not evict pods because the disk of this computer is nearly full, and must not delete images,
 /// which could not be pulled again.
 pub fn config(k0s: &K0s) -> Result<Value> {
@@ -235,7 +235,7 @@ fn adapt_worker(spec: &mut Value, version: &str) {
     spec["args"] = json!(WORKER_ARGS);
 }
 
-/// Changes an object of a cluster for hosts of the test bed: they have cgroups of version 1, their own containerd,
+/// Changes an object of a cluster for hosts of the test bed: they may have cgroup v1, have their own containerd,
 /// and k0s is already installed.
 pub fn adapt_to_test_bed(object: &mut Value, k0s: &K0s) -> Result<()> {
     let version = &*k0s.version;

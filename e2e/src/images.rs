@@ -178,9 +178,11 @@ fn of_frp(tool: Tool) -> Result<PathBuf> {
 
 /// Begins an image that has a shell and the usual commands.
 pub fn with_busybox(name: &str) -> Result<ImageBuilder> {
-    let program = Path::new("/bin/busybox");
+    let program = &debian::private_binary("busybox")?;
     let mut image = ImageBuilder::new(name).file(program, "/bin/busybox", 0o755);
-    for applet in run::output("busybox", &["--list"])?.lines().filter(|applet| *applet != "busybox") {
+    for applet in
+        run::output(&program.to_string_lossy(), &["--list"])?.lines().filter(|applet| *applet != "busybox")
+    {
         image = image.symlink("/bin/busybox", &format!("/bin/{applet}"));
     }
     Ok(image.directory("/tmp", 0o1777).text("/etc/passwd", "root:x:0:0:root:/root:/bin/sh\n", 0o644))

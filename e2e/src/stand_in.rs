@@ -90,7 +90,8 @@ pub fn bundle(version: &str) -> Result<PathBuf> {
     tools::progress::go_build("the k0s stand-in", go, &flags, &[".", "./network-agent"])
         .context("cannot build the k0s stand-in")?;
     let (program, out) = (programs.join("k0s-stand-in").display().to_string(), work.display().to_string());
-    run::output(&program, &["make-bundle", "--bin", &folders.join(","), "--out", &out, "--play", version])?;
+    let bins = format!("{},{}", folders.join(","), testbed::debian::private_binaries()?.display());
+    run::output(&program, &["make-bundle", "--bin", &bins, "--out", &out, "--play", version])?;
     // The list of files contains absolute paths, which change with the name of the folder.
     rewrite_paths(&work, &folder)?;
     fs::rename(&work, &folder)?;

@@ -60,7 +60,10 @@ fn unpack(binary: &Path) -> Result<PathBuf> {
     fs::create_dir_all(unfinished.join("usr/local/bin"))?;
     symlink(&binary, unfinished.join(K0S))?;
     // The official image has the shell and the commands of BusyBox too.
-    run::output("busybox", &["sh", &script.to_string_lossy(), &unfinished.to_string_lossy()])?;
+    run::output(
+        &testbed::debian::private_binary("busybox")?.to_string_lossy(),
+        &["sh", &script.to_string_lossy(), &unfinished.to_string_lossy()],
+    )?;
     fs::rename(unfinished, &root)?;
     Ok(root)
 }

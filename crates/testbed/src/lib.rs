@@ -35,6 +35,7 @@ pub mod debian;
 pub mod dev_provider;
 pub mod dice;
 pub mod faults;
+mod firewall;
 pub mod image;
 pub mod machine;
 pub mod manual;
@@ -50,6 +51,7 @@ pub mod run;
 mod run_dir;
 pub mod s3;
 pub mod sshd;
+pub mod timeout;
 pub mod traefik;
 pub mod yaml;
 

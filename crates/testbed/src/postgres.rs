@@ -117,8 +117,10 @@ fn install() -> Result<PathBuf> {
         with_server.filter_map(|entry| entry.file_name().to_str()?.parse::<u32>().ok()).max()
     };
     if newest().is_none() {
+        // A removed package leaves the user's databases there.
+        let had_data = Path::new("/var/lib/postgresql").exists();
         debian::ensure(&["postgresql"])?;
-        if let Some(version) = newest() {
+        if let Some(version) = newest().filter(|_| !had_data) {
             run("pg_dropcluster", &["--stop", &version.to_string(), "main"])?;
         }
     }

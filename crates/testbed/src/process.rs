@@ -67,6 +67,12 @@ impl Program {
         self
     }
 
+    #[must_use]
+    pub(crate) fn current_dir(mut self, folder: &Path) -> Self {
+        self.command.current_dir(folder);
+        self
+    }
+
     /// Starts the program. Its output is written to `<dir>/logs/<name>.log`, its identity to `<dir>/pids/<name>`.
     pub fn start(self, dir: &Path) -> Result<Process> {
         let Self { name, mut command, life } = self;

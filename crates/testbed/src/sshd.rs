@@ -61,7 +61,15 @@ pub struct Sshd {
 pub fn install() -> Result<()> {
     static INSTALLED: OnceLock<Result<()>> = OnceLock::new();
     crate::debian::require_root()?;
-    let installed = INSTALLED.get_or_init(|| crate::debian::ensure(&["iproute2", "openssh-server", "sudo"]));
+    let installed = INSTALLED.get_or_init(|| {
+        let is_new = !Path::new("/usr/sbin/sshd").exists();
+        crate::debian::ensure(&["iproute2", "openssh-server", "sudo"])?;
+        // The package opens this computer to logins, now and at each boot.
+        if is_new && Path::new("/run/systemd/system").exists() {
+            crate::run::run("systemctl", &["disable", "--now", "ssh.socket", "ssh.service"])?;
+        }
+        Ok(())
+    });
     installed.as_ref().copied().map_err(|error| anyhow!("{error:#}"))
 }
 

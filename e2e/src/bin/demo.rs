@@ -12,6 +12,7 @@ use e2e::progress::Progress;
 use e2e::{images, k0s, kubeconfigs, machines, repo, stand_in, table};
 use testbed::cluster::{self, Cluster, ClusterOptions};
 use testbed::machine::{fleet, rootfs};
+use testbed::tools::{self, Files, Tool};
 use testbed::{agent, debian};
 
 #[derive(Parser)]
@@ -32,6 +33,9 @@ enum Command {
     Rootfs,
     /// Download k0s or build its stand-in, and print the settings for later steps
     K0s,
+    /// Prepare what later steps take from the cache, and print its paths; for `hack/test stock`
+    #[command(hide = true)]
+    Products,
     /// Start the management cluster
     Management,
     /// Install Cluster API and our providers
@@ -65,6 +69,11 @@ async fn main() -> Result<()> {
         Command::Packages => debian::ensure(&debian::PACKAGES)?,
         Command::Rootfs => drop(rootfs::ensure().await?),
         Command::K0s => println!("{}", prepare_k0s()?.setting()),
+        Command::Products => {
+            for (kind, path) in products().await? {
+                println!("{kind} {}", path.display());
+            }
+        }
         Command::Management => {
             let keep = Some(std::env::current_exe()?);
             Cluster::attach_or_start(ClusterOptions { state, keep }).await?;
@@ -93,6 +102,22 @@ fn prepare_k0s() -> Result<K0s> {
         stand_in::host_images(&k0s.version)?;
     }
     Ok(k0s)
+}
+
+async fn products() -> Result<Vec<(&'static str, PathBuf)>> {
+    debian::ensure(&debian::PACKAGES)?;
+    let k0s = K0s::find(k0s::VERSION)?;
+    let mut all = vec![
+        ("rootfs", rootfs::ensure().await?),
+        ("worker-image", images::k0s_for_workers(&k0s, "testbed.local/k0s-for-workers").await?),
+        ("cached", stand_in::bundle(&k0s.version)?),
+        ("cached", tools::files(Files::ClusterApi)?),
+        ("cached", tools::files(Files::CertManager)?),
+    ];
+    for tool in Tool::ALL {
+        all.push(("cached", tools::path(tool)?));
+    }
+    Ok(all)
 }
 
 async fn create(state: &Path, demo: &Demo) -> Result<String> {

@@ -17,6 +17,9 @@ pub const GROUP: &str = "k0smotron-testbed";
 const PODS: &str = "kubepods";
 /// The one for a test and its children.
 const TEST: &str = "test";
+const TOP: &str = "/sys/fs/cgroup";
+/// On version 2 the kubelet exits if the kernel has one of these and its cgroup does not.
+const KUBELET_CONTROLLERS: [&str; 5] = ["cpu", "cpuset", "memory", "hugetlb", "pids"];
 
 /// The mount points of all hierarchies of this version.
 fn mounted(version: &str) -> Vec<PathBuf> {
@@ -28,29 +31,49 @@ fn mounted(version: &str) -> Vec<PathBuf> {
         .collect()
 }
 
-/// The hierarchies in which containers are placed: those of version 1 if there are any, because version 2 is then
-/// mounted without controllers.
+/// Whether version 2 has the controllers. Some VPN clients mount a hierarchy of version 1 beside it.
+fn is_unified() -> bool {
+    Path::new(TOP).join("cgroup.controllers").exists()
+}
+
+/// The hierarchies in which containers are placed.
 fn hierarchies() -> Vec<PathBuf> {
-    let old = mounted("cgroup");
-    if old.is_empty() { mounted("cgroup2") } else { old }
+    if is_unified() { vec![TOP.into()] } else { mounted("cgroup") }
 }
 
 /// Creates the cgroup, because the kubelet expects that it exists.
 pub fn create() -> Result<()> {
-    for root in hierarchies() {
-        let group = root.join(GROUP);
-        fs::create_dir_all(&group).with_context(|| group.display().to_string())?;
-        // A new cgroup of version 1 has no CPUs and no memory nodes until they are set.
-        for file in ["cpuset.cpus", "cpuset.mems"] {
-            let parent = fs::read_to_string(root.join(file)).unwrap_or_default();
-            if root.join("tasks").exists() && !parent.trim().is_empty() {
-                fs::write(group.join(file), parent.trim())
-                    .with_context(|| format!("{file} of {}", group.display()))?;
-            }
+    hierarchies().iter().try_for_each(|root| create_in(root))?;
+    // The pods are up to a dozen control planes, whose probes fail if they get too little.
+    weigh_against_processes(GROUP, 16)
+}
+
+fn create_in(root: &Path) -> Result<()> {
+    let group = root.join(GROUP);
+    fs::create_dir_all(&group).with_context(|| group.display().to_string())?;
+    let write = |file: PathBuf, text: &str| {
+        fs::write(&file, text).with_context(|| format!("cannot write {text:?} to {}", file.display()))
+    };
+    if let Ok(available) = fs::read_to_string(root.join("cgroup.controllers")) {
+        let needed = available.split_whitespace().filter(|name| KUBELET_CONTROLLERS.contains(name));
+        let enable = needed.map(|name| format!("+{name}")).collect::<Vec<_>>().join(" ");
+        // systemd turns off the root's controllers that it does not use, unless a child has enabled them too.
+        return [root, &group].iter().try_for_each(|it| write(it.join("cgroup.subtree_control"), &enable));
+    }
+    // A new cgroup of version 1 has no CPUs and no memory nodes until they are set.
+    for file in ["cpuset.cpus", "cpuset.mems"] {
+        let parent = fs::read_to_string(root.join(file)).unwrap_or_default();
+        if !parent.trim().is_empty() {
+            write(group.join(file), parent.trim())?;
         }
     }
-    // The pods are up to a dozen control planes, whose probes fail if they get too little.
-    weigh(GROUP, 16)
+    Ok(())
+}
+
+/// Weighs a top-level cgroup on version 1, where it competes with single processes. On version 2 its neighbours are
+/// systemd's slices, and more weight would starve the kubelet and everything that the user runs.
+pub fn weigh_against_processes(group: &str, processes: u32) -> Result<()> {
+    if is_unified() { Ok(()) } else { weigh(group, processes) }
 }
 
 /// Gives these processes CPU time before the pods get any. Every controller and every test waits for the API server,
@@ -76,7 +99,7 @@ fn add(name: &str, pid: i32, weight: u32) -> Result<()> {
 }
 
 /// Gives a cgroup as much CPU time as so many processes beside it get. By default it counts as one.
-pub fn weigh(group: &str, processes: u32) -> Result<()> {
+fn weigh(group: &str, processes: u32) -> Result<()> {
     for root in hierarchies() {
         for (file, of_one) in [("cpu.shares", 1024), ("cpu.weight", 100)] {
             let file = root.join(group).join(file);
@@ -121,7 +144,7 @@ pub fn remove() -> Result<()> {
         if !busy {
             return Ok(());
         }
-        if start.elapsed() > Duration::from_secs(10) {
+        if start.elapsed() > Duration::from_secs(10) * crate::timeout::factor() {
             bail!("cgroups could not be removed: {:?}", left());
         }
         std::thread::sleep(Duration::from_millis(20));
@@ -153,4 +176,21 @@ fn below(group: &Path) -> (Vec<PathBuf>, Vec<i32>) {
     pids.extend(procs.lines().filter_map(|line| line.parse::<i32>().ok()));
     groups.push(group.to_owned());
     (groups, pids)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn on_version_2_the_kubelet_gets_those_of_its_controllers_that_the_kernel_has() -> Result<()> {
+        let root = tempfile::tempdir()?;
+        fs::write(root.path().join("cgroup.controllers"), "cpu io memory hugetlb pids rdma\n")?;
+        create_in(root.path())?;
+        for group in ["", GROUP] {
+            let enabled = fs::read_to_string(root.path().join(group).join("cgroup.subtree_control"))?;
+            assert_eq!(enabled, "+cpu +memory +hugetlb +pids");
+        }
+        Ok(())
+    }
 }

@@ -90,7 +90,8 @@ fn end_pods(dir: &Path) {
     // pods any more, so their processes are killed. They are not restarted, because the pods are being deleted.
     let deleted = delete(&["--wait=false"]);
     cgroups::kill_pods();
-    if let Err(error) = deleted.and_then(|_| delete(&["--wait", "--timeout=20s"])) {
+    let timeout = format!("--timeout={}s", 20 * crate::timeout::factor());
+    if let Err(error) = deleted.and_then(|_| delete(&["--wait", &timeout])) {
         // A webhook or a finalizer of a test may prevent the deletion. Killing the processes does not depend on it.
         eprintln!("cluster: the pods could not be deleted: {error:#}");
     }

@@ -1,5 +1,7 @@
 //! Starts etcd, kube-apiserver, kube-controller-manager and kube-scheduler.
 
+use std::fs::DirBuilder;
+use std::os::unix::fs::DirBuilderExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::Result;
@@ -21,9 +23,10 @@ pub const ADMINISTRATORS: &[&str] = &["system:masters", "testbed-pollers"];
 /// The name of the CA.
 pub const CA: &str = "testbed-ca";
 
-/// Addresses of etcd: on the loopback interface only, and not on its usual ports.
-const ETCD: &str = "http://127.0.0.1:12379";
-const ETCD_PEER: &str = "http://127.0.0.1:12380";
+/// Whoever writes to etcd can run a privileged pod, so its sockets are in its data folder, which only root can enter.
+/// etcd wants names like `host:port`, and creates them in its working directory.
+const ETCD_SOCKET: &str = "client:0";
+const ETCD_PEER: &str = "unix://peer:0";
 
 /// Creates certificates and kubeconfig files. These user names have their rights by default, so no RBAC objects are
 /// needed for them.
@@ -66,11 +69,13 @@ pub fn credentials(dir: &Path) -> Result<Access> {
 }
 
 pub fn etcd(dir: &Path, tools: &ToolPaths) -> Result<Process> {
-    Program::new("etcd", tools.get(Tool::Etcd)?, Lifetime::Independent)
+    DirBuilder::new().mode(0o700).create(dir.join("etcd"))?;
+    Program::new("etcd", &std::path::absolute(tools.get(Tool::Etcd)?)?, Lifetime::Independent)
+        .current_dir(&dir.join("etcd"))
         .args([
             format!("--data-dir={}", dir.join("etcd").display()),
-            format!("--listen-client-urls={ETCD}"),
-            format!("--advertise-client-urls={ETCD}"),
+            format!("--listen-client-urls=unix://{ETCD_SOCKET}"),
+            format!("--advertise-client-urls=unix://{ETCD_SOCKET}"),
             format!("--listen-peer-urls={ETCD_PEER}"),
             format!("--initial-advertise-peer-urls={ETCD_PEER}"),
             format!("--initial-cluster=default={ETCD_PEER}"),
@@ -84,7 +89,7 @@ pub fn apiserver(dir: &Path, tools: &ToolPaths) -> Result<Process> {
     let file = |name: &str| dir.join(name).display().to_string();
     Program::new("kube-apiserver", tools.get(Tool::KubeApiserver)?, Lifetime::Independent)
         .args([
-            format!("--etcd-servers={ETCD}"),
+            format!("--etcd-servers=unix://{}/{ETCD_SOCKET}", file("etcd")),
             // The API server cannot be reached from other computers. Pods reach it at this address through the
             // Service `kubernetes`.
             format!("--bind-address={NODE_IP}"),

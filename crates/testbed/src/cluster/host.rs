@@ -2,6 +2,7 @@
 //! configured to.
 
 use std::fs::{self, File, TryLockError};
+use std::os::unix::fs::FileTypeExt as _;
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
@@ -11,23 +12,6 @@ use crate::machine::sysctls;
 
 /// The name under which the kernel settings are changed.
 const HOLDER: &str = "management-cluster";
-
-/// Kernel settings that the kubelet would change and not restore, and others that the network of pods and programs
-/// with many watches need.
-const SETTINGS: [(&str, &str); 11] = [
-    ("kernel.panic", "10"),
-    ("kernel.panic_on_oops", "1"),
-    ("vm.overcommit_memory", "1"),
-    ("kernel.keys.root_maxkeys", "1000000"),
-    ("kernel.keys.root_maxbytes", "25000000"),
-    ("net.ipv4.ip_forward", "1"),
-    // If a pod calls a Service whose pod is on the same bridge, the answer must pass the same rules.
-    ("net.bridge.bridge-nf-call-iptables", "1"),
-    ("net.ipv4.conf.all.accept_redirects", "0"),
-    ("fs.inotify.max_user_instances", "8192"),
-    ("fs.inotify.max_user_watches", "524288"),
-    ("net.ipv4.conf.all.rp_filter", "0"),
-];
 
 /// Folders that containerd, its network plugins and the kubelet create outside of the cluster folder.
 const FOLDERS: [&str; 6] = [
@@ -85,29 +69,42 @@ pub fn lock(state: &Path) -> Result<File> {
 pub fn prepare(dir: &Path) -> Result<()> {
     let folders = FOLDERS.iter().map(PathBuf::from).filter(|folder| folder.exists()).collect();
     fs::write(dir.join("before.json"), serde_json::to_vec(&Before { folders })?)?;
-    let _ = crate::run::run("modprobe", &["br_netfilter"]);
-    let known = |name: &str| Path::new("/proc/sys").join(name.replace('.', "/")).exists();
-    // The network plugin would turn it on for good.
-    let ipv6 = super::network::is_dual_stack().then_some(("net.ipv6.conf.all.forwarding", "1"));
-    let settings: Vec<_> = SETTINGS.into_iter().chain(ipv6).filter(|(name, _)| known(name)).collect();
-    sysctls::hold(HOLDER, &settings)
+    if super::network::is_dual_stack() {
+        // The network plugin would turn it on for good.
+        sysctls::hold(HOLDER, &[("net.ipv6.conf.all.forwarding", "1")])?;
+    }
+    sysctls::hold_for_nodes(HOLDER)
 }
 
-/// Restores the kernel settings, and removes the folders that did not exist before.
+/// Restores the kernel settings, and removes the folders that did not exist before, unless others use them now.
 pub fn restore(dir: &Path) -> Result<()> {
     let before = fs::read(dir.join("before.json")).ok();
     let before: Option<Before> = before.and_then(|text| serde_json::from_slice(&text).ok());
     if let Some(before) = before {
         for folder in FOLDERS.iter().map(PathBuf::from).filter(|folder| !before.folders.contains(folder)) {
-            unmount_below(&folder)?;
-            if let Err(error) = fs::remove_dir_all(&folder)
-                && error.kind() != std::io::ErrorKind::NotFound
-            {
-                return Err(error).context(folder.display().to_string());
+            if mounted_below(&folder).is_empty() && is_leftover(&folder, dir) {
+                fs::remove_dir_all(&folder).with_context(|| folder.display().to_string())?;
             }
         }
     }
     sysctls::release(HOLDER)
+}
+
+/// Whether a path holds only what the cluster in `dir` has left. The user may have started Docker since the cluster.
+fn is_leftover(path: &Path, dir: &Path) -> bool {
+    const FILES: [&str; 3] = ["k0smotron-testbed-", "cni-loopback-", "kubelet_internal_checkpoint"];
+    let Ok(kind) = fs::symlink_metadata(path).map(|it| it.file_type()) else { return false };
+    if kind.is_dir() {
+        fs::read_dir(path).is_ok_and(|mut all| all.all(|it| it.is_ok_and(|it| is_leftover(&it.path(), dir))))
+    } else if kind.is_symlink() {
+        fs::read_link(path).is_ok_and(|target| target.starts_with(dir))
+    } else if kind.is_socket() {
+        let open = fs::read_to_string("/proc/net/unix");
+        open.is_ok_and(|open| !open.contains(&*path.to_string_lossy()))
+    } else {
+        let name = path.file_name().unwrap_or_default().to_string_lossy();
+        FILES.iter().any(|prefix| name.starts_with(prefix))
+    }
 }
 
 /// All mount points at a folder or below it, deepest first.
@@ -129,4 +126,24 @@ pub fn unmount_below(folder: &Path) -> Result<()> {
         crate::mount::detach(&point)?;
     }
     Ok(())
+}
+
+#[cfg(all(test, target_os = "linux"))]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_folder_with_a_foreign_file_or_a_live_socket_is_no_leftover() -> Result<()> {
+        let (temporary, cluster) = (tempfile::tempdir()?, Path::new("/cluster"));
+        let folder = temporary.path();
+        fs::create_dir(folder.join("s"))?;
+        std::os::unix::fs::symlink("/cluster/pod-logs/0.log", folder.join("0.log"))?;
+        assert!(is_leftover(folder, cluster));
+        fs::write(folder.join("s/admin.conf"), "")?;
+        assert!(!is_leftover(folder, cluster));
+        fs::remove_file(folder.join("s/admin.conf"))?;
+        let _docker = std::os::unix::net::UnixListener::bind(folder.join("s/c.sock"))?;
+        assert!(!is_leftover(folder, cluster));
+        Ok(())
+    }
 }

@@ -24,7 +24,6 @@ use crate::agent::InProcessAgent;
 use crate::certificates::{Ca, Pair};
 use crate::control_plane::{AuditEntry, read_audit_log, run_kubectl};
 use crate::process::Process;
-use crate::run::run;
 
 /// The name of the only node.
 pub const NODE: &str = "testbed";
@@ -170,8 +169,7 @@ impl Cluster {
 
     /// Pushes an image of the node to a registry without TLS, as `user:password`. Returns its digest.
     pub fn push(&self, image: &str, name: &str, login: &str) -> Result<String> {
-        let socket = node::socket(&self.dir());
-        let images = |args: &[&str]| run("ctr", &[&["-a", &socket, "-n", "k8s.io", "images"], args].concat());
+        let images = |args: &[&str]| node::ctr(&self.dir(), &[&["images"], args].concat());
         images(&["push", "--plain-http", "--user", login, name, image])?;
         let listed = images(&["ls", &format!("name=={image}")])?;
         let digest = listed.split_whitespace().find(|word| word.starts_with("sha256:"));
@@ -180,14 +178,13 @@ impl Cluster {
 
     /// The names of the node's images.
     pub fn images(&self) -> Result<Vec<String>> {
-        let listed = run("ctr", &["-a", &node::socket(&self.dir()), "-n", "k8s.io", "images", "ls", "-q"])?;
+        let listed = node::ctr(&self.dir(), &["images", "ls", "-q"])?;
         Ok(listed.lines().map(str::to_owned).collect())
     }
 
     /// Adds another name to an image of the node.
     pub fn tag(&self, image: &str, name: &str) -> Result<()> {
-        let socket = node::socket(&self.dir());
-        run("ctr", &["-a", &socket, "-n", "k8s.io", "images", "tag", "--force", image, name]).map(drop)
+        node::ctr(&self.dir(), &["images", "tag", "--force", image, name]).map(drop)
     }
 
     /// Names and process IDs of the running programs.

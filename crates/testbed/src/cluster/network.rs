@@ -9,6 +9,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, Result, bail};
 
+use crate::firewall;
 use crate::run::run;
 
 /// The address of the node, at which API server, kubelet, DNS and node ports are reached.
@@ -53,23 +54,17 @@ pub fn api_server() -> String {
     format!("https://{NODE_IP}:{API_PORT}")
 }
 
-/// Rules that accept the packets of pods, for computers on which another program (such as Docker) drops forwarded
-/// packets.
-const ACCEPT_RULES: [[&str; 4]; 2] = [["-i", BRIDGE, "-j", "ACCEPT"], ["-o", BRIDGE, "-j", "ACCEPT"]];
-
-/// The rules of this computer for forwarded packets; empty if there are none. `nft` is used because `iptables` would
-/// create the chain.
-fn forwarding() -> String {
-    run("nft", &["list", "chain", "ip", "filter", "FORWARD"]).unwrap_or_default()
-}
-
 /// Creates bridge, addresses, routes and rules.
 pub fn up() -> Result<()> {
+    // If a pod calls a Service whose pod is on the same bridge, the answer must pass the same rules.
+    let filtered = ["nf_call_iptables", "1", "nf_call_ip6tables", "1"];
     let bridge = ["link", "add", BRIDGE, "address", "02:6b:30:73:00:01", "type", "bridge"];
-    run("ip", &bridge)?;
+    run("ip", &[&bridge[..], &filtered].concat())?;
     // The address must exist before the first pod, because the API server listens on it.
     run("ip", &["address", "add", &format!("{NODE_IP}/24"), "dev", BRIDGE])?;
     run("ip", &["link", "set", BRIDGE, "up"])?;
+    // Without a default route, the API server could not call a webhook's Service.
+    run("ip", &["route", "add", SERVICE_SUBNET, "dev", BRIDGE])?;
     if is_dual_stack() {
         // The whole range leads to the bridge, and goes with it. kube-proxy forwards what is meant for Services.
         run("ip", &["address", "add", &format!("{NODE_IPV6}/64"), "dev", BRIDGE, "nodad"])?;
@@ -79,55 +74,71 @@ pub fn up() -> Result<()> {
     run("ip", &["route", "add", "local", LOAD_BALANCER_SUBNET, "dev", "lo"])?;
     // Managers go on calling machines that have been removed. That must not leave this computer by its default route.
     run("ip", &["route", "replace", "unreachable", LOAD_BALANCERS_AND_MACHINES])?;
-    if forwarding().contains("policy drop") {
-        for rule in ACCEPT_RULES {
-            run("iptables", &[&["-w", "-I", "FORWARD"][..], &rule].concat())?;
-        }
-    }
+    firewall::admit(BRIDGE)?;
     // Pods reach other networks with the address of this computer. Within the networks of the test bed (10.210.0.0 to
     // 10.213.255.255) addresses are not translated.
+    // A neighbour in the LAN could route to the cluster, so only this computer and its containers get in.
     nft(&format!(
-        "table ip {TABLE} {{\n  chain outside {{\n    type nat hook postrouting priority srcnat;\n    \
-         ip saddr {POD_SUBNET} ip daddr != 10.210.0.0/14 masquerade\n  }}\n}}\n"
+        r#"table ip {TABLE} {{
+            chain outside {{
+                type nat hook postrouting priority srcnat
+                ip saddr {POD_SUBNET} ip daddr != 10.210.0.0/14 masquerade
+            }}
+            chain neighbours {{
+                type filter hook prerouting priority raw
+                iifname "lo" accept
+                iifname "k0s*" accept
+                iifname "docker0" accept
+                iifname "br-*" accept
+                ip daddr {{ {POD_SUBNET}, {SERVICE_SUBNET}, {LOAD_BALANCER_SUBNET} }} drop
+            }}
+        }}
+        "#
     ))
 }
 
 /// Removes them, as far as they exist.
 pub fn down() {
-    crate::network_policies::remove_rules();
-    let _ = run("ip", &["link", "delete", BRIDGE]);
+    // The bridge comes first and goes last. Without it, the rules of kube-proxy and kube-router are another cluster's.
+    let is_ours = has_bridge();
+    if is_ours {
+        crate::network_policies::remove_rules();
+    }
     let _ = run("ip", &["route", "delete", "local", LOAD_BALANCER_SUBNET, "dev", "lo"]);
     let _ = run("ip", &["route", "delete", "unreachable", LOAD_BALANCERS_AND_MACHINES]);
-    if forwarding().contains(BRIDGE) {
-        for rule in ACCEPT_RULES {
-            let _ = run("iptables", &[&["-w", "-D", "FORWARD"][..], &rule].concat());
-        }
-    }
-    for table in [TABLE, "kube-proxy"] {
+    let _ = firewall::dismiss(BRIDGE);
+    for table in [TABLE].into_iter().chain(is_ours.then_some("kube-proxy")) {
         for family in ["ip", "ip6"] {
             let _ = run("nft", &["delete", "table", family, table]);
         }
     }
+    let _ = run("ip", &["link", "delete", BRIDGE]);
+}
+
+fn has_bridge() -> bool {
+    Path::new("/sys/class/net").join(BRIDGE).exists()
 }
 
 /// Which of them exist.
 pub fn left() -> Vec<String> {
     let mut left = Vec::new();
-    if Path::new("/sys/class/net").join(BRIDGE).exists() {
+    if has_bridge() {
         left.push(format!("bridge {BRIDGE}"));
     }
+    let serves_our_pods = |table: &str| {
+        run("nft", &["list", table])
+            .is_ok_and(|rules| rules.contains(POD_SUBNET) || rules.contains(POD_SUBNET_V6))
+    };
     let tables = run("nft", &["list", "tables"]).unwrap_or_default();
     left.extend(
         tables
             .lines()
-            .filter(|line| line.ends_with(TABLE) || line.ends_with(" kube-proxy"))
+            .filter(|line| line.ends_with(TABLE) || (line.ends_with(" kube-proxy") && serves_our_pods(line)))
             .map(str::to_owned),
     );
     let routes = run("ip", &["route", "show", "table", "local", LOAD_BALANCER_SUBNET]).unwrap_or_default();
     left.extend(routes.lines().map(|line| format!("route {line}")));
-    left.extend(
-        forwarding().lines().filter(|line| line.contains(BRIDGE)).map(|line| format!("rule {}", line.trim())),
-    );
+    left.extend(firewall::rules_of(BRIDGE).iter().map(|rule| format!("rule {rule}")));
     left
 }
 

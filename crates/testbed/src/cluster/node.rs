@@ -13,6 +13,7 @@ use crate::image::PAUSE;
 use crate::process::{Lifetime, Process, Program};
 use crate::run::run;
 use crate::tools::{Tool, ToolPaths};
+use crate::{debian, timeout};
 
 /// The socket of containerd. The path of a Unix socket can have 107 bytes at most, so it is short.
 pub fn socket(dir: &Path) -> String {
@@ -44,12 +45,17 @@ pub fn containerd(dir: &Path) -> Result<Process> {
     });
     fs::write(cni.join("10-testbed.conflist"), network.to_string())?;
     // restrict_oom_score_adj: without it runc would reject all pods if root lacks CAP_SYS_RESOURCE.
+    // opt and nri: by default they use the same folder and socket as the user's containerd.
     let config = format!(
         r#"version = 2
 root = {root}
 state = {state}
 [grpc]
   address = {socket}
+[plugins."io.containerd.internal.v1.opt"]
+  path = {opt}
+[plugins."io.containerd.nri.v1.nri"]
+  disable = true
 [plugins."io.containerd.grpc.v1.cri"]
   sandbox_image = "{PAUSE}"
   restrict_oom_score_adj = true
@@ -66,6 +72,7 @@ state = {state}
     config_path = {registries}
 "#,
         registries = quoted(&registries(dir)),
+        opt = quoted(&dir.join("containerd-opt")),
         root = quoted(&dir.join("containerd")),
         state = quoted(&dir.join("containerd-run")),
         socket = json!(socket(dir)),
@@ -74,17 +81,25 @@ state = {state}
     );
     let path = dir.join("containerd.toml");
     fs::write(&path, config)?;
-    Program::new("containerd", Path::new("containerd"), Lifetime::Independent)
+    // It looks for its shim and for runc in PATH, which may have Docker's.
+    let binaries = debian::private_binaries()?;
+    Program::new("containerd", &binaries.join("containerd"), Lifetime::Independent)
+        .env("PATH", format!("{}:{}", binaries.display(), std::env::var("PATH").unwrap_or_default()))
         .args([Path::new("--config"), &path])
         .start(dir)
+}
+
+/// Runs ctr in the kubelet's namespace.
+pub fn ctr(dir: &Path, args: &[&str]) -> Result<String> {
+    run(debian::private_binary("ctr")?, &[&["-a", &socket(dir), "-n", "k8s.io"], args].concat())
 }
 
 /// Waits until containerd answers.
 pub async fn containerd_answers(dir: &Path, containerd: &Process) -> Result<()> {
     let start = Instant::now();
-    while run("ctr", &["-a", &socket(dir), "version"]).is_err() {
+    while ctr(dir, &["version"]).is_err() {
         containerd.check()?;
-        if start.elapsed() > Duration::from_mins(1) {
+        if start.elapsed() > timeout::minutes(1) {
             bail!("containerd does not answer");
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
@@ -95,7 +110,7 @@ pub async fn containerd_answers(dir: &Path, containerd: &Process) -> Result<()> 
 /// Imports an image file.
 pub fn import(dir: &Path, image: &Path) -> Result<()> {
     let image = image.to_str().context("the path of the image is not valid UTF-8")?;
-    run("ctr", &["-a", &socket(dir), "-n", "k8s.io", "images", "import", image]).map(drop)
+    ctr(dir, &["images", "import", image]).map(drop)
 }
 
 pub fn kubelet(dir: &Path, tools: &ToolPaths) -> Result<Process> {
@@ -156,7 +171,13 @@ pub fn kube_proxy(dir: &Path, tools: &ToolPaths) -> Result<Process> {
     });
     let path = dir.join("kube-proxy.json");
     fs::write(&path, config.to_string())?;
+    // At its start it cleans up after its other modes. With modprobe in PATH, that would flush the user's IPVS table.
+    let binaries = dir.join("kube-proxy-path");
+    fs::create_dir_all(&binaries)?;
+    let link = r#"ln -sf "$(command -v nft)" "$(command -v setsid)" "$0""#;
+    run("sh", &["-c", link, &binaries.to_string_lossy()])?;
     Program::new("kube-proxy", tools.get(Tool::KubeProxy)?, Lifetime::Independent)
+        .env("PATH", binaries)
         .args([format!("--config={}", path.display())])
         .start(dir)
 }

@@ -69,7 +69,6 @@ pub async fn start(options: ClusterOptions) -> Result<Cluster> {
         None => cluster.agent = Some(InProcessAgent::start(agent::Options::of(&dir))?),
     }
     node_ready(&client, || programs.iter().try_for_each(crate::process::Process::check)).await?;
-    // With version 2, a cgroup has a weight only after the kubelet has enabled the controllers of its parent.
     let for_services =
         programs.iter().filter(|it| ["kube-controller-manager", "kube-proxy"].contains(&it.name()));
     cgroups::prefer(for_services.chain([&etcd, &apiserver]))?;
@@ -119,7 +118,7 @@ async fn node_ready(client: &Client, check: impl Fn() -> Result<()>) -> Result<(
         if ready && accounts.get_opt("default").await?.is_some() {
             return Ok(());
         }
-        if start.elapsed() > Duration::from_mins(2) {
+        if start.elapsed() > crate::timeout::minutes(2) {
             bail!("the node is not Ready: {conditions:?}");
         }
         tokio::time::sleep(Duration::from_millis(100)).await;

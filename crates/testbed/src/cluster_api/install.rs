@@ -175,7 +175,7 @@ pub async fn test_namespace_is_gone(cluster: &Cluster) -> Result<()> {
     const NAMESPACE: &str = "cert-manager-test";
     let start = Instant::now();
     while !cluster.kubectl(&["get", "namespace", NAMESPACE, "--ignore-not-found", "-o", "name"])?.is_empty() {
-        if start.elapsed() > Duration::from_mins(1) {
+        if start.elapsed() > crate::timeout::minutes(1) {
             bail!("namespace {NAMESPACE} of an earlier clusterctl run is not deleted");
         }
         tokio::time::sleep(Duration::from_millis(250)).await;
@@ -213,7 +213,7 @@ pub async fn available(cluster: &Cluster, namespace: &str) -> Result<()> {
         if !all.is_empty() && others.is_empty() {
             return Ok(());
         }
-        if start.elapsed() > Duration::from_mins(3) {
+        if start.elapsed() > crate::timeout::minutes(3) {
             bail!("Deployments in namespace {namespace} are not Available: {others:?}");
         }
         tokio::time::sleep(Duration::from_millis(250)).await;
@@ -256,7 +256,7 @@ impl Repository {
         }
         // The agent of the test bed does the work of cert-manager. With this setting clusterctl only waits until it
         // works; otherwise it would download and install cert-manager.
-        let signer = json!({"externallyProvisioned": "true", "timeout": "1m"});
+        let signer = json!({"externallyProvisioned": "true", "timeout": format!("{}s", crate::timeout::minutes(1).as_secs())});
         let config = json!({"providers": entries, "cert-manager": signer});
         fs::write(dir.join("clusterctl.yaml"), format!("{config:#}\n"))?;
         Ok(Self { dir, kubeconfig: cluster.kubeconfig() })
@@ -308,6 +308,9 @@ fn adapted(line: &str) -> String {
         policy if policy.starts_with("imagePullPolicy: ") => {
             format!("{indent}imagePullPolicy: IfNotPresent\n{indent}resources: {{requests: {{cpu: 10m}}}}")
         }
+        // On a slow computer, its probe and its lease would restart it again and again.
+        "livenessProbe:" => format!("{line}\n{indent}  failureThreshold: {}", 3 * crate::timeout::factor()),
+        "- --leader-elect" if crate::timeout::factor() > 1 => format!("{line}=false"),
         _ => line.to_owned(),
     }
 }

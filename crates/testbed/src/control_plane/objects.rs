@@ -11,7 +11,7 @@ use kube::{Api, Client, ResourceExt as _};
 use serde_json::{Value, json};
 
 /// How long to wait until a CRD is established. On an idle computer that takes milliseconds.
-const TIMEOUT: Duration = Duration::from_mins(1);
+const TIMEOUT_MINUTES: u64 = 1;
 
 /// Applies objects with server-side apply, in order. Their kinds must be served already.
 pub async fn apply(client: &Client, objects: &[Value]) -> Result<()> {
@@ -109,9 +109,14 @@ async fn apply_whole_crds(client: &Client, objects: &[Value]) -> Result<()> {
                 listed.is_ok_and(|listed| listed.resources.iter().any(|one| one.name == spec.names.plural))
             };
             while !known().await {
-                if start.elapsed() > TIMEOUT {
+                if start.elapsed() > crate::timeout::minutes(TIMEOUT_MINUTES) {
                     let crd = api.get_status(&metadata.name.unwrap_or_default()).await?;
-                    bail!("{group_version} has no {} after {TIMEOUT:?}: {:?}", spec.names.plural, crd.status);
+                    bail!(
+                        "{group_version} has no {} after {:.0?}: {:?}",
+                        spec.names.plural,
+                        start.elapsed(),
+                        crd.status
+                    );
                 }
                 tokio::time::sleep(Duration::from_millis(20)).await;
             }

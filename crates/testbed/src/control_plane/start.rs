@@ -17,7 +17,7 @@ use crate::tools::{self, Tool};
 
 /// How long the API server may take to get ready. That is 4 s on an idle computer with two cores, and much longer if
 /// many start at the same time.
-const TIMEOUT: Duration = Duration::from_mins(2);
+const TIMEOUT_MINUTES: u64 = 2;
 
 /// Logs the metadata of each request, once it is answered or, for a watch, when it begins. Kubernetes and Cluster API
 /// themselves make most requests, and no test counts those, nor the reads with which it waits for a management cluster.
@@ -171,8 +171,8 @@ pub async fn ready(access: &Access, programs: &[&Process]) -> Result<()> {
         };
         match answer {
             Ok(()) => return Ok(()),
-            Err(error) if start.elapsed() > TIMEOUT => {
-                bail!("the API server is not ready after {TIMEOUT:?}: {error}")
+            Err(error) if start.elapsed() > crate::timeout::minutes(TIMEOUT_MINUTES) => {
+                bail!("the API server is not ready after {:.0?}: {error}", start.elapsed())
             }
             Err(_) => tokio::time::sleep(Duration::from_millis(200)).await,
         }

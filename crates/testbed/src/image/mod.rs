@@ -29,9 +29,9 @@ pub fn pause() -> Result<PathBuf> {
         .build_cached()
 }
 
-/// The file of the [`BUSYBOX`] image. Needs the Debian package busybox-static.
+/// The file of the [`BUSYBOX`] image.
 pub fn busybox() -> Result<PathBuf> {
-    let program = Path::new("/bin/busybox");
+    let program = &crate::debian::private_binary("busybox")?;
     let mut image = ImageBuilder::new(BUSYBOX).file(program, "/bin/busybox", 0o755).entrypoint(["/bin/sh"]);
     for applet in run(program, &["--list"])?.lines().filter(|&applet| applet != "busybox") {
         image = image.symlink("/bin/busybox", &format!("/bin/{applet}"));

@@ -48,7 +48,7 @@ pub(super) fn boot(machine: &MachineRecord, network: &NetworkRecord) -> Result<(
     connect(machine, network)?;
     let console =
         File::create(folder.join("bundle/console.log")).context("creating the machine's console.log")?;
-    let status = Command::new("runc")
+    let status = Command::new(crate::debian::private_binary("runc")?)
         .args(["--root", paths::RUNC, "run", "--detach", "--bundle"])
         .arg(folder.join("bundle"))
         .arg(&id)
@@ -62,7 +62,7 @@ pub(super) fn boot(machine: &MachineRecord, network: &NetworkRecord) -> Result<(
         bail!("runc could not start machine {}: {}", machine.name, output.trim());
     }
     // Controllers lose their leases if tests that run beside them take the processors.
-    crate::cluster::cgroups::weigh(&network.tag(), 8)
+    crate::cluster::cgroups::weigh_against_processes(&network.tag(), 8)
 }
 
 fn connect(machine: &MachineRecord, network: &NetworkRecord) -> Result<()> {
@@ -136,9 +136,9 @@ pub(super) fn kill(id: &str) -> Result<()> {
             // A paused process ends only when it is resumed.
             outcome = outcome.and(runc(&["resume", id]));
         }
-        if start.elapsed() > KILL_TIMEOUT {
+        if start.elapsed() > KILL_TIMEOUT * crate::timeout::factor() {
             outcome?;
-            bail!("container {id} is still running {} s after it was killed", KILL_TIMEOUT.as_secs());
+            bail!("container {id} is still running {} s after it was killed", start.elapsed().as_secs());
         }
         std::thread::sleep(Duration::from_millis(20));
     }

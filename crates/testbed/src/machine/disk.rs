@@ -44,7 +44,7 @@ pub(super) fn write_files(
     disk.write("/etc/hostname", &format!("{name}\n"), 0o644)?;
     disk.write("/etc/hosts", &hosts(record), 0o644)?;
     disk.write("/etc/machine-id", "", 0o444)?;
-    disk.write("/etc/resolv.conf", &resolver(network)?, 0o644)?;
+    disk.write("/etc/resolv.conf", &resolver(network), 0o644)?;
     let environment = format!("[Manager]\nDefaultEnvironment=GOGC={}\n", crate::process::GOGC);
     disk.write("/etc/systemd/system.conf.d/go.conf", &environment, 0o644)?;
     if !options.authorized_keys.is_empty() {
@@ -79,14 +79,13 @@ fn hosts(record: &MachineRecord) -> String {
 
 /// The content of `/etc/resolv.conf`. A machine without internet access uses this computer, which refuses at once;
 /// otherwise each lookup would wait for a timeout.
-fn resolver(network: &NetworkRecord) -> Result<String> {
-    if network.internet {
-        let own = std::fs::read_to_string("/etc/resolv.conf").context("reading /etc/resolv.conf")?;
-        if !own.contains("nameserver 127.") {
-            return Ok(own);
-        }
-    }
-    Ok(format!("nameserver {}\noptions timeout:1 attempts:1\n", network.gateway))
+fn resolver(network: &NetworkRecord) -> String {
+    // systemd-resolved listens on the loopback interface, and lists its own servers in the second file.
+    ["/etc/resolv.conf", "/run/systemd/resolve/resolv.conf"]
+        .into_iter()
+        .filter_map(|file| std::fs::read_to_string(file).ok())
+        .find(|text| network.internet && !text.contains("nameserver 127."))
+        .unwrap_or_else(|| format!("nameserver {}\noptions timeout:1 attempts:1\n", network.gateway))
 }
 
 /// Configures the containerd of the distribution for a worker.

@@ -8,6 +8,10 @@ systemctl mask --quiet apt-daily.timer apt-daily-upgrade.timer dpkg-db-backup.ti
   systemd-modules-load.service sys-kernel-debug.mount sys-kernel-tracing.mount sys-fs-fuse-connections.mount \
   dev-hugepages.mount
 
+# These would change the kernel that machines share with the user: its sysctls, audit log and emulators for other architectures.
+systemctl mask --quiet systemd-sysctl.service systemd-journald-audit.socket systemd-binfmt.service \
+  proc-sys-fs-binfmt_misc.automount
+
 # Three ways to be somebody else than root: sudo as clouds have it, sudo that insists on a terminal, none at all.
 useradd --create-home --shell /bin/bash ubuntu
 useradd --create-home --shell /bin/bash strict

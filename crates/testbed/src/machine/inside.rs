@@ -40,7 +40,7 @@ impl Machine {
 
     /// Runs a shell command as root with `input` on its stdin.
     pub async fn exec_with_input(&self, command: &str, input: &str) -> Result<Output> {
-        let mut child = tokio::process::Command::new("runc")
+        let mut child = tokio::process::Command::new(crate::debian::private_binary("runc")?)
             .args(["--root", paths::RUNC, "exec", &self.id(), "/bin/sh", "-c", command])
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
@@ -82,7 +82,10 @@ impl Machine {
         let (folder, tar) = (self.folder(), tar.to_owned());
         let name = format!("import-{}.tar", std::process::id());
         let inside = tokio::task::spawn_blocking(move || disk::copy_in(&folder, &tar, &name)).await??;
-        let result = self.exec(&format!("ctr -n k8s.io images import {inside}")).await;
+        // containerd may still be starting.
+        let seconds = crate::timeout::minutes(1).as_secs();
+        let result =
+            self.exec(&format!("ctr --connect-timeout {seconds}s -n k8s.io images import {inside}")).await;
         self.exec(&format!("rm -f {inside}")).await?;
         result.map(drop)
     }

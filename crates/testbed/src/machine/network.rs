@@ -162,25 +162,7 @@ fn create(options: NetworkOptions) -> Result<Network> {
         Network { record, owner: Some(owner) }
     };
     // From here on the network is removed if anything fails, because this value is dropped.
-    sysctls::hold(
-        &network.record.tag(),
-        // This computer forwards packets of the machines. systemd, kubelet and containerd of each machine need a
-        // dozen inotify instances, so the default limit of 128 would be reached with the third machine.
-        &[("net.ipv4.ip_forward", "1"), ("fs.inotify.max_user_instances", "8192")],
-    )?;
-    // A kubelet or systemd in a machine changes these settings, which affect the whole computer.
-    sysctls::remember(
-        &network.record.tag(),
-        &[
-            "kernel.panic",
-            "kernel.panic_on_oops",
-            "kernel.pid_max",
-            "kernel.keys.root_maxbytes",
-            "kernel.keys.root_maxkeys",
-            "vm.overcommit_memory",
-            "vm.panic_on_oom",
-        ],
-    )?;
+    sysctls::hold_for_nodes(&network.record.tag())?;
     bridge(&network.record)?;
     firewall::open(&network.record)?;
     Ok(network)
@@ -247,7 +229,7 @@ fn bridge(record: &NetworkRecord) -> Result<()> {
     let (name, gateway, prefix) = (record.bridge(), record.gateway, record.prefix);
     // With an explicit MAC address, because the bridge would otherwise change its address when machines come and go.
     let script = format!(
-        "link add {name} address {mac} type bridge\naddr add {gateway}/{prefix} dev {name}\nlink set {name} up\n",
+        "link add {name} address {mac} type bridge nf_call_iptables 1\naddr add {gateway}/{prefix} dev {name}\nlink set {name} up\n",
         mac = mac(gateway)
     );
     shell::feed("ip", &["-batch", "-"], &script).map(drop)

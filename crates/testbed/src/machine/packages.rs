@@ -5,12 +5,8 @@ use anyhow::{Context, Result, bail};
 use std::sync::Mutex;
 
 /// The Debian packages of the programs that create and reach machines.
-const PACKAGES: [&str; 5] = ["debootstrap", "runc", "iproute2", "iptables", "openssh-client"];
-
-/// Kernel modules that containers in a machine need and that a machine cannot load itself, with a path that exists if
-/// the module is loaded.
-const MODULES: [(&str, &str); 2] =
-    [("overlay", "/sys/module/overlay"), ("br_netfilter", "/proc/sys/net/bridge")];
+pub(crate) const PACKAGES: [&str; 7] =
+    ["debootstrap", "debian-archive-keyring", "runc", "iproute2", "iptables", "nftables", "openssh-client"];
 
 static CHECKED: Mutex<bool> = Mutex::new(false);
 
@@ -25,11 +21,9 @@ pub(super) fn ensure() -> Result<()> {
         return Ok(());
     }
     crate::debian::ensure(&PACKAGES)?;
-    for (module, present) in MODULES {
-        if !std::path::Path::new(present).exists() && !built_in(module) {
-            shell::run("modprobe", &[module])
-                .with_context(|| format!("containers in machines need the kernel module {module}"))?;
-        }
+    // A machine cannot load it.
+    if !built_in("overlay") {
+        shell::run("modprobe", &["overlay"]).context("machines need the kernel module overlay")?;
     }
     *checked = true;
     Ok(())

@@ -13,7 +13,7 @@ impl Machine {
     /// Waits until sshd answers and all users can log in, not only root.
     pub async fn wait_for_ssh(&self) -> Result<()> {
         // Usually it answers after 3 s, or 8 s if three machines start together; a busy computer may need longer.
-        let timeout = Duration::from_mins(1);
+        let timeout = crate::timeout::minutes(1);
         let start = Instant::now();
         while !(self.sshd_answers().await && self.users_may_log_in()?) {
             if start.elapsed() > timeout {
@@ -36,7 +36,10 @@ impl Machine {
             BufReader::new(stream).read_line(&mut line).await?;
             std::io::Result::Ok(line.starts_with("SSH-2.0-"))
         };
-        matches!(tokio::time::timeout(Duration::from_secs(2), greeting).await, Ok(Ok(true)))
+        matches!(
+            tokio::time::timeout(Duration::from_secs(2) * crate::timeout::factor(), greeting).await,
+            Ok(Ok(true))
+        )
     }
 
     /// During the boot, systemd allows only root to log in.
@@ -47,7 +50,7 @@ impl Machine {
     /// Waits until cloud-init has finished. Errors that it reports are returned.
     pub async fn wait_for_cloud_init(&self) -> Result<()> {
         // User data may download something. A test whose user data takes longer must wait itself.
-        let timeout = Duration::from_mins(3);
+        let timeout = crate::timeout::minutes(3);
         let start = Instant::now();
         loop {
             if let Some(root) = self.proc_root()?

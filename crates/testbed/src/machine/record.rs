@@ -1,7 +1,7 @@
 //! The record of a machine: enough to start it again or to remove it from another process.
 
+use super::paths;
 use super::registry::NetworkRecord;
-use super::{paths, shell};
 use anyhow::{Context, Result, bail};
 use serde::{Deserialize, Serialize};
 use std::net::Ipv4Addr;
@@ -100,5 +100,5 @@ pub(super) fn check_name(what: &str, name: &str) -> Result<()> {
 /// Runs `runc` with the state folder of the test bed.
 pub(super) fn runc(arguments: &[&str]) -> Result<String> {
     let all: Vec<&str> = ["--root", paths::RUNC].into_iter().chain(arguments.iter().copied()).collect();
-    shell::run("runc", &all)
+    crate::run::run(crate::debian::private_binary("runc")?, &all)
 }

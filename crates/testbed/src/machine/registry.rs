@@ -32,7 +32,7 @@ impl NetworkRecord {
     }
 
     pub fn bridge(&self) -> String {
-        format!("{}br", self.tag())
+        bridge(&self.tag())
     }
 
     /// The first address of the network.
@@ -48,6 +48,10 @@ impl NetworkRecord {
         let shorter = mask(self.prefix.min(prefix));
         self.base() & shorter == base & shorter
     }
+}
+
+pub(super) fn bridge(tag: &str) -> String {
+    format!("{tag}br")
 }
 
 pub(super) fn mask(prefix: u8) -> u32 {

@@ -3,7 +3,9 @@
 //! Several networks, processes and a management cluster may need the same setting at the same time. So the original
 //! values are recorded together with the names of those who need the change.
 
+use super::forwarding;
 use super::paths::{self, RUNTIME};
+use crate::run::run;
 use anyhow::{Context, Result};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -13,6 +15,54 @@ use std::path::{Path, PathBuf};
 struct Ledger {
     original: BTreeMap<String, String>,
     holders: BTreeMap<String, BTreeSet<String>>,
+    /// Whether the test bed has loaded the module br_netfilter.
+    #[serde(default)]
+    loaded_bridge_filter: bool,
+    /// Set if the test bed has turned forwarding on.
+    before_forwarding: Option<forwarding::Before>,
+}
+
+const FORWARDING: &str = "net.ipv4.ip_forward";
+const BRIDGE_FILTERS: [&str; 3] = [
+    "net.bridge.bridge-nf-call-iptables",
+    "net.bridge.bridge-nf-call-ip6tables",
+    "net.bridge.bridge-nf-call-arptables",
+];
+/// A kubelet sets these for the whole computer, even from within a container.
+const SET_BY_KUBELETS: [&str; 6] = [
+    "kernel.panic",
+    "kernel.panic_on_oops",
+    "kernel.keys.root_maxbytes",
+    "kernel.keys.root_maxkeys",
+    "vm.overcommit_memory",
+    "vm.panic_on_oom",
+];
+
+/// Prepares the kernel for kubelets and their pods, on this computer or in machines.
+pub(crate) fn hold_for_nodes(holder: &str) -> Result<()> {
+    remember(holder, &SET_BY_KUBELETS)?;
+    // Each node needs a dozen inotify instances, and the default limit is 128.
+    hold(
+        holder,
+        &[
+            (FORWARDING, "1"),
+            ("fs.inotify.max_user_instances", "8192"),
+            ("fs.inotify.max_user_watches", "524288"),
+        ],
+    )?;
+    load_bridge_filter()
+}
+
+/// The module would send the traffic of all bridges through the firewall, where Docker's policy drops that of the user's
+/// VMs. So it is turned off, and our bridges opt in.
+fn load_bridge_filter() -> Result<()> {
+    let _lock = paths::registry_lock()?;
+    if file(BRIDGE_FILTERS[0]).exists() {
+        return Ok(());
+    }
+    write(&Ledger { loaded_bridge_filter: true, ..read()? })?;
+    run("modprobe", &["br_netfilter"]).context("pods need the kernel module br_netfilter")?;
+    BRIDGE_FILTERS.iter().try_for_each(|name| set(name, "0"))
 }
 
 /// Changes settings until `holder` releases them. A number that is already higher stays.
@@ -21,6 +71,9 @@ pub fn hold(holder: &str, settings: &[(&str, &str)]) -> Result<()> {
     let mut ledger = read()?;
     for (name, value) in settings {
         let current = get(name)?;
+        if *name == FORWARDING && current == "0" {
+            ledger.before_forwarding = Some(forwarding::Before::turning_on()?);
+        }
         ledger.original.entry((*name).to_owned()).or_insert_with(|| current.clone());
         ledger.holders.entry(holder.to_owned()).or_default().insert((*name).to_owned());
         write(&ledger)?;
@@ -57,9 +110,17 @@ pub fn release(holder: &str) -> Result<()> {
         if ledger.holders.values().any(|held| held.contains(&name)) {
             continue;
         }
-        if let Some(value) = ledger.original.remove(&name) {
+        let original = ledger.original.remove(&name);
+        if let Some(before) = ledger.before_forwarding.take_if(|_| name == FORWARDING) {
+            before.restore()?;
+        } else if let Some(value) = original {
             set(&name, &value)?;
         }
+    }
+    // Whoever has turned a filter on since needs the module.
+    let is_off = |name: &&str| get(name).is_ok_and(|value| value == "0");
+    if ledger.holders.is_empty() && ledger.loaded_bridge_filter && BRIDGE_FILTERS.iter().all(is_off) {
+        let _ = run("rmmod", &["br_netfilter"]);
     }
     write(&ledger)
 }

@@ -59,7 +59,7 @@ pub fn busybox_image(scratch: &Path, name: &str) -> PathBuf {
     let files = scratch.join("files");
     std::fs::create_dir_all(&blobs).unwrap();
     std::fs::create_dir_all(files.join("bin")).unwrap();
-    std::fs::copy("/bin/busybox", files.join("bin/busybox")).expect("install the package busybox-static");
+    std::fs::copy(testbed::debian::private_binary("busybox").unwrap(), files.join("bin/busybox")).unwrap();
     let layer = scratch.join("layer.tar");
     run("tar", &["-C", path(&files), "-cf", path(&layer), "bin"]);
     let put = |bytes: &[u8]| {
@@ -110,7 +110,7 @@ pub fn left_behind(tag: &str, folder: &Path) -> Vec<String> {
     look("namespace", run("ip", &["netns", "list"]), tag);
     look("container", run("ls", &["/run/k0smotron-testbed/runc"]), tag);
     look("rule", run("iptables", &["-w", "-S"]), tag);
-    look("rule", run("iptables", &["-w", "-t", "nat", "-S"]), tag);
+    look("rule", run("nft", &["list", "ruleset"]), tag);
     look("registry", run("ls", &["/run/k0smotron-testbed/networks"]), tag);
     let cgroups =
         Command::new("find").args(["/sys/fs/cgroup", "-maxdepth", "2", "-name", tag]).output().unwrap();

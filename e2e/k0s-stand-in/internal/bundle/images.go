@@ -69,7 +69,7 @@ func images(bins []string, to string, v version.Version) error {
 	if err != nil {
 		return err
 	}
-	packet, err := packetTools()
+	packet, err := packetTools(bins)
 	if err != nil {
 		return err
 	}
@@ -82,7 +82,7 @@ func images(bins []string, to string, v version.Version) error {
 		{names["kuberouter"], network, []string{"/usr/local/bin/network-agent"}, ""},
 		{names["kubeproxy"], append(packet, entry{path: "usr/local/bin/kube-proxy", from: proxy}), []string{"/usr/local/bin/kube-proxy"}, ""},
 		{names["konnectivity"], []entry{{path: "proxy-agent", from: agent}}, []string{"/proxy-agent"}, nobody},
-		{names["coredns"], append(shell(), entry{path: "coredns", from: dns}), []string{"/bin/sh", "-c", coreDNS, "coredns"}, nobody},
+		{names["coredns"], append(shell(bins), entry{path: "coredns", from: dns}), []string{"/bin/sh", "-c", coreDNS, "coredns"}, nobody},
 	}
 	f, err := os.Create(to)
 	if err != nil {
@@ -102,7 +102,7 @@ func images(bins []string, to string, v version.Version) error {
 }
 
 // packetTools lists the programs that kube-proxy calls, with their libraries.
-func packetTools() ([]entry, error) {
+func packetTools(bins []string) ([]entry, error) {
 	var out []entry
 	libs := map[string]bool{}
 	for _, name := range []string{"nft", "xtables-nft-multi", "conntrack", "ipset"} {
@@ -134,11 +134,11 @@ func packetTools() ([]entry, error) {
 		}
 		out = append(out, entry{path: strings.TrimPrefix(l, "/"), from: real})
 	}
-	return append(out, shell()...), nil
+	return append(out, shell(bins)...), nil
 }
 
-func shell() []entry {
-	busybox, err := find([]string{"/usr/bin", "/bin"}, []string{"busybox"})
+func shell(bins []string) []entry {
+	busybox, err := find(bins, []string{"busybox"})
 	if err != nil {
 		return nil
 	}
@@ -156,7 +156,7 @@ func networkAgent(bins []string) ([]entry, error) {
 			return nil, err
 		}
 	}
-	out := append([]entry{{path: "usr/local/bin/network-agent", from: agent}}, shell()...)
+	out := append([]entry{{path: "usr/local/bin/network-agent", from: agent}}, shell(bins)...)
 	for _, p := range []string{"bridge", "host-local", "loopback", "portmap"} {
 		from, err := find([]string{"/usr/lib/cni", "/opt/cni/bin"}, []string{p})
 		if err != nil {

@@ -73,8 +73,10 @@ impl Developer {
         let node = ImageBuilder::new("testbed.local/kind-node:1")
             .text("/etc/containerd/config.toml", "version = 2", 0o644)
             .directory("/tmp", 0o1777);
-        let programs = ["/usr/bin/ctr", "/usr/bin/containerd", "/usr/bin/sleep"];
-        let node = programs.iter().fold(node, |image, path| image.program(Path::new(path), path));
+        let node = node
+            .program(&testbed::debian::private_binary("ctr")?, "/usr/bin/ctr")
+            .program(&testbed::debian::private_binary("containerd")?, "/usr/bin/containerd")
+            .program(Path::new("/usr/bin/sleep"), "/usr/bin/sleep");
         self.engine.docker(&["load", "--input", &node.build_cached()?.to_string_lossy()]).await?;
         fs::hard_link(
             user.cluster.dir().join("containerd.sock"),
