@@ -5,6 +5,8 @@ mod activity;
 mod estimate;
 mod root;
 mod run;
+#[cfg(all(test, target_os = "linux"))]
+mod script_tests;
 mod shell;
 mod show;
 mod steps;
@@ -12,16 +14,8 @@ mod steps;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use anyhow::{Context, Result, bail};
+use anyhow::{Context, Result, anyhow, bail};
 use tools::{Files, Tool};
-
-const USAGE: &str = "\
-usage: hack/quickstart [up | status | shell [COMMAND...] | down]
-
-up      starts a management cluster on this machine, and a k0s cluster that it manages (the default)
-status  shows what is running
-shell   starts a shell, or a command, with kubectl, clusterctl and the kubeconfigs of both clusters
-down    removes everything that is running";
 
 fn main() -> ExitCode {
     let args: Vec<String> = std::env::args().skip(1).collect();
@@ -33,14 +27,7 @@ fn main() -> ExitCode {
         ["shell", ref command @ ..] => return shell::open(command),
         // A step of `up`, which runs as a separate process.
         ["tools", set] => tools(set),
-        ["help" | "--help" | "-h"] => {
-            eprintln!("{USAGE}");
-            Ok(())
-        }
-        _ => {
-            eprintln!("{USAGE}");
-            return ExitCode::from(2);
-        }
+        _ => Err(anyhow!("unknown arguments; see `hack/quickstart --help`")),
     };
     match result {
         Ok(()) => ExitCode::SUCCESS,

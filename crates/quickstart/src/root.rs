@@ -20,9 +20,7 @@ pub fn ask() -> Result<()> {
     if is_root() {
         return Ok(());
     }
-    eprintln!(
-        "Everything is built with your user. A cluster on this machine needs root, so sudo may now ask for your password."
-    );
+    eprintln!("Everything is built with your user. The clusters need root, so they are started with sudo.");
     let status = Command::new("sudo").arg("-v").status();
     ensure!(
         status.context("cannot run sudo; install it, or run this as root")?.success(),

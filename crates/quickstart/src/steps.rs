@@ -42,7 +42,10 @@ pub const STEPS: [Step; 11] = [
         args: &[
             "build",
             "--locked",
-            "--config=crates/quickstart/cargo-config.toml",
+            // It builds nothing, but gives dependencies the features that they have in `cargo test`.
+            "--examples",
+            // The manager is copied into an image and imported at each start.
+            "--config=profile.dev.package.manager.strip=true",
             "--workspace",
             "--bin",
             "manager",
@@ -76,7 +79,7 @@ pub const STEPS: [Step; 11] = [
     Step {
         name: "packages",
         needs: &["k0smotron"],
-        doing: "installing Debian packages",
+        doing: "unpacking containerd and runc",
         seconds: 20.0,
         program: Program::DemoAsRoot,
         args: &["packages"],
