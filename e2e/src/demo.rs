@@ -95,7 +95,9 @@ impl Demo {
         if self.namespace != "default" {
             let _ = bed.cluster.kubectl(&["create", "namespace", &self.namespace]);
         }
-        bed.cluster.kubectl(&["apply", "-f", &file.display().to_string()])?;
+        // kubectl gives the first OpenAPI document only 32 s by default.
+        let timeout = format!("--request-timeout={}s", testbed::timeout::minutes(1).as_secs());
+        bed.cluster.kubectl(&["apply", &timeout, "-f", &file.display().to_string()])?;
         Ok(())
     }
 

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 /// `K0SMOTRON_TIMEOUT_FACTOR`, which is above 1 on a slow computer.
-pub(crate) fn factor() -> u32 {
+pub fn factor() -> u32 {
     std::env::var("K0SMOTRON_TIMEOUT_FACTOR").ok().and_then(|text| text.parse().ok()).unwrap_or(1).max(1)
 }
 

@@ -10,6 +10,7 @@ use e2e::host_images::HostImages;
 use e2e::k0s::K0s;
 use e2e::progress::Progress;
 use e2e::{images, k0s, kubeconfigs, machines, repo, stand_in, table};
+use serde_json::Value;
 use testbed::cluster::{self, Cluster, ClusterOptions};
 use testbed::machine::{fleet, rootfs};
 use testbed::tools::{self, Files, Tool};
@@ -125,7 +126,22 @@ async fn create(state: &Path, demo: &Demo) -> Result<String> {
     let bed = Bed { cluster: Cluster::attach(state)?, k0s: K0s::find(k0s::VERSION)? };
     let hosts = fleet::list(state)?;
     let host = hosts.first().context("no host is running")?;
-    demo.apply(&bed, host, &fleet::ssh_key(state), |_| {})?;
+    // On a slow computer they would lose their leases, and each restart would make it slower. There is one replica.
+    let without_leases = |object: &mut Value| {
+        if testbed::timeout::factor() > 1 && object["kind"] == "K0smotronControlPlane" {
+            for component in ["controllerManager", "scheduler"] {
+                object["spec"]["k0sConfig"]["spec"][component]["extraArgs"]["leader-elect"] = "false".into();
+            }
+        }
+    };
+    while let Err(error) = demo.apply(&bed, host, &fleet::ssh_key(state), without_leases) {
+        // On a busy computer, a webhook that has just started may not answer yet.
+        if progress.seconds() > testbed::timeout::minutes(1).as_secs_f64() {
+            return Err(error);
+        }
+        progress.log(&format!("trying again after: {error:#}"));
+        tokio::time::sleep(std::time::Duration::from_secs(5)).await;
+    }
     let kubeconfig = demo.ready(&bed.cluster, &progress).await?;
     Ok(format!("{}\nThe cluster runs {}.", table::of(demo, &bed.cluster, &kubeconfig)?, bed.k0s.describe()))
 }

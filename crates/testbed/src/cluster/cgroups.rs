@@ -45,7 +45,7 @@ fn hierarchies() -> Vec<PathBuf> {
 pub fn create() -> Result<()> {
     hierarchies().iter().try_for_each(|root| create_in(root))?;
     // The pods are up to a dozen control planes, whose probes fail if they get too little.
-    weigh_against_processes(GROUP, 16)
+    weigh(GROUP, Weight { v1: 16, v2: 4 })
 }
 
 fn create_in(root: &Path) -> Result<()> {
@@ -70,24 +70,18 @@ fn create_in(root: &Path) -> Result<()> {
     Ok(())
 }
 
-/// Weighs a top-level cgroup on version 1, where it competes with single processes. On version 2 its neighbours are
-/// systemd's slices, and more weight would starve the kubelet and everything that the user runs.
-pub fn weigh_against_processes(group: &str, processes: u32) -> Result<()> {
-    if is_unified() { Ok(()) } else { weigh(group, processes) }
-}
-
-/// Gives these processes CPU time before the pods get any. Every controller and every test waits for the API server,
+/// Gives these processes CPU time apart from the pods. Every controller and every test waits for the API server,
 /// which needs seconds for a request if it counts as one process among starting control planes.
 pub fn prefer<'a>(mut processes: impl Iterator<Item = &'a Process>) -> Result<()> {
-    processes.try_for_each(|process| add("preferred", process.pid(), 100))
+    processes.try_for_each(|process| add("preferred", process.pid(), Weight { v1: 100, v2: 1 }))
 }
 
 /// Gives this process, and those that it starts from now on, as much CPU time as all pods together.
 pub fn join() -> Result<()> {
-    add(TEST, Pid::this().as_raw(), 2)
+    add(TEST, Pid::this().as_raw(), Weight { v1: 2, v2: 2 })
 }
 
-fn add(name: &str, pid: i32, weight: u32) -> Result<()> {
+fn add(name: &str, pid: i32, weight: Weight) -> Result<()> {
     let name = format!("{GROUP}/{name}");
     for root in hierarchies().iter().filter(|root| root.join(GROUP).join("cpu.stat").exists()) {
         let group = root.join(&name);
@@ -98,14 +92,20 @@ fn add(name: &str, pid: i32, weight: u32) -> Result<()> {
     weigh(&name, weight)
 }
 
-/// Gives a cgroup as much CPU time as so many processes beside it get. By default it counts as one.
-fn weigh(group: &str, processes: u32) -> Result<()> {
+/// Multiples of a cgroup's default share of CPU time. On version 1 its neighbours are single processes. On version 2
+/// they are systemd's slices, and the same weight would starve the kubelet and everything that the user runs.
+#[derive(Clone, Copy)]
+pub struct Weight {
+    pub v1: u32,
+    pub v2: u32,
+}
+
+pub fn weigh(group: &str, weight: Weight) -> Result<()> {
     for root in hierarchies() {
-        for (file, of_one) in [("cpu.shares", 1024), ("cpu.weight", 100)] {
+        for (file, value) in [("cpu.shares", 1024 * weight.v1), ("cpu.weight", 100 * weight.v2)] {
             let file = root.join(group).join(file);
             if file.exists() {
-                fs::write(&file, (of_one * processes).to_string())
-                    .with_context(|| file.display().to_string())?;
+                fs::write(&file, value.to_string()).with_context(|| file.display().to_string())?;
             }
         }
     }

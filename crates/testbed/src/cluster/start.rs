@@ -64,6 +64,10 @@ pub async fn start(options: ClusterOptions) -> Result<Cluster> {
     ];
     let client = access.client().await?;
     apply(&client, &objects()).await?;
+    if let factor @ 2.. = crate::timeout::factor() {
+        let policy = include_str!("slow-probes.yaml").replace("FACTOR", &factor.to_string());
+        apply(&client, &crate::yaml::objects(&policy)?).await?;
+    }
     match &options.keep {
         Some(program) => programs.push(control_plane::agent(&dir, program, &state)?),
         None => cluster.agent = Some(InProcessAgent::start(agent::Options::of(&dir))?),

@@ -251,7 +251,13 @@ impl Repository {
             let Provider { name, kind, version, dir: source } = provider;
             let target = dir.join(format!("{}{name}", kind.prefix())).join(version);
             release::Files::read(source)?.write(&target)?;
-            let url = format!("file://{}", target.join(kind.components()).display());
+            let components = target.join(kind.components());
+            if crate::timeout::factor() > 1 {
+                // On a slow computer, lost leases would restart the managers again and again.
+                let text = fs::read_to_string(&components)?;
+                fs::write(&components, text.replace("- --leader-elect\n", "- --leader-elect=false\n"))?;
+            }
+            let url = format!("file://{}", components.display());
             entries.push(json!({"name": name, "type": kind.type_name(), "url": url}));
         }
         // The agent of the test bed does the work of cert-manager. With this setting clusterctl only waits until it
@@ -308,9 +314,6 @@ fn adapted(line: &str) -> String {
         policy if policy.starts_with("imagePullPolicy: ") => {
             format!("{indent}imagePullPolicy: IfNotPresent\n{indent}resources: {{requests: {{cpu: 10m}}}}")
         }
-        // On a slow computer, its probe and its lease would restart it again and again.
-        "livenessProbe:" => format!("{line}\n{indent}  failureThreshold: {}", 3 * crate::timeout::factor()),
-        "- --leader-elect" if crate::timeout::factor() > 1 => format!("{line}=false"),
         _ => line.to_owned(),
     }
 }

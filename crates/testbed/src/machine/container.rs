@@ -3,6 +3,7 @@
 use super::record::{MachineRecord, runc};
 use super::registry::NetworkRecord;
 use super::{disk, mounts, network, oci, paths, shell};
+use crate::cluster::cgroups::{self, Weight};
 use anyhow::{Context, Result, bail};
 use serde::Deserialize;
 use std::fmt::Write;
@@ -62,7 +63,7 @@ pub(super) fn boot(machine: &MachineRecord, network: &NetworkRecord) -> Result<(
         bail!("runc could not start machine {}: {}", machine.name, output.trim());
     }
     // Controllers lose their leases if tests that run beside them take the processors.
-    crate::cluster::cgroups::weigh_against_processes(&network.tag(), 8)
+    cgroups::weigh(&network.tag(), Weight { v1: 8, v2: 1 })
 }
 
 fn connect(machine: &MachineRecord, network: &NetworkRecord) -> Result<()> {
