@@ -13,16 +13,18 @@ RUN cd /src && \
       -name '*.rs' -exec sh -c 'echo "/*! Empty. */ fn main() { }" >"$0"' {} \;
 
 FROM $BUILDER AS build
+# A Cargo profile: release, or quick for a trial.
+ARG PROFILE=release
 WORKDIR /src
 # With an explicit target, the flag does not reach procedural macros, which cannot be linked statically.
 ENV RUSTFLAGS=-Ctarget-feature=+crt-static CARGO_BUILD_TARGET=host-tuple
 COPY --from=skeleton /src .
-RUN cargo build --locked --release --package manager --package snapshot
+RUN cargo build --locked --profile "$PROFILE" --package manager --package snapshot
 COPY . .
 # Cargo compares file times, and the sources may be older than the empty crates.
 RUN find crates -name '*.rs' -exec touch {} + && \
-    cargo build --locked --release --package manager --package snapshot && \
-    install -D -t /image target/*/release/manager target/*/release/snapshot && \
+    cargo build --locked --profile "$PROFILE" --package manager --package snapshot && \
+    install -D -t /image target/*/"$PROFILE"/manager target/*/"$PROFILE"/snapshot && \
     ln -s manager /image/extension-webhook-server && \
     install -D -m 644 /etc/ssl/certs/ca-certificates.crt /image/etc/ssl/certs/ca-certificates.crt && \
     install -D -m 644 LICENSE /image/licenses/LICENSE && \

@@ -10,6 +10,7 @@ mod background;
 mod issue;
 mod owners;
 mod rules;
+#[cfg(feature = "snapshots")]
 mod sealed;
 #[cfg(test)]
 mod tests;
@@ -29,6 +30,7 @@ pub use background::in_background;
 pub use issue::{generate_cas, issue_kubeconfig, pair_data, read_ca, secret_body};
 pub use owners::{mend_kubeconfigs, take_back_cas};
 pub use rules::{CaState, ISSUED_FOR, KubeconfigState, Purpose, check_ca, check_expiry, issued};
+#[cfg(feature = "snapshots")]
 pub use sealed::{conflict, other_keys, sealed_digest, sealed_pair};
 pub use verdict::{Action, KeyFacts, Verdict, check, check_only};
 pub use wanted::{Route, Wanted};
