@@ -424,7 +424,7 @@ reasons! {
         DATA_MISSING "DataMissing" {
             meaning: "The cluster has served, and the volumes with its data are gone or empty.",
             next: "It stays down, because its workers would drop their pods if it started empty.",
-            remedy: "Restore the volumes, or start empty with the annotation that the message names.",
+            remedy: "Restore a Snapshot or the volumes, or start empty with the annotation in the message.",
         }
         WAITING_FOR_RESTORE "WaitingForRestore" {
             meaning: "The Cluster comes from a backup, and some of its objects have not arrived.",
