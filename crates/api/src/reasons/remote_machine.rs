@@ -80,10 +80,11 @@ reasons! {
                      Machine.",
         }
         UNSUPPORTED_BOOTSTRAP_FORMAT "UnsupportedBootstrapFormat" {
-            meaning: "The bootstrap data is not cloud-config that can be carried out over SSH, or the host \
-                      does not run Linux.",
+            meaning: "The bootstrap data cannot be run over SSH, or does not suit the host's operating \
+                      system or architecture.",
             next: "The controller sends nothing to the host.",
-            remedy: "Use a bootstrap provider that creates cloud-config, and a Linux host.",
+            remedy: "For Linux, use cloud-config. For Windows, use a K0sWorkerConfig with the platform \
+                     windows, an amd64 host and no spec.provisionJob.",
         }
         CONNECT_FAILED "ConnectFailed" {
             meaning: "The host cannot be reached over SSH, or the connection was lost.",
