@@ -93,83 +93,80 @@ pub async fn run(context: Context, workloads: WorkloadClusters, concurrency: usi
 }
 
 /// The same with another image from which the Jobs of a restore take etcdutl.
-#[inline(never)]
-pub fn run_with_etcd_image(
+pub async fn run_with_etcd_image(
     context: Context,
     workloads: WorkloadClusters,
     concurrency: usize,
     etcd_image: String,
-) -> reconcile::Task {
-    Box::pin(async move {
-        let primary = context.primary::<K0sControlPlane>();
-        let (wake, woken) = unbounded_channel();
-        let (keys, triggers) = Keys::new(&context, Triggers::new());
-        let (snapshots, triggers) = Snapshots::for_control_planes(&context, &primary, triggers);
-        let (tunnels, triggers) = tunnel::Watches::new(&context, triggers);
-        let (sources, triggers) = content::Watches::new(&context, &primary, triggers);
-        let controller = Arc::new(ControlPlanes {
-            client: context.client().clone(),
-            clusters: context.typed(""),
-            machines: context.cache(ApiResource::erase::<Machine>(&()), "", kept::machine),
-            machine_pools: context.cache(ApiResource::erase::<MachinePool>(&()), "", reconcile::nothing),
-            health_checks: OptionalKind::watch(&context, HEALTH_CHECKS, "", |it| Ok(HealthCheck::of(&it))),
-            configs: Referred::new(&context, kept::config),
-            infrastructure: Referred::new(&context, kept::infrastructure),
-            templates: Referred::new(&context, kept::template),
-            init_locks: context.cache(ApiResource::erase::<ConfigMap>(&()), INIT_LOCKS, reconcile::nothing),
-            keys,
-            content: sources,
-            snapshots,
-            etcd_image,
-            tunnels,
-            expiries: certificates::Expiries::register(context.metrics()),
-            pushes: ConfigPushes::default(),
-            workloads,
-            wake,
-        });
-        gauges::register(context.metrics(), &primary, &controller.machines);
-        let (for_clusters, for_templates) = (primary.clone(), primary.clone());
-        let (for_checks, all) = (primary.clone(), primary.clone());
-        // Of workers it matters only whether there are any.
-        let triggers = triggers
-            .by(&controller.clusters, move |change| {
-                let Key { namespace, name } = &change.key;
-                let names = [name.as_str()].into_iter().chain(tunnel::rival_of(name));
-                names.flat_map(|name| of_cluster(&for_clusters, namespace, name)).collect()
+) {
+    let primary = context.primary::<K0sControlPlane>();
+    let (wake, woken) = unbounded_channel();
+    let (keys, triggers) = Keys::new(&context, Triggers::new());
+    let (snapshots, triggers) = Snapshots::for_control_planes(&context, &primary, triggers);
+    let (tunnels, triggers) = tunnel::Watches::new(&context, triggers);
+    let (sources, triggers) = content::Watches::new(&context, &primary, triggers);
+    let controller = Arc::new(ControlPlanes {
+        client: context.client().clone(),
+        clusters: context.typed(""),
+        machines: context.cache(ApiResource::erase::<Machine>(&()), "", kept::machine),
+        machine_pools: context.cache(ApiResource::erase::<MachinePool>(&()), "", reconcile::nothing),
+        health_checks: OptionalKind::watch(&context, HEALTH_CHECKS, "", |it| Ok(HealthCheck::of(&it))),
+        configs: Referred::new(&context, kept::config),
+        infrastructure: Referred::new(&context, kept::infrastructure),
+        templates: Referred::new(&context, kept::template),
+        init_locks: context.cache(ApiResource::erase::<ConfigMap>(&()), INIT_LOCKS, reconcile::nothing),
+        keys,
+        content: sources,
+        snapshots,
+        etcd_image,
+        tunnels,
+        expiries: certificates::Expiries::register(context.metrics()),
+        pushes: ConfigPushes::default(),
+        workloads,
+        wake,
+    });
+    gauges::register(context.metrics(), &primary, &controller.machines);
+    let (for_clusters, for_templates) = (primary.clone(), primary.clone());
+    let (for_checks, all) = (primary.clone(), primary.clone());
+    // Of workers it matters only whether there are any.
+    let triggers = triggers
+        .by(&controller.clusters, move |change| {
+            let Key { namespace, name } = &change.key;
+            let names = [name.as_str()].into_iter().chain(tunnel::rival_of(name));
+            names.flat_map(|name| of_cluster(&for_clusters, namespace, name)).collect()
+        })
+        .owned(&controller.machines)
+        .by(
+            &controller.machines,
+            by_label(&primary, |it| {
+                it.before.is_none() || it.after.as_ref().is_none_or(|it| Option::is_some(&it.fact))
+            }),
+        )
+        .by(&controller.machine_pools, by_label(&primary, |change| change.after.is_none()))
+        .by(&controller.init_locks, by_label(&primary, |_| true))
+        .optional(
+            &controller.health_checks,
+            move |change| {
+                let check = change.entry().filter(|_| change.differs(|it| it.fact.clone()));
+                check
+                    .map(|it| of_cluster(&for_checks, &change.key.namespace, &it.fact.cluster))
+                    .unwrap_or_default()
+            },
+            move || all.all().iter().map(|entry| entry.key()).collect(),
+        )
+        .referred(&controller.configs, by_label(&primary, |_| true))
+        .referred(&controller.infrastructure, by_label(&primary, |_| true))
+        .referred(&controller.templates, move |change| {
+            those(&for_templates, &change.key.namespace, |entry| {
+                entry
+                    .fact
+                    .spec
+                    .infrastructure_ref()
+                    .is_some_and(|(template, _)| template.name == change.key.name)
             })
-            .owned(&controller.machines)
-            .by(
-                &controller.machines,
-                by_label(&primary, |it| {
-                    it.before.is_none() || it.after.as_ref().is_none_or(|it| Option::is_some(&it.fact))
-                }),
-            )
-            .by(&controller.machine_pools, by_label(&primary, |change| change.after.is_none()))
-            .by(&controller.init_locks, by_label(&primary, |_| true))
-            .optional(
-                &controller.health_checks,
-                move |change| {
-                    let check = change.entry().filter(|_| change.differs(|it| it.fact.clone()));
-                    check
-                        .map(|it| of_cluster(&for_checks, &change.key.namespace, &it.fact.cluster))
-                        .unwrap_or_default()
-                },
-                move || all.all().iter().map(|entry| entry.key()).collect(),
-            )
-            .referred(&controller.configs, by_label(&primary, |_| true))
-            .referred(&controller.infrastructure, by_label(&primary, |_| true))
-            .referred(&controller.templates, move |change| {
-                those(&for_templates, &change.key.namespace, |entry| {
-                    entry
-                        .fact
-                        .spec
-                        .infrastructure_ref()
-                        .is_some_and(|(template, _)| template.name == change.key.name)
-                })
-            })
-            .signal(woken);
-        reconcile::run(context, controller, primary, triggers, concurrency).await;
-    })
+        })
+        .signal(woken);
+    reconcile::run(context, controller, primary, triggers, concurrency).await;
 }
 
 impl Controller for ControlPlanes {

@@ -241,15 +241,15 @@ fn start_hosted(context: &Context, flags: &Flags, workloads: &WorkloadClusters) 
         ..cluster::Operator::default()
     };
     let options = cluster::Options { operator, workloads: workloads.clone(), concurrency };
-    let mut tasks = vec![cluster::run(context.of_one_controller(), options)];
+    context.spawn(cluster::run(context.of_one_controller(), options));
     let options = join_token_request::Options {
         workloads: workloads.clone(),
         concurrency: flags.concurrency_of::<api::JoinTokenRequest>(),
         cross_namespace_grants,
     };
-    tasks.push(join_token_request::run(context.of_one_controller(), options));
-    tasks.push(time_to_live::run_for_hosted(context.of_one_controller(), concurrency));
-    spawn_all(context, tasks)
+    context.spawn(join_token_request::run(context.of_one_controller(), options));
+    context.spawn(time_to_live::run::<api::HostedCluster>(context.of_one_controller(), concurrency));
+    3
 }
 
 /// Returns the number of started controllers.
@@ -261,20 +261,22 @@ fn start_with_core(
 ) -> usize {
     use k0s_bootstrap::{controller, node_link, worker};
     let mode = flags.enable_controller;
-    let mut tasks = Vec::new();
+    let mut started = 0;
     if let Some(backups) = backups {
         backups.add_machines(context);
     }
     if mode.control_plane() {
+        started += 3;
         let concurrency = flags.concurrency_of::<cluster_api::Cluster>();
-        tasks.push(time_to_live::run_for_cluster_api(context.of_one_controller(), concurrency));
+        context.spawn(time_to_live::run::<cluster_api::Cluster>(context.of_one_controller(), concurrency));
         let concurrency = flags.concurrency_of::<api::K0sControlPlane>();
         let (own, image) = (context.of_one_controller(), etcd_image(flags));
-        tasks.push(k0s_control_plane::run_with_etcd_image(own, workloads.clone(), concurrency, image));
+        context.spawn(k0s_control_plane::run_with_etcd_image(own, workloads.clone(), concurrency, image));
         let concurrency = flags.concurrency_of::<api::K0smotronControlPlane>();
-        tasks.push(k0smotron_control_plane::control_plane::run(context.of_one_controller(), concurrency));
+        context.spawn(k0smotron_control_plane::control_plane::run(context.of_one_controller(), concurrency));
     }
     if mode.bootstrap() {
+        started += 2;
         let bootstrap_script = flags.bootstrap_script;
         let concurrency = flags.concurrency_of::<api::K0sControllerConfig>();
         let options = k0s_bootstrap::Options {
@@ -284,47 +286,41 @@ fn start_with_core(
             shell_expansion: flags.bootstrap_shell_expansion,
             cloud_init_vars: gates::of(flags).0[gates::CLOUD_INIT_VARS],
         };
-        tasks.push(controller::run(context.of_one_controller(), options.clone()));
+        context.spawn(controller::run(context.of_one_controller(), options.clone()));
         let concurrency = flags.concurrency_of::<api::K0sWorkerConfig>();
-        tasks.push(worker::run(
+        context.spawn(worker::run(
             context.of_one_controller(),
             k0s_bootstrap::Options { concurrency, ..options },
         ));
     }
     // Each of the two providers can link Nodes. If both run in this process, it is done once.
     if mode.bootstrap() || mode.infrastructure() {
+        started += 1;
         let concurrency = flags.concurrency_of::<cluster_api::Machine>();
         let options = node_link::Options { workloads: workloads.clone(), concurrency };
         if mode.bootstrap() {
-            tasks.push(node_link::run_with_pools(context.of_one_controller(), options));
+            context.spawn(node_link::run_with_pools(context.of_one_controller(), options));
         } else {
-            tasks.push(node_link::run(context.of_one_controller(), options));
+            context.spawn(node_link::run(context.of_one_controller(), options));
         }
     }
     if mode.infrastructure() {
+        started += 5;
         let concurrency = flags.concurrency_of::<api::RemoteMachine>();
         let options =
             remote_machine::machine::Options { concurrency, hosts: usize::from(flags.remote_concurrency) };
-        tasks.push(remote_machine::machine::run(context.of_one_controller(), options));
-        tasks.push(remote_machine::key::run(context.of_one_controller(), concurrency));
+        context.spawn(remote_machine::machine::run(context.of_one_controller(), options));
+        context.spawn(remote_machine::key::run(context.of_one_controller(), concurrency));
         let concurrency = flags.concurrency_of::<api::PooledRemoteMachine>();
-        tasks.push(remote_machine::pool::run(context.of_one_controller(), concurrency));
-        tasks.push(remote_machine::template::run(context.of_one_controller(), concurrency));
+        context.spawn(remote_machine::pool::run(context.of_one_controller(), concurrency));
+        context.spawn(remote_machine::template::run(context.of_one_controller(), concurrency));
         let concurrency = flags.concurrency_of::<api::RemoteCluster>();
-        tasks.push(remote_machine::cluster::run(
+        context.spawn(remote_machine::cluster::run(
             context.of_one_controller(),
             remote_machine::cluster::Options { concurrency },
         ));
     }
-    spawn_all(context, tasks)
-}
-
-fn spawn_all(context: &Context, tasks: Vec<reconcile::Task>) -> usize {
-    let count = tasks.len();
-    for task in tasks {
-        context.spawn(task);
-    }
-    count
+    started
 }
 
 /// Whether the manager runs in a pod, where this variable is always set. Only there can the Services of the

@@ -86,10 +86,6 @@ pub(crate) struct Memory {
     waits_for: Option<&'static str>,
 }
 
-/// What a controller's `#[inline(never)]` entry point returns. An optimised `async fn` is compiled in the crate that polls
-/// it, so every edit would otherwise compile all controllers again, in the manager and on one core.
-pub type Task = futures::future::BoxFuture<'static, ()>;
-
 /// Runs a controller until the context stops, and then finishes the reconciles under way.
 pub async fn run<C: Controller>(
     context: Context,

@@ -54,7 +54,7 @@ pub use cache::{Cache, Select, nothing};
 pub use client::client;
 pub use context::{Context, Missing, SHUTDOWN_GRACE, Scope, WATCH_FILTER_LABEL};
 pub use controller::{Controller, Primary, Reads, Reconcile};
-pub use driver::{Task, run};
+pub use driver::run;
 pub use effect::{Condition, ConditionStatus, Effect, Event, Guard, Next, ObjectId, Plan, PublishWhen};
 pub use entry::{Change, Entry, Key};
 pub use errors::{error_chain, for_users};

@@ -88,16 +88,13 @@ impl Controller for Controllers {
 }
 
 /// Runs the controller until the context stops.
-#[inline(never)]
-pub fn run(context: Context, options: Options) -> reconcile::Task {
-    Box::pin(async move {
-        let concurrency = options.concurrency;
-        let configs: Cache<K0sControllerConfig> = context.primary();
-        let hosts = Hosts::new(&context, options);
-        let triggers =
-            hosts.triggers::<K0sControllerConfigSpec>(&configs).by(&hosts.machines, of_peer(configs.clone()));
-        reconcile::run(context, Arc::new(Controllers(hosts)), configs, triggers, concurrency).await;
-    })
+pub async fn run(context: Context, options: Options) {
+    let concurrency = options.concurrency;
+    let configs: Cache<K0sControllerConfig> = context.primary();
+    let hosts = Hosts::new(&context, options);
+    let triggers =
+        hosts.triggers::<K0sControllerConfigSpec>(&configs).by(&hosts.machines, of_peer(configs.clone()));
+    reconcile::run(context, Arc::new(Controllers(hosts)), configs, triggers, concurrency).await;
 }
 
 /// The configs without data of a Cluster in which a controller has changed, because they may wait for it.

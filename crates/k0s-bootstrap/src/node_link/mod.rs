@@ -91,20 +91,14 @@ impl Controller for NodeLink {
 }
 
 /// Runs the controller until the context stops.
-#[inline(never)]
-pub fn run(context: Context, options: Options) -> reconcile::Task {
-    Box::pin(async move {
-        start(context, options, None).await;
-    })
+pub async fn run(context: Context, options: Options) {
+    start(context, options, None).await;
 }
 
 /// The same, also for the Machines of MachinePools. Only the bootstrap provider has the permission to watch those.
-#[inline(never)]
-pub fn run_with_pools(context: Context, options: Options) -> reconcile::Task {
-    Box::pin(async move {
-        let pools = context.typed("");
-        start(context, options, Some(pools)).await;
-    })
+pub async fn run_with_pools(context: Context, options: Options) {
+    let pools = context.typed("");
+    start(context, options, Some(pools)).await;
 }
 
 async fn start(context: Context, options: Options, pools: Option<Cache<MachinePool>>) {

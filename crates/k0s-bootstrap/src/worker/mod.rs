@@ -84,13 +84,10 @@ impl Controller for Workers {
 }
 
 /// Runs the controller until the context stops.
-#[inline(never)]
-pub fn run(context: Context, options: Options) -> reconcile::Task {
-    Box::pin(async move {
-        let concurrency = options.concurrency;
-        let configs: Cache<K0sWorkerConfig> = context.primary();
-        let hosts = Hosts::new(&context, options);
-        let triggers = hosts.triggers::<K0sWorkerConfigSpec>(&configs);
-        reconcile::run(context, Arc::new(Workers(hosts)), configs, triggers, concurrency).await;
-    })
+pub async fn run(context: Context, options: Options) {
+    let concurrency = options.concurrency;
+    let configs: Cache<K0sWorkerConfig> = context.primary();
+    let hosts = Hosts::new(&context, options);
+    let triggers = hosts.triggers::<K0sWorkerConfigSpec>(&configs);
+    reconcile::run(context, Arc::new(Workers(hosts)), configs, triggers, concurrency).await;
 }

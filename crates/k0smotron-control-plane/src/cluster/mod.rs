@@ -57,39 +57,36 @@ pub struct Options {
 }
 
 /// Runs the controller until the context stops.
-#[inline(never)]
-pub fn run(context: Context, options: Options) -> reconcile::Task {
-    Box::pin(async move {
-        let Options { operator, workloads, concurrency } = options;
-        let primary: Cache<HostedCluster> = context.primary();
-        let (references, changed_references) = References::new(&context);
-        let (kubeconfigs, changed_kubeconfigs) = References::new(&context);
-        let (snapshots, triggers) =
-            snapshot_access::Snapshots::for_control_planes(&context, &primary, Triggers::new());
-        let management = Arc::new(Management {
-            context: context.clone(),
-            operator,
-            clusters: primary.clone(),
-            secrets: workload::secrets(&context),
-            requests: context.typed(""),
-            snapshots,
-            workloads,
-            references,
-            memory: Mutex::default(),
-        });
-        gauges::register(context.metrics(), &primary, management.secrets.clone());
-        let (wake, woken) = mpsc::unbounded_channel();
-        let controller = Clusters {
-            here: Arc::new(Hosted::here(&management, wake.clone())),
-            elsewhere: HostingClusters::new(management, kubeconfigs, wake, concurrency),
-        };
-        let triggers = triggers
-            .by(&primary, rivals(primary.clone()))
-            .signal(woken)
-            .signal(changed_references)
-            .signal(changed_kubeconfigs);
-        reconcile::run(context, Arc::new(controller), primary, triggers, concurrency).await;
-    })
+pub async fn run(context: Context, options: Options) {
+    let Options { operator, workloads, concurrency } = options;
+    let primary: Cache<HostedCluster> = context.primary();
+    let (references, changed_references) = References::new(&context);
+    let (kubeconfigs, changed_kubeconfigs) = References::new(&context);
+    let (snapshots, triggers) =
+        snapshot_access::Snapshots::for_control_planes(&context, &primary, Triggers::new());
+    let management = Arc::new(Management {
+        context: context.clone(),
+        operator,
+        clusters: primary.clone(),
+        secrets: workload::secrets(&context),
+        requests: context.typed(""),
+        snapshots,
+        workloads,
+        references,
+        memory: Mutex::default(),
+    });
+    gauges::register(context.metrics(), &primary, management.secrets.clone());
+    let (wake, woken) = mpsc::unbounded_channel();
+    let controller = Clusters {
+        here: Arc::new(Hosted::here(&management, wake.clone())),
+        elsewhere: HostingClusters::new(management, kubeconfigs, wake, concurrency),
+    };
+    let triggers = triggers
+        .by(&primary, rivals(primary.clone()))
+        .signal(woken)
+        .signal(changed_references)
+        .signal(changed_kubeconfigs);
+    reconcile::run(context, Arc::new(controller), primary, triggers, concurrency).await;
 }
 
 /// The controller.

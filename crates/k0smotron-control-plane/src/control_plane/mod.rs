@@ -51,49 +51,41 @@ pub struct ControlPlanes {
 }
 
 /// Runs the controller until the context stops.
-#[inline(never)]
-pub fn run(context: Context, concurrency: usize) -> reconcile::Task {
-    Box::pin(async move {
-        let primary = context.primary::<K0smotronControlPlane>();
-        let controller = Arc::new(ControlPlanes {
-            client: context.client().clone(),
-            clusters: context.typed(""),
-            hosted: context.typed(""),
-            machines: context.cache(cluster_api_kind("Machine", "machines"), "", recovery::machine),
-            machine_pools: context.cache(
-                cluster_api_kind("MachinePool", "machinepools"),
-                "",
-                reconcile::nothing,
-            ),
-            infrastructure: Referred::new(&context, |object| Ok(InfrastructureCluster::of(&object.data))),
-        });
-        let of_cluster = {
-            let primary = primary.clone();
-            move |namespace: &str, cluster: &str| -> Vec<Key> {
-                let all = primary.list(namespace, &[]);
-                let owned = |entry: &Arc<Entry<K0smotronControlPlane>>| {
-                    cluster_api::cluster_owner(&entry.fact.metadata)
-                        .is_some_and(|owner| owner.name == cluster)
-                };
-                all.iter().filter(|entry| owned(entry)).map(|entry| entry.key()).collect()
-            }
-        };
-        let (by_cluster, by_machine, by_pool) = (of_cluster.clone(), of_cluster.clone(), of_cluster.clone());
-        let by_name = of_cluster.clone();
-        let triggers = Triggers::new()
-            .by(&controller.clusters, move |change| by_cluster(&change.key.namespace, &change.key.name))
-            .by(&controller.hosted, move |change| {
-                // Besides the owners: a control plane waits until a Cluster of somebody else, which has its name, is gone.
-                owners(change).into_iter().chain(by_name(&change.key.namespace, &change.key.name)).collect()
-            })
-            .referred(&controller.infrastructure, move |change| {
-                let cluster = change.entry().and_then(|entry| entry.label(LABEL_CLUSTER_NAME));
-                cluster.map_or_else(Vec::new, |cluster| of_cluster(&change.key.namespace, cluster))
-            })
-            .by(&controller.machines, move |change| of_worker(change, &by_machine))
-            .by(&controller.machine_pools, move |change| of_worker(change, &by_pool));
-        reconcile::run(context, controller, primary, triggers, concurrency).await;
-    })
+pub async fn run(context: Context, concurrency: usize) {
+    let primary = context.primary::<K0smotronControlPlane>();
+    let controller = Arc::new(ControlPlanes {
+        client: context.client().clone(),
+        clusters: context.typed(""),
+        hosted: context.typed(""),
+        machines: context.cache(cluster_api_kind("Machine", "machines"), "", recovery::machine),
+        machine_pools: context.cache(cluster_api_kind("MachinePool", "machinepools"), "", reconcile::nothing),
+        infrastructure: Referred::new(&context, |object| Ok(InfrastructureCluster::of(&object.data))),
+    });
+    let of_cluster = {
+        let primary = primary.clone();
+        move |namespace: &str, cluster: &str| -> Vec<Key> {
+            let all = primary.list(namespace, &[]);
+            let owned = |entry: &Arc<Entry<K0smotronControlPlane>>| {
+                cluster_api::cluster_owner(&entry.fact.metadata).is_some_and(|owner| owner.name == cluster)
+            };
+            all.iter().filter(|entry| owned(entry)).map(|entry| entry.key()).collect()
+        }
+    };
+    let (by_cluster, by_machine, by_pool) = (of_cluster.clone(), of_cluster.clone(), of_cluster.clone());
+    let by_name = of_cluster.clone();
+    let triggers = Triggers::new()
+        .by(&controller.clusters, move |change| by_cluster(&change.key.namespace, &change.key.name))
+        .by(&controller.hosted, move |change| {
+            // Besides the owners: a control plane waits until a Cluster of somebody else, which has its name, is gone.
+            owners(change).into_iter().chain(by_name(&change.key.namespace, &change.key.name)).collect()
+        })
+        .referred(&controller.infrastructure, move |change| {
+            let cluster = change.entry().and_then(|entry| entry.label(LABEL_CLUSTER_NAME));
+            cluster.map_or_else(Vec::new, |cluster| of_cluster(&change.key.namespace, cluster))
+        })
+        .by(&controller.machines, move |change| of_worker(change, &by_machine))
+        .by(&controller.machine_pools, move |change| of_worker(change, &by_pool));
+    reconcile::run(context, controller, primary, triggers, concurrency).await;
 }
 
 impl Controller for ControlPlanes {

@@ -94,24 +94,21 @@ impl Controller for JoinTokens {
 }
 
 /// Runs the controller until the context stops.
-#[inline(never)]
-pub fn run(context: Context, options: Options) -> reconcile::Task {
-    Box::pin(async move {
-        let Options { workloads, concurrency, cross_namespace_grants } = options;
-        let requests: Cache<JoinTokenRequest> = context.primary();
-        let controller = JoinTokens {
-            client: context.client().clone(),
-            workloads,
-            clusters: context.typed(""),
-            secrets: workload::secrets(&context),
-            cross_namespace_grants,
-        };
-        let triggers = Triggers::new()
-            .owned(&controller.secrets)
-            .by(&controller.clusters, of_cluster(requests.clone()))
-            .by(&controller.secrets, of_secret(requests.clone()));
-        reconcile::run(context, Arc::new(controller), requests, triggers, concurrency).await;
-    })
+pub async fn run(context: Context, options: Options) {
+    let Options { workloads, concurrency, cross_namespace_grants } = options;
+    let requests: Cache<JoinTokenRequest> = context.primary();
+    let controller = JoinTokens {
+        client: context.client().clone(),
+        workloads,
+        clusters: context.typed(""),
+        secrets: workload::secrets(&context),
+        cross_namespace_grants,
+    };
+    let triggers = Triggers::new()
+        .owned(&controller.secrets)
+        .by(&controller.clusters, of_cluster(requests.clone()))
+        .by(&controller.secrets, of_secret(requests.clone()));
+    reconcile::run(context, Arc::new(controller), requests, triggers, concurrency).await;
 }
 
 /// The requests that name a Cluster, and those that have a token for it.

@@ -112,15 +112,3 @@ pub async fn run<K: Expires>(context: Context, concurrency: usize) {
     let clusters = context.primary::<K>();
     reconcile::run(context, Arc::new(Expiry(PhantomData)), clusters, Triggers::new(), concurrency).await;
 }
-
-/// [`run`] for hosted clusters, compiled in this crate.
-#[inline(never)]
-pub fn run_for_hosted(context: Context, concurrency: usize) -> reconcile::Task {
-    Box::pin(run::<HostedCluster>(context, concurrency))
-}
-
-/// [`run`] for Cluster API's Clusters, compiled in this crate.
-#[inline(never)]
-pub fn run_for_cluster_api(context: Context, concurrency: usize) -> reconcile::Task {
-    Box::pin(run::<cluster_api::Cluster>(context, concurrency))
-}

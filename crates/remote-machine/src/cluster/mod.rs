@@ -51,32 +51,29 @@ impl Default for Options {
 }
 
 /// Runs the controller until the context stops.
-#[inline(never)]
-pub fn run(context: Context, options: Options) -> reconcile::Task {
-    Box::pin(async move {
-        let primary = context.primary::<RemoteCluster>();
-        let kind = ("controlplane.cluster.x-k8s.io", "K0sControlPlane", "k0scontrolplanes");
-        let controller = Arc::new(RemoteClusters {
-            clusters: context.typed(""),
-            hosts: context.primary(),
-            templates: context.typed(""),
-            control_planes: OptionalKind::watch(&context, kind, "", |it| Ok(TemplateName::of(&it))),
-        });
-        let place =
-            |host: &PooledRemoteMachine| Some((host.spec.failure_domain.clone()?, host.spec.pool.clone()));
-        let pool = |it: &RemoteMachineTemplate| Some(it.spec.template.spec.as_ref()?.pool.clone());
-        let all = primary.clone();
-        let triggers = Triggers::new()
-            .by(&controller.clusters, of_cluster)
-            .by(&controller.hosts, in_namespace(primary.clone(), place))
-            .by(&controller.templates, in_namespace(primary.clone(), pool))
-            .optional(
-                &controller.control_planes,
-                in_namespace(primary.clone(), TemplateName::clone),
-                move || all.all().iter().map(|entry| entry.key()).collect(),
-            );
-        reconcile::run(context, controller, primary, triggers, options.concurrency).await;
-    })
+pub async fn run(context: Context, options: Options) {
+    let primary = context.primary::<RemoteCluster>();
+    let kind = ("controlplane.cluster.x-k8s.io", "K0sControlPlane", "k0scontrolplanes");
+    let controller = Arc::new(RemoteClusters {
+        clusters: context.typed(""),
+        hosts: context.primary(),
+        templates: context.typed(""),
+        control_planes: OptionalKind::watch(&context, kind, "", |it| Ok(TemplateName::of(&it))),
+    });
+    let place =
+        |host: &PooledRemoteMachine| Some((host.spec.failure_domain.clone()?, host.spec.pool.clone()));
+    let pool = |it: &RemoteMachineTemplate| Some(it.spec.template.spec.as_ref()?.pool.clone());
+    let all = primary.clone();
+    let triggers = Triggers::new()
+        .by(&controller.clusters, of_cluster)
+        .by(&controller.hosts, in_namespace(primary.clone(), place))
+        .by(&controller.templates, in_namespace(primary.clone(), pool))
+        .optional(
+            &controller.control_planes,
+            in_namespace(primary.clone(), TemplateName::clone),
+            move || all.all().iter().map(|entry| entry.key()).collect(),
+        );
+    reconcile::run(context, controller, primary, triggers, options.concurrency).await;
 }
 
 /// The RemoteCluster that a Cluster refers to.

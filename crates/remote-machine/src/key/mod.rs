@@ -46,18 +46,15 @@ pub(crate) fn held(context: &Context) -> Cache<HeldSecret> {
 }
 
 /// Runs the controller until the context stops.
-#[inline(never)]
-pub fn run(context: Context, concurrency: usize) -> reconcile::Task {
-    Box::pin(async move {
-        let controller = Arc::new(Keys {
-            client: context.client().clone(),
-            remotes: context.typed(""),
-            machines: context.typed(""),
-            clusters: context.typed(""),
-        });
-        let (secrets, triggers) = (held(&context), Triggers::new().by(&controller.remotes, of_remote));
-        reconcile::run(context, controller, secrets, triggers, concurrency).await;
-    })
+pub async fn run(context: Context, concurrency: usize) {
+    let controller = Arc::new(Keys {
+        client: context.client().clone(),
+        remotes: context.typed(""),
+        machines: context.typed(""),
+        clusters: context.typed(""),
+    });
+    let (secrets, triggers) = (held(&context), Triggers::new().by(&controller.remotes, of_remote));
+    reconcile::run(context, controller, secrets, triggers, concurrency).await;
 }
 
 fn of_remote(change: &Change<RemoteMachine>) -> Vec<Key> {

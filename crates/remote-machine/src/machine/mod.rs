@@ -69,24 +69,21 @@ impl Default for Options {
 }
 
 /// Runs the controller until the context stops.
-#[inline(never)]
-pub fn run(context: Context, options: Options) -> reconcile::Task {
-    Box::pin(async move {
-        let primary = context.primary::<RemoteMachine>();
-        let (wake, woken) = mpsc::unbounded_channel();
-        let controller = Arc::new(RemoteMachines {
-            client: context.client().clone(),
-            remotes: primary.clone(),
-            all_remotes: context.typed(""),
-            hosts: context.primary(),
-            machines: context.typed(""),
-            clusters: context.typed(""),
-            held: key::held(&context),
-            tasks: Tasks::new(options.hosts, wake, context.stop().clone()),
-        });
-        let triggers = triggers::all(&controller).signal(woken);
-        reconcile::run(context, controller, primary, triggers, options.concurrency).await;
-    })
+pub async fn run(context: Context, options: Options) {
+    let primary = context.primary::<RemoteMachine>();
+    let (wake, woken) = mpsc::unbounded_channel();
+    let controller = Arc::new(RemoteMachines {
+        client: context.client().clone(),
+        remotes: primary.clone(),
+        all_remotes: context.typed(""),
+        hosts: context.primary(),
+        machines: context.typed(""),
+        clusters: context.typed(""),
+        held: key::held(&context),
+        tasks: Tasks::new(options.hosts, wake, context.stop().clone()),
+    });
+    let triggers = triggers::all(&controller).signal(woken);
+    reconcile::run(context, controller, primary, triggers, options.concurrency).await;
 }
 
 pub(crate) struct RemoteMachines {

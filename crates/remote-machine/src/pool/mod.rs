@@ -28,19 +28,16 @@ pub use observe::Observed;
 pub use plan::plan;
 
 /// Runs the controller until the context stops.
-#[inline(never)]
-pub fn run(context: Context, concurrency: usize) -> reconcile::Task {
-    Box::pin(async move {
-        let hosts = context.primary::<PooledRemoteMachine>();
-        gauges::register(context.metrics(), hosts.clone());
-        let remotes = context.typed::<RemoteMachine>("");
-        let controller = Arc::new(Pools { hosts: hosts.clone(), remotes: remotes.clone() });
-        let (for_remotes, for_hosts) = (controller.clone(), controller.clone());
-        let triggers = Triggers::new()
-            .by(&remotes, move |change| for_remotes.of_remote(change))
-            .by(&hosts, move |change| for_hosts.duplicates(change));
-        reconcile::run(context, controller, hosts, triggers, concurrency).await;
-    })
+pub async fn run(context: Context, concurrency: usize) {
+    let hosts = context.primary::<PooledRemoteMachine>();
+    gauges::register(context.metrics(), hosts.clone());
+    let remotes = context.typed::<RemoteMachine>("");
+    let controller = Arc::new(Pools { hosts: hosts.clone(), remotes: remotes.clone() });
+    let (for_remotes, for_hosts) = (controller.clone(), controller.clone());
+    let triggers = Triggers::new()
+        .by(&remotes, move |change| for_remotes.of_remote(change))
+        .by(&hosts, move |change| for_hosts.duplicates(change));
+    reconcile::run(context, controller, hosts, triggers, concurrency).await;
 }
 
 /// The objects in the entries of a cache.

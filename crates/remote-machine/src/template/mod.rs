@@ -16,15 +16,12 @@ pub use plan::plan;
 use crate::pool::{facts, in_namespace};
 
 /// Runs the controller until the context stops.
-#[inline(never)]
-pub fn run(context: Context, concurrency: usize) -> reconcile::Task {
-    Box::pin(async move {
-        let templates = context.primary::<RemoteMachineTemplate>();
-        let hosts = context.primary();
-        let spec = |host: &PooledRemoteMachine| host.spec.clone();
-        let triggers = Triggers::new().by(&hosts, in_namespace(templates.clone(), spec));
-        reconcile::run(context, Arc::new(Templates { hosts }), templates, triggers, concurrency).await;
-    })
+pub async fn run(context: Context, concurrency: usize) {
+    let templates = context.primary::<RemoteMachineTemplate>();
+    let hosts = context.primary();
+    let spec = |host: &PooledRemoteMachine| host.spec.clone();
+    let triggers = Triggers::new().by(&hosts, in_namespace(templates.clone(), spec));
+    reconcile::run(context, Arc::new(Templates { hosts }), templates, triggers, concurrency).await;
 }
 
 struct Templates {
