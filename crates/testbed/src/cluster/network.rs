@@ -112,6 +112,10 @@ pub fn down() {
             let _ = run("nft", &["delete", "table", family, table]);
         }
     }
+    // Open connections keep the namespace of a killed pod, and so its interface, alive for minutes.
+    for port in std::fs::read_dir(format!("/sys/class/net/{BRIDGE}/brif")).into_iter().flatten().flatten() {
+        let _ = run("ip", &["link", "delete", &port.file_name().to_string_lossy()]);
+    }
     let _ = run("ip", &["link", "delete", BRIDGE]);
 }
 
