@@ -1,5 +1,8 @@
 //! What is more than a write to the management cluster. Each action can be repeated.
 
+mod recovery;
+mod tunnel;
+
 use anyhow::Context as _;
 use api::K0sControlPlane;
 use api::records::CLUSTER_ID;
@@ -8,37 +11,12 @@ use kube::ResourceExt;
 use membership::{Members, Orphan, Role};
 use reconcile::{Key, ObjectId, Reconcile, part_of};
 use serde_json::json;
-use workload::{WorkloadCluster, keys};
+use workload::WorkloadCluster;
 
-use crate::observe::Observed;
-use crate::{ControlPlanes, certificates, in_place, objects, recovery, tunnel};
-
-/// Objects of the workload cluster are given by the name of their Machine, and taken from the live observation.
-#[derive(Clone, Debug, PartialEq)]
-pub enum Action {
-    Keys(keys::Action),
-    Tunnel(tunnel::Action),
-    Recovery(recovery::Action),
-    PushConfig,
-    RecordClusterId,
-    /// Ask a member to leave, or withdraw the request.
-    SetLeave(String, bool),
-    SignalLeave(String),
-    DeleteControlNode(String),
-    /// This is the name of the lease.
-    DeleteLease(String),
-    /// Delete EtcdMember, lease and ControlNode.
-    CleanUp(String),
-    /// The same for a controller whose Machine is gone.
-    Forget(String),
-    /// Ask the member of this name to leave.
-    RemoveMember(String),
-    /// Replace our Plan, if there is one, by a new one.
-    StartUpdate(u32),
-    /// The same, to restart one controller.
-    Restart(String, u32),
-    CancelUpdate,
-}
+use crate::ControlPlanes;
+use crate::model::{Action, Observed};
+use crate::rules::tunnel::for_cluster_api;
+use crate::rules::{certificates, in_place, objects};
 
 pub async fn act(
     controller: &ControlPlanes,
@@ -56,7 +34,7 @@ pub async fn act(
     };
     match action {
         Action::Keys(action) => {
-            let wanted = tunnel::for_cluster_api(observed, objects::wanted_keys(observed, cluster));
+            let wanted = for_cluster_api(observed, objects::wanted_keys(observed, cluster));
             return controller.keys.act(reconcile, &wanted, action).await;
         }
         Action::Tunnel(action) => {

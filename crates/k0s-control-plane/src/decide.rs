@@ -1,15 +1,16 @@
 //! The rules, in order. Those about Machines and members are in the crate `membership`.
 
 use api::reasons::k0s_control_plane::reconciled;
-use cluster_api::names::{ANNOTATION_CONTROL_PLANE_HOOK, ANNOTATION_UPGRADE_STEP, FINALIZER_ORPHAN};
-use cluster_api::{Machine, Reason, ValidationError, reason};
+use cluster_api::names::{ANNOTATION_CONTROL_PLANE_HOOK, FINALIZER_ORPHAN};
+use cluster_api::{Machine, Reason};
 use kube::ResourceExt;
 use membership::{Cause, Facts};
 use reconcile::Tie;
 use workload::keys;
 
-use crate::observe::{Observed, Template};
-use crate::{FINALIZER, adoption, objects, recovery, refused, restore, tunnel, version};
+use crate::model::{FINALIZER, Observed};
+use crate::rules::obstacles::{creation_obstacle, spec_obstacle, topology_obstacle};
+use crate::rules::{adoption, objects, recovery, refused, restore, tunnel, version};
 
 /// What is done next.
 #[derive(Debug, PartialEq)]
@@ -103,31 +104,6 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     obstacle.map_or(Step::Members(step), |(reason, message)| Step::Wait(reason, message))
 }
 
-/// Why the number of replicas is not followed.
-pub fn spec_obstacle(observed: &Observed) -> Option<(Reason, String)> {
-    if !observed.errors.is_empty() {
-        return Some((reason::INVALID_SPEC, ValidationError::join(&observed.errors)));
-    }
-    let message = match &observed.cluster {
-        None => "waiting for a Cluster that has this control plane in spec.controlPlaneRef",
-        Some(cluster) if cluster.metadata.deletion_timestamp.is_some() => "the Cluster is being deleted",
-        Some(cluster) if !cluster.infrastructure_provisioned() => {
-            "waiting for the infrastructure of the Cluster"
-        }
-        Some(cluster) if cluster.endpoint().is_none() => {
-            "waiting for spec.controlPlaneEndpoint of the Cluster; set it to the address of your load balancer unless \
-             the infrastructure provider creates one"
-        }
-        Some(_) if observed.object.spec.wanted_version().is_none() => {
-            let message =
-                "spec.version: no Machine tells which version this cluster runs; set it to that version";
-            return Some((reason::INVALID_SPEC, message.to_owned()));
-        }
-        Some(_) => return None,
-    };
-    Some((reconciled::WAITING_FOR_CLUSTER, message.to_owned()))
-}
-
 fn ownership(observed: &Observed) -> Option<Step<'_>> {
     if let Some((machine, owner)) =
         observed.others.iter().find_map(|it| Some((it, objects::controller_of(it)?)))
@@ -147,43 +123,4 @@ fn ownership(observed: &Observed) -> Option<Step<'_>> {
             || Tie::of(it.object.owner_references(), &ours) == Tie::Outdated
     });
     observed.others.first().or(unprotected.map(|it| &it.object)).map(|machine| Step::Adopt(machine))
-}
-
-/// Why a new Machine could not work.
-pub fn creation_obstacle(observed: &Observed) -> Option<(Reason, String)> {
-    if !observed.keys.available {
-        return Some((
-            reconciled::WAITING_FOR_CERTIFICATES,
-            observed.keys.problem.clone().unwrap_or_default(),
-        ));
-    }
-    if let Some(why) = tunnel::obstacle(observed) {
-        return Some((reconciled::WAITING_FOR_TUNNEL, why));
-    }
-    if let Some(change) = refused::impossible_for_new_machine(observed) {
-        return Some((reconciled::CHANGE_REFUSED, change));
-    }
-    if let Some(missing) = observed.missing.as_ref().or(observed.template.as_ref().err()) {
-        return Some((reconciled::REFERENCE_MISSING, missing.clone()));
-    }
-    let is_remote = observed.template.as_ref().is_ok_and(Template::is_remote);
-    let error = observed.object.spec.k0s_config_spec.error_on_remote_machine("spec.k0sConfigSpec");
-    if let Some(error) = error.filter(|_| is_remote) {
-        return Some((reason::INVALID_SPEC, error.to_string()));
-    }
-    // The topology keeps the version of a control plane that has no Machine, because that reports none.
-    topology_obstacle(observed).filter(|_| !observed.machines.is_empty())
-}
-
-/// What is built or installed now would be outdated as soon as the topology sets its version.
-fn topology_obstacle(observed: &Observed) -> Option<(Reason, String)> {
-    let (cluster, own) = (observed.cluster.as_ref()?, observed.object.spec.wanted_version());
-    let topology = cluster.topology_version()?;
-    let on_the_way = cluster.annotations().get(ANNOTATION_UPGRADE_STEP).map(String::as_str);
-    (own != Some(topology) && own != on_the_way).then(|| {
-        (
-            reconciled::WAITING_FOR_CLUSTER,
-            format!("waiting for the topology of the Cluster to set version {topology}"),
-        )
-    })
 }

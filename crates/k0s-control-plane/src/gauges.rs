@@ -1,5 +1,7 @@
 //! The metrics of each control plane: conditions and etcd members.
 
+mod expiries;
+
 use std::sync::Arc;
 
 use api::K0sControlPlane;
@@ -7,6 +9,8 @@ use api::reasons::machine::api_server_healthy::{JOINING, LEAVING};
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use cluster_api::{Machine, cluster_name, conditions};
 use reconcile::{Cache, Gauge, Metrics};
+
+pub use expiries::Expiries;
 
 use crate::status::machines::ETCD_MEMBER_HEALTHY;
 
@@ -16,7 +20,8 @@ pub fn register(metrics: &Metrics, planes: &Cache<K0sControlPlane>, machines: &C
     metrics.compute(Gauge::CONDITION, move |series| {
         for one in all.all() {
             if let (Some(cluster), Some(status)) = (cluster_name(&one.fact.metadata), &one.fact.status) {
-                let labels = [("namespace", one.namespace()), ("cluster", cluster), ("kind", crate::KIND)];
+                let labels =
+                    [("namespace", one.namespace()), ("cluster", cluster), ("kind", crate::model::KIND)];
                 series.conditions(&labels, &status.conditions);
             }
         }

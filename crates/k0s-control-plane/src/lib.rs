@@ -4,32 +4,21 @@
 //! crate `membership` has decided, and has decided again on live reads (I-4). Users can always read what is waited for.
 //!
 //! Does not know how a host gets k0s, which is up to K0sControllerConfig and an infrastructure provider.
+//!
+//! A layer imports only from itself and from lower ones, and the first three are pure: 1 `model`, 2 `rules`, 3 `decide`,
+//! `take_over`, `plan`, `upkeep`, `messages` and `status`, 4 `observe`, `act` and `gauges`.
 
 mod act;
-mod adoption;
-mod annotations;
-mod certificates;
-mod config;
-mod content;
 mod decide;
 mod gauges;
-mod health_paths;
-mod in_place;
-mod label;
-mod machine_template;
 mod messages;
-mod objects;
+mod model;
 mod observe;
 mod plan;
-mod recovery;
-mod refused;
-mod restore;
+mod rules;
 mod status;
 mod take_over;
-mod tunnel;
-mod up_to_date;
 mod upkeep;
-mod version;
 
 #[cfg(test)]
 mod tests;
@@ -51,14 +40,11 @@ use tokio::sync::mpsc::{UnboundedSender, unbounded_channel};
 use workload::keys::Keys;
 use workload::{ConfigPushes, WorkloadClusters};
 
-use act::Action;
-use label::{HEALTH_CHECKS, HealthCheck};
-use observe::Observed;
-use observe::kept::{self, Config, Infrastructure};
+use model::kept::{self, Config, Infrastructure};
+use model::{Action, FINALIZER, HealthCheck, Observed};
+use observe::{content, refusal, tunnel};
+use rules::label::HEALTH_CHECKS;
 
-const GROUP: &str = "controlplane.cluster.x-k8s.io";
-const KIND: &str = "K0sControlPlane";
-const FINALIZER: &str = "k0s.controlplane.cluster.x-k8s.io";
 /// The labels that the bootstrap provider gives to init locks.
 const INIT_LOCKS: &str = "cluster.x-k8s.io/cluster-name,app.kubernetes.io/component=bootstrap";
 
@@ -81,7 +67,7 @@ struct ControlPlanes {
     snapshots: Snapshots,
     etcd_image: String,
     tunnels: tunnel::Watches,
-    expiries: certificates::Expiries,
+    expiries: gauges::Expiries,
     pushes: ConfigPushes,
     workloads: WorkloadClusters,
     wake: UnboundedSender<Key>,
@@ -120,7 +106,7 @@ pub async fn run_with_etcd_image(
         snapshots,
         etcd_image,
         tunnels,
-        expiries: certificates::Expiries::register(context.metrics()),
+        expiries: gauges::Expiries::register(context.metrics()),
         pushes: ConfigPushes::default(),
         workloads,
         wake,
@@ -132,7 +118,7 @@ pub async fn run_with_etcd_image(
     let triggers = triggers
         .by(&controller.clusters, move |change| {
             let Key { namespace, name } = &change.key;
-            let names = [name.as_str()].into_iter().chain(tunnel::rival_of(name));
+            let names = [name.as_str()].into_iter().chain(rules::tunnel::rival_of(name));
             names.flat_map(|name| of_cluster(&for_clusters, namespace, name)).collect()
         })
         .owned(&controller.machines)
@@ -206,7 +192,7 @@ impl Controller for ControlPlanes {
         effect: &Effect<Action>,
         error: &kube::Error,
     ) -> Option<Condition> {
-        tunnel::refused(&self.client, observed, effect, error).await
+        refusal::refused(&self.client, observed, effect, error).await
     }
 
     fn forget(&self, key: &Key) {

@@ -1,6 +1,7 @@
 //! What users read about a step, and about why none is taken.
 
 mod outage;
+pub mod restoring;
 mod steps;
 
 use api::reasons::k0s_control_plane::reconciled as reasons;
@@ -10,12 +11,13 @@ use jiff::SignedDuration;
 use kube::ResourceExt;
 use membership::{Cause, Record};
 
-pub use outage::{lost_quorum, why_unknown};
+pub use outage::lost_quorum;
 pub use steps::{of_step, of_trouble};
 
-use crate::annotations::{self, PAUSE_ROLLOUT, RETRY_JOIN, SKIP_LEAVE};
-use crate::observe::{Observed, OwnMachine};
-use crate::{certificates, decide, health_paths, in_place, recovery, refused, up_to_date};
+use crate::model::annotations::{PAUSE_ROLLOUT, RETRY_JOIN, SKIP_LEAVE};
+use crate::model::{Observed, OwnMachine, annotations};
+use crate::rules::outage::why_unknown;
+use crate::rules::{certificates, health_paths, in_place, obstacles, refused, up_to_date};
 
 /// k0s gives up a join after four minutes, so after this time users are told what may have happened.
 pub const SLOW_JOIN: SignedDuration = SignedDuration::from_mins(5);
@@ -51,17 +53,17 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
             reasons::WAITING_FOR_MACHINE_DELETION,
             format!("waiting for the deletion of Machine {name}{}", about(name, &|it| host_problem(it).or_else(|| drain(it)))),
         ),
-        Cause::NoSpec => decide::spec_obstacle(observed).unwrap_or((reasons::WAITING_FOR_CLUSTER, String::new())),
+        Cause::NoSpec => obstacles::spec_obstacle(observed).unwrap_or((reasons::WAITING_FOR_CLUSTER, String::new())),
         Cause::Unreachable if let Some(lost) = &observed.lost_quorum => (reasons::QUORUM_LOST, lost_quorum(observed, lost)),
         Cause::Unreachable => (
             reasons::CONNECTION_DOWN,
             format!(
                 "no Machine is created, drained or released until the controllers can be seen again: {}{}",
                 why_unknown(observed),
-                recovery::advice(observed).map(|advice| format!("; {advice}")).unwrap_or_default()
+                restoring::advice(observed).map(|advice| format!("; {advice}")).unwrap_or_default()
             ),
         ),
-        Cause::AllLost if let Some(advice) = recovery::advice(observed) => (
+        Cause::AllLost if let Some(advice) = restoring::advice(observed) => (
             reasons::ALL_CONTROLLERS_LOST,
             format!("no controller of this cluster is left; restore its Machines if their hosts still exist; {advice}"),
         ),

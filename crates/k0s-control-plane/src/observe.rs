@@ -1,146 +1,32 @@
-//! Everything that a decision looks at, and the reads that find it out.
+//! The reads of a reconcile.
 
+mod adoption;
+pub mod content;
 mod creation;
-mod facts;
-pub mod kept;
-mod machine;
 mod outage;
+mod recovery;
+pub mod refusal;
+pub mod tunnel;
 
 use std::sync::Arc;
 
 use api::{K0sControlPlane, K0sControllerConfig};
 use cluster_api::names::LABEL_CLUSTER_NAME;
-use cluster_api::{Cluster, ContractVersionedObjectReference as Reference, Machine, ValidationError};
-use jiff::Timestamp;
-use k0s::{ControlNodeFact, Controllers};
+use cluster_api::{Cluster, ContractVersionedObjectReference as Reference};
+use k0s::Controllers;
 use kube::{Resource, ResourceExt};
-use membership::Record;
 use reconcile::{Entry, Key, Lookup, Reads, Reconcile, Referred, Served};
-use workload::{PushState, Reach, keys};
+use workload::{Reach, keys};
 
-pub use creation::{InitLock, Part, Template};
-pub use machine::{OwnMachine, WORKER_ENABLED};
-pub use outage::LostQuorum;
-
-use crate::annotations::UNHEALTHY_SINCE;
-use crate::config::Desired;
-use crate::label::HealthCheck;
-use crate::{ControlPlanes, GROUP, KIND, adoption, content, objects, recovery, tunnel};
-
-/// The facts of a reconcile.
-#[derive(Clone)]
-pub struct Observed {
-    pub object: Arc<K0sControlPlane>,
-    pub errors: Vec<ValidationError>,
-    pub now: Timestamp,
-    pub seed: u64,
-    /// The Cluster whose control plane this is.
-    pub cluster: Option<Cluster>,
-    /// `None` if there are errors, or the Cluster has no endpoint.
-    pub desired: Option<Desired>,
-    pub machines: Vec<OwnMachine>,
-    /// Control plane Machines of the Cluster that this control plane does not own.
-    pub others: Vec<Arc<Machine>>,
-    /// The number of worker Machines and MachinePools, counted only during a deletion or for a tunnel.
-    pub workers: usize,
-    /// The MachineHealthChecks of the Cluster.
-    pub health_checks: Vec<HealthCheck>,
-    pub secrets: keys::KeyFacts,
-    pub keys: keys::Verdict,
-    pub adoption: adoption::Facts,
-    pub content: content::Facts,
-    pub recovery: recovery::Facts,
-    pub tunnel: tunnel::Facts,
-    pub template: Result<Template, String>,
-    pub parts: Vec<Part>,
-    /// What a new Machine would lack. It is read only when one is due.
-    pub missing: Option<String>,
-    /// It is read only while it may have to be released.
-    pub init_lock: Option<InitLock>,
-    /// Its metadata, at any time.
-    pub cached_lock: Option<Arc<Entry<()>>>,
-    /// `None` inside while the watches begin.
-    pub workload: Reach<Option<Controllers>>,
-    pub lost_quorum: Option<LostQuorum>,
-    pub push: PushState,
-}
-
-impl Observed {
-    /// Before anything else is read.
-    pub fn new(object: Arc<K0sControlPlane>, now: Timestamp) -> Self {
-        Self {
-            recovery: recovery::Facts::of(&object),
-            object,
-            errors: Vec::new(),
-            now,
-            seed: 0,
-            cluster: None,
-            desired: None,
-            machines: Vec::new(),
-            others: Vec::new(),
-            workers: 0,
-            health_checks: Vec::new(),
-            secrets: keys::KeyFacts::default(),
-            keys: keys::Verdict::default(),
-            adoption: adoption::Facts::default(),
-            content: content::Facts::default(),
-            tunnel: tunnel::Facts::default(),
-            template: Err(String::new()),
-            parts: Vec::new(),
-            missing: None,
-            init_lock: None,
-            cached_lock: None,
-            workload: Reach::No("no controller has started".to_owned()),
-            lost_quorum: None,
-            push: PushState::default(),
-        }
-    }
-
-    pub fn namespace(&self) -> &str {
-        self.object.metadata.namespace.as_deref().unwrap_or_default()
-    }
-
-    pub fn cluster_name(&self) -> &str {
-        cluster_api::cluster_name(&self.object.metadata).unwrap_or_default()
-    }
-
-    pub fn is_deleting(&self) -> bool {
-        self.object.metadata.deletion_timestamp.is_some()
-    }
-
-    /// The driver knows that only from its cache.
-    pub fn is_paused(&self) -> bool {
-        self.cluster.as_ref().is_some_and(Cluster::paused)
-    }
-
-    pub fn controllers(&self) -> Option<&Controllers> {
-        self.workload.yes()?.as_ref()
-    }
-
-    pub fn control_node(&self, name: &str) -> Option<&ControlNodeFact> {
-        self.controllers()?.control_nodes.iter().find(|node| node.name == name)
-    }
-
-    pub fn machine(&self, name: &str) -> Option<&OwnMachine> {
-        self.machines.iter().find(|machine| machine.name() == name)
-    }
-
-    /// Whether any controller has a kubelet, or new ones get one.
-    pub fn has_kubelets(&self) -> bool {
-        k0s::is_workerish(&self.object.spec.k0s_config_spec.words())
-            || self.machines.iter().any(OwnMachine::has_kubelet)
-    }
-
-    /// The Machines that have joined and not left, also those that were released without a leave.
-    pub fn voters(&self) -> impl Iterator<Item = &OwnMachine> {
-        self.machines.iter().filter(|machine| matches!(machine.record(), Record::Joined(_)))
-    }
-
-    /// The voters whose hosts stay.
-    pub fn joined(&self) -> impl Iterator<Item = &OwnMachine> {
-        self.voters().filter(|machine| !machine.is_released())
-    }
-}
+use crate::ControlPlanes;
+use crate::model::adoption::name_control_nodes;
+use crate::model::annotations::UNHEALTHY_SINCE;
+use crate::model::recovery::Phase;
+use crate::model::{Desired, GROUP, KIND, Observed, OwnMachine};
+use crate::rules::adoption::needed_keys;
+use crate::rules::objects;
+use crate::rules::recovery::hide_strangers;
+use crate::rules::tunnel::{for_cluster_api, for_users};
 
 /// Every read of a reconcile.
 pub async fn observe(
@@ -187,8 +73,8 @@ pub async fn observe(
     if observed.is_founded() || observed.machines.iter().any(OwnMachine::can_join) {
         controller.workloads.fall_back_to(&key, &observed.dropped_api_servers()).await?;
         observed.workload = read_workload(controller, reconcile, &key).await?;
-        adoption::name_control_nodes(&mut observed);
-        recovery::hide_strangers(&mut observed);
+        name_control_nodes(&mut observed);
+        hide_strangers(&mut observed);
     } else {
         observed.init_lock = creation::lock(&controller.client, &key.namespace, &key.name).await?;
     }
@@ -200,7 +86,7 @@ pub async fn observe(
     observed.lost_quorum = outage::lost_quorum(controller, &observed, &facts, &key).await?;
     let step = membership::decide(&facts);
     observed.tunnel.clients = tunnel::clients(controller, &observed, &step).await?;
-    if step.needs_new_machine() || observed.recovery.record.run_in(recovery::Phase::Checked).is_some() {
+    if step.needs_new_machine() || observed.recovery.record.run_in(Phase::Checked).is_some() {
         observed.missing = creation::missing_reference(controller, &observed).await?;
     }
     Ok(observed)
@@ -214,15 +100,11 @@ async fn read_keys(
     cluster: &Cluster,
 ) -> anyhow::Result<()> {
     let plain = objects::wanted_keys(observed, cluster);
-    let for_users = tunnel::for_users(observed, plain.clone());
+    let for_users = for_users(observed, plain.clone());
     let further = for_users.iter().flat_map(keys::Wanted::kubeconfig_secrets).collect();
     let secrets = controller.keys.observe(reconcile, &plain.cluster, further).await?;
-    observed.keys = keys::check_only(
-        adoption::needed_keys(observed),
-        &tunnel::for_cluster_api(observed, plain),
-        &secrets,
-        reconcile.now,
-    );
+    observed.keys =
+        keys::check_only(needed_keys(observed), &for_cluster_api(observed, plain), &secrets, reconcile.now);
     observed.tunnel.keys = for_users.map(|it| keys::check(&it, &secrets, reconcile.now)).unwrap_or_default();
     observed.secrets = secrets;
     Ok(())

@@ -1,28 +1,30 @@
 //! What follows from the step: effects, status and events.
 
+use api::K0sControlPlaneStatus;
 use api::reasons::k0s_control_plane::{events, reconciled};
 use api::records::{ADDRESSES, JOINED_AT, LEAVES_AT_SHUTDOWN, LEFT};
-use api::{K0sControlPlane, K0sControlPlaneStatus};
 use cluster_api::names::{
     ANNOTATION_CONTROL_PLANE_HOOK as HOOK, ANNOTATION_REMEDIATION_IN_PROGRESS as REMEDIATION,
 };
 use cluster_api::{Machine, Reason};
 use kube::ResourceExt;
 use membership::{Facts, Members};
-use reconcile::{Effect, Event, Guard, ObjectId, Plan, PublishWhen};
-use serde_json::{Value, json};
+use reconcile::{Effect, Event, Guard, Plan, PublishWhen};
+use serde_json::json;
 
-use crate::act::Action;
-use crate::annotations::{
-    self, CREATING, DANGLING, JOINING_SINCE, RETRIED_JOIN, RETRY_JOIN, UNHEALTHY_SINCE,
-};
 use crate::decide::{Step, decide};
-use crate::observe::{Observed, OwnMachine};
-use crate::status::Report;
-use crate::{
-    adoption, certificates, config, content, health_paths, in_place, label, machine_template, messages,
-    objects, recovery, restore, take_over, tunnel, up_to_date, upkeep,
+use crate::model::annotations::{
+    CREATING, DANGLING, JOINING_SINCE, RETRIED_JOIN, RETRY_JOIN, UNHEALTHY_SINCE,
 };
+use crate::model::patch::{annotate, id, if_unchanged, record};
+use crate::model::recovery::Action::HandOver;
+use crate::model::{Action, Observed, OwnMachine, annotations};
+use crate::rules::{
+    adoption, certificates, config, content, health_paths, in_place, label, machine_template, objects,
+    recovery, restore, tunnel, up_to_date,
+};
+use crate::status::Report;
+use crate::{messages, take_over, upkeep};
 
 type OwnPlan = Plan<K0sControlPlaneStatus, Action>;
 
@@ -148,7 +150,7 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
                 let kind = object.types.as_ref().map(|types| &types.kind);
                 observed.parts.iter().all(|part| Some(&part.id.resource.kind) != kind)
             });
-            let source = observed.awaits_founder().then_some(Action::Recovery(recovery::Action::HandOver));
+            let source = observed.awaits_founder().then_some(Action::Recovery(HandOver));
             record.into_iter().chain(source.map(Effect::Act)).chain(missing.map(Effect::create)).collect()
         }
         Step::EndCreation => vec![record(observed, &json!({ CREATING: null, REMEDIATION: null }))],
@@ -277,25 +279,6 @@ fn adopt(observed: &Observed, machine: &Machine) -> Effect<Action> {
     if_unchanged(machine, &metadata)
 }
 
-/// Annotates the control plane. Of two managers that try at the same time only one succeeds (I-7).
-pub fn record(observed: &Observed, annotations: &Value) -> Effect<Action> {
-    if_unchanged::<K0sControlPlane>(&observed.object, &json!({ "annotations": annotations }))
-}
-
-fn if_unchanged<K: ResourceExt<DynamicType = ()>>(object: &K, metadata: &Value) -> Effect<Action> {
-    let guard = Guard::Version(object.resource_version().unwrap_or_default());
-    Effect::Patch { what: id(object), guard, patch: json!({ "metadata": metadata }) }
-}
-
-pub fn annotate(machine: &Machine, annotations: &Value) -> Effect<Action> {
-    let guard = Guard::Uid(machine.uid().unwrap_or_default());
-    Effect::Patch { what: id(machine), guard, patch: json!({ "metadata": { "annotations": annotations } }) }
-}
-
 fn delete(machine: &Machine) -> Effect<Action> {
     Effect::Delete { what: id(machine), uid: machine.uid().unwrap_or_default() }
-}
-
-fn id<K: ResourceExt<DynamicType = ()>>(object: &K) -> ObjectId {
-    ObjectId::of::<K>(&object.namespace().unwrap_or_default(), &object.name_any())
 }

@@ -25,9 +25,9 @@ use kube::ResourceExt;
 use membership::{Cause, Controller, Facts, Members, Record, Role, Strategy};
 use reconcile::{Condition, Event, PublishWhen};
 
-use crate::observe::{Observed, OwnMachine};
-use crate::up_to_date::Comparison;
-use crate::{annotations, in_place, tunnel};
+use crate::model::{Observed, OwnMachine, annotations};
+use crate::rules::up_to_date::Comparison;
+use crate::rules::{in_place, tunnel};
 
 /// A controller without a Node counts as available when it has been a member for this long.
 pub const AVAILABLE_AFTER: SignedDuration = SignedDuration::from_mins(1);
@@ -128,7 +128,10 @@ impl Report<'_> {
                 .map(|digest| DynamicConfigStatus { digest, workload_uid: None }),
             last_remediation: self.last_remediation(),
             restore: self.observed.cluster.as_ref().and_then(|_| {
-                crate::recovery::status(self.observed, &crate::recovery::decide(self.observed, self.facts))
+                crate::messages::restoring::status(
+                    self.observed,
+                    &crate::rules::recovery::decide(self.observed, self.facts),
+                )
             }),
             conditions: Vec::new(),
         }

@@ -10,15 +10,11 @@ use reconcile::{Effect, Event, Guard, ObjectId};
 use serde_json::json;
 use takeover::machines::{self, FORCE};
 
-use crate::act::Action;
-use crate::annotations::CONFIG_HASH;
-use crate::decide::{Step, spec_obstacle};
-use crate::observe::{Observed, OwnMachine};
-use crate::{plan, tunnel, up_to_date};
-
-pub fn machines_of_go(observed: &Observed) -> impl Iterator<Item = &OwnMachine> {
-    observed.machines.iter().filter(|it| machines::is_of_go(&it.object))
-}
+use crate::decide::Step;
+use crate::model::annotations::CONFIG_HASH;
+use crate::model::{Action, Observed, machines_of_go, patch};
+use crate::rules::obstacles::spec_obstacle;
+use crate::rules::{tunnel, up_to_date};
 
 /// While this holds, nothing is written but the status and the effects of [`step`].
 pub fn is_due(observed: &Observed) -> bool {
@@ -75,7 +71,7 @@ pub fn effects(observed: &Observed) -> Vec<Effect<Action>> {
         let is_outdated =
             machines::is_forced(&observed.object) && !machines::differences(spec, &machine.object).is_empty();
         let former = machines::recorded_spec(&machine.object).filter(|_| is_outdated);
-        plan::annotate(
+        patch::annotate(
             &machine.object,
             &json!({ CONFIG_HASH: up_to_date::config_hash(former.as_ref().unwrap_or(spec)) }),
         )

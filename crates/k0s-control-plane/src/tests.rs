@@ -4,6 +4,7 @@ mod adoption;
 mod certificates;
 mod changes;
 mod content;
+mod layers;
 mod providers;
 mod recovery;
 mod restored;
@@ -24,10 +25,9 @@ use reconcile::{Effect, Entry, Owned};
 use serde_json::{Value, from_value, json};
 use workload::Reach;
 
-use crate::config::Desired;
-use crate::observe::{Observed, OwnMachine, Template, kept};
+use crate::model::{Desired, FINALIZER, GROUP, KIND, Observed, OwnMachine, Template, kept};
 use crate::plan::plan;
-use crate::{FINALIZER, GROUP, KIND, objects};
+use crate::rules::objects;
 
 const CREATED: &str = "2026-01-01T00:00:00Z";
 const INFRASTRUCTURE: &str = "infrastructure.cluster.x-k8s.io";
@@ -50,7 +50,7 @@ fn machine(observed: &mut Observed, at: usize) -> &mut Machine {
 }
 
 /// Carries out what these effects do to the annotations of Machines.
-fn patch_machines(observed: &mut Observed, effects: &[Effect<crate::Action>]) {
+fn patch_machines(observed: &mut Observed, effects: &[Effect<crate::model::Action>]) {
     for effect in effects {
         let Effect::Patch { what, patch, .. } = effect else { continue };
         let Some(at) = observed.machines.iter().position(|it| it.name() == what.name) else { continue };
@@ -163,7 +163,7 @@ fn no_controller_is_created_that_would_not_fit_the_running_cluster() {
         edit(&mut observed, json!({"k0sConfigSpec": {"k0s": {"spec": k0s}}}));
         let plan = plan(&observed);
         assert_eq!((plan.step, plan.effects.len()), ("ChangeRefused", 0));
-        assert!(!plan.independent.contains(&Effect::Act(crate::Action::PushConfig)));
+        assert!(!plan.independent.contains(&Effect::Act(crate::model::Action::PushConfig)));
     }
 }
 
@@ -173,7 +173,7 @@ fn the_version_that_runs_decides_how_a_member_leaves() {
     edit(&mut observed, json!({"replicas": 1}));
     assert!(matches!(plan(&observed).effects[..], [Effect::Delete { .. }]));
     shown(&mut observed).control_nodes.extend([0, 1].map(|at| control_node(at, "v1.35.2+k0s.0")));
-    assert_eq!(plan(&observed).effects, [Effect::Act(crate::Action::StartUpdate(0))]);
+    assert_eq!(plan(&observed).effects, [Effect::Act(crate::model::Action::StartUpdate(0))]);
     edit(&mut observed, json!({"updateStrategy": "Recreate"}));
     let plan = plan(&observed);
     assert!(plan.effects.is_empty() && plan.message.contains("v1.35.2"), "{}", plan.message);
@@ -193,7 +193,7 @@ fn delete_first(observed: &mut Observed) {
 fn a_member_leaves_after_the_hooks_of_others() {
     let mut observed = with_controllers(3);
     delete_first(&mut observed);
-    assert_eq!(plan(&observed).effects, [Effect::Act(crate::Action::SetLeave("m0".into(), true))]);
+    assert_eq!(plan(&observed).effects, [Effect::Act(crate::model::Action::SetLeave("m0".into(), true))]);
     let hook = "pre-terminate.delete.hook.machine.cluster.x-k8s.io/backup";
     machine(&mut observed, 0).annotations_mut().insert(hook.into(), String::new());
     assert_eq!(plan(&observed).effects, []);
@@ -248,7 +248,7 @@ fn a_deleted_machine_whose_host_was_never_touched_is_released_at_once() {
     shown(&mut observed).members.as_mut().unwrap().pop();
     let joiner = machine(&mut observed, 1);
     joiner.annotations_mut().remove(JOINED_AT);
-    joiner.annotations_mut().insert(crate::annotations::JOINING_SINCE.into(), now.to_string());
+    joiner.annotations_mut().insert(crate::model::annotations::JOINING_SINCE.into(), now.to_string());
     joiner.metadata.deletion_timestamp = Some(Time(now));
     assert_eq!(plan(&observed).step, "WaitingForJoin", "the addresses may only have been lost");
     Arc::make_mut(observed.machines[1].infrastructure.as_mut().unwrap()).fact.knows_of_deletion = true;
@@ -257,8 +257,9 @@ fn a_deleted_machine_whose_host_was_never_touched_is_released_at_once() {
 
 #[test]
 fn no_configuration_is_pushed_to_a_cluster_that_reads_only_files() {
-    let pushes =
-        |observed: &Observed| plan(observed).independent.contains(&Effect::Act(crate::Action::PushConfig));
+    let pushes = |observed: &Observed| {
+        plan(observed).independent.contains(&Effect::Act(crate::model::Action::PushConfig))
+    };
     let mut observed = with_controllers(3);
     assert!(pushes(&observed));
     edit(&mut observed, json!({"k0sConfigSpec": {"args": ["--enable-dynamic-config=false"]}}));
@@ -282,7 +283,7 @@ fn no_controller_is_started_on_another_database() {
     let digest = plan(&observed).message.split('"').nth(1).unwrap().to_owned();
     Arc::make_mut(&mut observed.object)
         .annotations_mut()
-        .insert(crate::annotations::SAME_DATABASE.into(), digest);
+        .insert(crate::model::annotations::SAME_DATABASE.into(), digest);
     assert_eq!(plan(&observed).step, "Progressing");
     let [.., machine] = objects::of_machine(&observed, &observed.facts(), "m").unwrap();
     assert!(!json!(machine).to_string().contains("user:new"));
@@ -305,10 +306,10 @@ fn a_creation_from_a_former_spec_is_given_up_and_objects_of_others_stay() {
     let mut observed = with_controllers(1);
     Arc::make_mut(&mut observed.object)
         .annotations_mut()
-        .insert(crate::annotations::CREATING.into(), "m@0".into());
+        .insert(crate::model::annotations::CREATING.into(), "m@0".into());
     let id = reconcile::ObjectId::of::<api::K0sControllerConfig>("ns", "m");
     observed.parts =
-        vec![crate::observe::Part { id, uid: "p".into(), ours: true, is_restored: false, deleting: false }];
+        vec![crate::model::Part { id, uid: "p".into(), ours: true, is_restored: false, deleting: false }];
     assert!(matches!(plan(&observed).effects[..], [Effect::Delete { .. }, Effect::Patch { .. }]));
     observed.parts[0].is_restored = true;
     assert!(matches!(plan(&observed).effects[..], [Effect::Patch { .. }]));
@@ -341,7 +342,7 @@ fn a_host_whose_bootstrap_succeeds_late_has_its_full_time_to_join() {
     shown(&mut observed).members.as_mut().unwrap().pop();
     let joiner = machine(&mut observed, 1);
     joiner.annotations_mut().remove(JOINED_AT);
-    joiner.annotations_mut().insert(crate::annotations::JOINING_SINCE.into(), long_ago.into());
+    joiner.annotations_mut().insert(crate::model::annotations::JOINING_SINCE.into(), long_ago.into());
     joiner.metadata.deletion_timestamp = Some(Time(now));
     for (run, held) in [
         (json!({"phase": "Failed", "startTime": long_ago}), false),

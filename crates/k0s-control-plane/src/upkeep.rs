@@ -10,11 +10,10 @@ use reconcile::{Effect, Guard, Next, ObjectId, Tie};
 use serde_json::json;
 use workload::keys;
 
-use crate::act::Action;
 use crate::messages::SLOW_JOIN;
-use crate::observe::Observed;
+use crate::model::{Action, Observed};
+use crate::rules::{adoption, certificates, refused, tunnel, up_to_date};
 use crate::status::AVAILABLE_AFTER;
-use crate::{adoption, certificates, refused, tunnel, up_to_date};
 
 /// Referenced Secrets, ConfigMaps and pools are not watched, because they matter only before a Machine is created.
 const LOOK_FOR_REFERENCES: Duration = Duration::from_secs(10);

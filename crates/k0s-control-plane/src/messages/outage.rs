@@ -1,12 +1,7 @@
 //! Why the members are not known, and the way back from a lost quorum.
 
-use crate::annotations::SKIP_LEAVE;
-use crate::observe::{LostQuorum, Observed, OwnMachine};
-
-/// Why the members are not known.
-pub fn why_unknown(observed: &Observed) -> &str {
-    observed.workload.why_not().unwrap_or("the workload cluster has not listed its EtcdMembers yet")
-}
+use crate::model::annotations::SKIP_LEAVE;
+use crate::model::{LostQuorum, Observed, OwnMachine};
 
 /// The steps discard what only the other members have, so they begin with a check that the manager cannot make.
 pub fn lost_quorum(observed: &Observed, LostQuorum { survivors }: &LostQuorum) -> String {

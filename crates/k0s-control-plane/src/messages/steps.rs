@@ -7,10 +7,10 @@ use cluster_api::names::ANNOTATION_REMEDIATE_MACHINE;
 use kube::ResourceExt;
 use membership::{Cause, Facts, Trouble};
 
-use super::{differences, join_time, of_cause};
+use super::{differences, join_time, of_cause, restoring};
 use crate::decide::Step;
-use crate::observe::Observed;
-use crate::{adoption, in_place, objects, recovery};
+use crate::model::Observed;
+use crate::rules::{adoption, in_place, objects};
 
 pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, String) {
     use membership::Step as Members;
@@ -21,7 +21,7 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
     let message = match step {
         Step::Wait(reason, message) => return (*reason, message.clone()),
         Step::Recovery(step) => {
-            let message = recovery::condition(observed, step).map(|it| it.message);
+            let message = restoring::condition(observed, step).map(|it| it.message);
             return (reasons::WAITING_FOR_RESTORE, message.unwrap_or_default());
         }
         Step::Adoption(step) => return adoption::message(observed, facts, step),

@@ -8,43 +8,12 @@ use cluster_api::names::LABEL_CONTROL_PLANE_NAME;
 use k8s_openapi::api::core::v1::ConfigMap;
 use kube::api::{ApiResource, DynamicObject, ListParams};
 use kube::{Api, ResourceExt};
-use reconcile::{Entry, Lookup, ObjectId, Reconcile};
-use serde_json::Value;
+use reconcile::{Lookup, ObjectId, Reconcile};
 
-use super::{Observed, config_named};
-use crate::{ControlPlanes, annotations, objects};
-
-/// The template of infrastructure machines.
-#[derive(Clone)]
-pub struct Template {
-    pub resource: ApiResource,
-    pub entry: std::sync::Arc<Entry<Value>>,
-}
-
-impl Template {
-    pub fn is_remote(&self) -> bool {
-        self.resource.kind == "RemoteMachineTemplate"
-    }
-}
-
-/// The config or the infrastructure machine with the name of the Machine that is being created.
-#[derive(Clone)]
-pub struct Part {
-    pub id: ObjectId,
-    pub uid: String,
-    /// The control plane owns it, and no Machine has taken it over.
-    pub ours: bool,
-    /// It comes from a backup, and its Machine may still arrive.
-    pub is_restored: bool,
-    pub deleting: bool,
-}
-
-#[derive(Clone)]
-pub struct InitLock {
-    pub id: ObjectId,
-    pub uid: String,
-    pub machine: String,
-}
+use super::config_named;
+use crate::ControlPlanes;
+use crate::model::{InitLock, Observed, Part, Template, annotations};
+use crate::rules::objects;
 
 /// The template, or the field that names it and what is wrong.
 pub async fn template(

@@ -8,8 +8,8 @@ use reconcile::Condition;
 
 use super::Report;
 use super::conditions::unless;
-use crate::in_place;
 use crate::messages::{of_cause, of_trouble};
+use crate::rules::in_place;
 
 /// Why an unhealthy Machine is still there.
 pub struct Deferral {

@@ -11,9 +11,11 @@ use membership::{Cause, Controller, Members, Role};
 use reconcile::{Condition, ConditionStatus};
 
 use super::{Report, problem, works};
-use crate::messages::{is_slow, lost_quorum, of_cause, why_unknown};
-use crate::observe::OwnMachine;
-use crate::{adoption, recovery, refused, tunnel, up_to_date, upkeep};
+use crate::messages::{is_slow, lost_quorum, of_cause, restoring};
+use crate::model::OwnMachine;
+use crate::rules::outage::why_unknown;
+use crate::rules::{adoption, recovery, refused, tunnel, up_to_date};
+use crate::upkeep;
 
 /// A condition that has the `usual` status and reason unless there is a message.
 pub fn unless(
@@ -81,7 +83,7 @@ impl Report<'_> {
             Condition::new(deleting::TYPE, false, deleting::NOT_DELETING, ""),
         ]);
         let restoring = observed.cluster.as_ref().map(|_| recovery::decide(observed, facts));
-        all.extend(restoring.and_then(|step| recovery::condition(observed, &step)));
+        all.extend(restoring.and_then(|step| restoring::condition(observed, &step)));
         all.extend(observed.recovery.backup_ready.clone());
         all
     }
@@ -135,7 +137,7 @@ impl Report<'_> {
 
     fn certificates(&self) -> Condition {
         let keys = &self.observed.keys;
-        let of_k0s = crate::certificates::warning(self.observed).map(|event| event.message);
+        let of_k0s = crate::rules::certificates::warning(self.observed).map(|event| event.message);
         let expiring = keys.expiring.iter().cloned().chain(of_k0s).collect::<Vec<_>>().join("; ");
         let (reason, message) = if keys.available {
             (certificates::CERTIFICATES_AVAILABLE, &*expiring)

@@ -12,10 +12,9 @@ use reconcile::{Condition, ConditionStatus, Effect, ObjectId, part_of};
 use serde_json::json;
 
 use super::{Report, problem, works};
-use crate::act::Action;
 use crate::messages::of_cause;
-use crate::observe::OwnMachine;
-use crate::up_to_date::Comparison;
+use crate::model::{Action, OwnMachine};
+use crate::rules::up_to_date::Comparison;
 
 /// k0s shows no more of a member than that it has joined and that its controller runs, so this repeats `APIServerHealthy`.
 pub const ETCD_MEMBER_HEALTHY: &str = "EtcdMemberHealthy";

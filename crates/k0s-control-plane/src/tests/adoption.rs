@@ -4,8 +4,8 @@ use api::records::adoption::{ADOPT, INSTALLATION, Installation};
 use cluster_api::names::ANNOTATION_CONTROL_PLANE_HOOK as HOOK;
 
 use super::*;
-use crate::Action;
-use crate::adoption::{REPORT, UsersSecret, name_control_nodes};
+use crate::model::Action;
+use crate::model::adoption::{REPORT, UsersSecret, name_control_nodes};
 
 const RUNS: &str = "v1.36.3+k0s.2";
 const KEYS: [&str; 4] = ["ca", "etcd", "proxy", "sa"];

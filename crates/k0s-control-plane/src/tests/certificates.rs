@@ -4,9 +4,10 @@ use cluster_api::names::ANNOTATION_CERTIFICATES_EXPIRY as EXPIRY;
 use k0s::{PlanFact, Signal};
 
 use super::*;
-use crate::Action;
-use crate::annotations::CONFIG_HASH;
-use crate::certificates::{Expiries, Validity, update, warning};
+use crate::gauges::Expiries;
+use crate::model::Action;
+use crate::model::annotations::CONFIG_HASH;
+use crate::rules::certificates::{Validity, update, warning};
 
 const RUNNING: &str = "v1.36.3+k0s.0";
 /// A stored format: a manager reads the ids of its predecessor. The time is 10 November 2026.
@@ -49,7 +50,7 @@ fn t20_old_controllers_are_not_restarted_on_the_day_of_their_take_over() {
     let mut observed = in_november(json!({}));
     for at in 0..3 {
         let annotations = machine(&mut observed, at).annotations_mut();
-        annotations.remove(crate::annotations::CREATED_FROM);
+        annotations.remove(crate::model::annotations::CREATED_FROM);
         annotations.insert(JOINED_AT.into(), "2026-11-09T12:00:00Z".into());
     }
     assert!(!restarts(&observed, "m0") && warning(&observed).is_some());

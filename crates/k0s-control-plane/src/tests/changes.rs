@@ -10,11 +10,10 @@ use serde_json::{Value, from_value, json};
 use workload::Reach;
 
 use super::{control_node, edit, machine, shown, with_controllers};
-use crate::Action;
-use crate::annotations::{CONFIG_HASH, PAUSE_ROLLOUT, TEMPLATE};
-use crate::observe::{LostQuorum, Observed};
+use crate::model::annotations::{CONFIG_HASH, PAUSE_ROLLOUT, TEMPLATE};
+use crate::model::{Action, LostQuorum, Observed};
 use crate::plan::plan;
-use crate::up_to_date::config_hash;
+use crate::rules::up_to_date::config_hash;
 
 fn message(observed: &Observed, type_: &str) -> String {
     plan(observed).conditions.into_iter().find(|it| it.type_ == type_).unwrap().message
@@ -120,27 +119,27 @@ fn a_controller_whose_installed_k0s_is_too_old_for_an_update_is_named() {
     let mut observed = with_controllers(3);
     shown(&mut observed).control_nodes =
         vec![control_node(0, "v1.36.2+k0s.0"), control_node(2, "v1.34.3+k0s.0")];
-    let why = crate::refused::impossible_change(&observed).unwrap();
+    let why = crate::rules::refused::impossible_change(&observed).unwrap();
     assert!(why.starts_with("Machine m2 ") && why.contains("delete that Machine"), "{why}");
 
     machine(&mut observed, 2).metadata.deletion_timestamp = observed.machines[2].object.creation_timestamp();
-    assert_eq!(crate::refused::impossible_for_new_machine(&observed), None);
-    let why = crate::refused::impossible_change(&observed).expect("no update in place may include it");
+    assert_eq!(crate::rules::refused::impossible_for_new_machine(&observed), None);
+    let why = crate::rules::refused::impossible_change(&observed).expect("no update in place may include it");
     assert!(why.contains("on that host yourself"), "{why}");
 
     let mut all_old = with_controllers(2);
     shown(&mut all_old).control_nodes =
         vec![control_node(0, "v1.34.3+k0s.0"), control_node(1, "v1.34.4+k0s.0")];
-    let why = crate::refused::impossible_change(&all_old).unwrap();
+    let why = crate::rules::refused::impossible_change(&all_old).unwrap();
     assert!(why.contains("set spec.version to v1.34.") && !why.contains("delete"), "{why}");
 
     // This version could not leave an etcd of two members.
     shown(&mut all_old).control_nodes[0] = control_node(0, "v1.36.2+k0s.0");
-    let why = crate::refused::impossible_change(&all_old).unwrap();
+    let why = crate::rules::refused::impossible_change(&all_old).unwrap();
     assert!(why.contains("on that host yourself"), "{why}");
 
     shown(&mut all_old).control_nodes[1] = control_node(1, "v1.38.0+k0s.0");
-    let why = crate::refused::impossible_change(&all_old).unwrap();
+    let why = crate::rules::refused::impossible_change(&all_old).unwrap();
     assert!(why.starts_with("spec.version: "), "{why}");
 }
 
@@ -183,7 +182,7 @@ fn a_url_that_is_corrected_halfway_through_an_update_replaces_no_machine() {
 
 /// Records the present `k0sConfigSpec` on a Machine.
 fn record_config(observed: &mut Observed, at: usize) {
-    let records = crate::objects::config_records(&observed.object.spec.k0s_config_spec);
+    let records = crate::rules::objects::config_records(&observed.object.spec.k0s_config_spec);
     machine(observed, at).annotations_mut().extend(records.map(|(key, it)| (key.into(), it.unwrap())));
 }
 
@@ -350,7 +349,7 @@ fn a_lost_machine_that_cannot_be_cleaned_does_not_keep_the_old_version_in_the_st
     machine(&mut observed, 0).annotations_mut().remove(cluster_api::names::ANNOTATION_CONTROL_PLANE_HOOK);
     machine(&mut observed, 0).spec.version = Some("v1.34.1".into());
     assert_eq!(plan(&observed).status.unwrap().version.as_deref(), Some("v1.36.3"));
-    assert_eq!(crate::refused::impossible_change(&observed), None);
+    assert_eq!(crate::rules::refused::impossible_change(&observed), None);
 }
 
 #[test]
@@ -379,7 +378,10 @@ fn a_controller_that_has_completed_an_update_which_was_taken_back_is_not_up_to_d
 fn a_question_mark_in_a_password_does_not_hide_which_database_is_named() {
     let fixed = |source: &str| {
         let config = json!({"spec": {"storage": {"type": "kine", "kine": {"dataSource": source}}}});
-        crate::refused::fixed(k0s::Storage::Shared, &k0s::ClusterConfig::from_user(Some(&config)).unwrap())
+        crate::rules::refused::fixed(
+            k0s::Storage::Shared,
+            &k0s::ClusterConfig::from_user(Some(&config)).unwrap(),
+        )
     };
     assert_eq!(fixed("mysql://u:a?b@tcp(one)/k"), fixed("mysql://u:c/d@tcp(one)/k?tls=true"));
     assert_ne!(fixed("mysql://u:a?b@tcp(one)/k"), fixed("mysql://u:a?b@tcp(two)/k"));
@@ -403,7 +405,7 @@ fn a_controller_that_was_started_with_an_older_k0s_is_reported_and_updated() {
 fn has_not_joined(observed: &mut Observed, at: usize) {
     let annotations = machine(observed, at).annotations_mut();
     let since = annotations.remove(api::records::JOINED_AT).unwrap();
-    annotations.insert(crate::annotations::JOINING_SINCE.into(), since);
+    annotations.insert(crate::model::annotations::JOINING_SINCE.into(), since);
 }
 
 #[test]

@@ -5,8 +5,8 @@ use cluster_api::names::LABEL_CONTROL_PLANE as LABEL;
 use jiff::SignedDuration;
 
 use super::*;
-use crate::annotations::{ENDPOINT_SETTINGS, JOINING_SINCE};
-use crate::label::HealthCheck;
+use crate::model::HealthCheck;
+use crate::model::annotations::{ENDPOINT_SETTINGS, JOINING_SINCE};
 
 const FILE: &str = "/var/lib/k0s/k0smotron-health-paths.yaml";
 
@@ -61,7 +61,7 @@ fn i19_only_a_new_cluster_gets_the_default_version() {
     machine(&mut observed, 1).spec.version = Some("v1.34.10+k0s.1".into());
     assert_eq!(last_patch(&observed)["spec"]["version"], "v1.34.10+k0s.1");
     machine(&mut observed, 1).annotations_mut().remove(JOINED_AT);
-    assert_eq!(crate::version::to_record(&observed).unwrap(), "v1.34.1+k0s.0");
+    assert_eq!(crate::rules::version::to_record(&observed).unwrap(), "v1.34.1+k0s.0");
 
     // A restore has brought back the Cluster, but not the Machines yet.
     observed.machines.clear();

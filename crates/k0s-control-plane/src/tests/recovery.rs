@@ -11,7 +11,8 @@ use snapshot_jobs::Outcome;
 use workload::keys::{self, Purpose};
 
 use super::*;
-use crate::recovery::{self, Action, Phase, RECORD, Record};
+use crate::model::recovery::{Action, Phase, RECORD, Record};
+use crate::rules::recovery;
 
 /// A control plane with so many controllers names Snapshot s. One without any is new.
 fn asking(controllers: usize) -> Observed {
@@ -57,7 +58,7 @@ fn advance(observed: &mut Observed) -> Vec<Action> {
             {
                 annotate(observed, RECORD, text);
             }
-            Effect::Act(crate::Action::Recovery(action)) => actions.push(*action),
+            Effect::Act(crate::model::Action::Recovery(action)) => actions.push(*action),
             _ => {}
         }
     }
@@ -167,7 +168,8 @@ fn i31_machines_are_released_only_when_all_are_deleted_and_a_new_one_can_follow(
 
     advance(&mut observed);
     annotate(&mut observed, REINITIALIZE, "");
-    let releases = observed.machines.iter().map(|it| crate::plan::annotate(&it.object, &json!({HOOK: null})));
+    let releases =
+        observed.machines.iter().map(|it| crate::model::patch::annotate(&it.object, &json!({HOOK: null})));
     assert_eq!((plan(&observed).effects, plan(&observed).disruptive), (releases.collect(), true));
 }
 
@@ -233,8 +235,10 @@ fn a_damaged_record_does_not_revive_an_old_confirmation() {
     for text in ["{", r#"{"run":{"snapshot":"../s","id":"a"}}"#] {
         let mut observed = founding();
         annotate(&mut observed, RECORD, text);
-        observed.recovery =
-            recovery::Facts { named: observed.recovery.named, ..recovery::Facts::of(&observed.object) };
+        observed.recovery = crate::model::recovery::Facts {
+            named: observed.recovery.named,
+            ..crate::model::recovery::Facts::of(&observed.object)
+        };
         assert_eq!(restoring(&observed).0, "Refused");
     }
 }

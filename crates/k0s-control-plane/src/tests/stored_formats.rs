@@ -4,7 +4,8 @@
 use membership::Record;
 use serde_json::{from_str, from_value, json};
 
-use crate::{annotations, tunnel, up_to_date};
+use crate::model::{annotations, tunnel};
+use crate::rules::up_to_date;
 
 const NOON: &str = "2026-06-01T12:00:00Z";
 
@@ -66,7 +67,7 @@ fn the_record_of_restores() {
     for phase in ["Checking", "Checked", "Releasing", "Founding", "Discarding"] {
         let run = json!({"snapshot": "s", "id": "a1", "phase": phase, "sha256": "ab", "failure": "f", "retry": NOON});
         let sample = json!({"restores": 1, "restored": "r", "hosts": ["192.0.2.1"], "run": run});
-        let record: crate::recovery::Record = from_value(sample.clone()).unwrap();
+        let record: crate::model::recovery::Record = from_value(sample.clone()).unwrap();
         assert_eq!(json!(record), sample);
         let (run, owner) = (record.run.unwrap(), super::with_controllers(0).object);
         let names = [run.copy_job(&owner), run.discard_job(&owner), run.secret(&owner)];

@@ -5,8 +5,9 @@ use takeover::tunnel::KEPT;
 use workload::{SecretFact, keys};
 
 use super::*;
-use crate::annotations::{CONFIG, CONFIG_HASH, CREATED_FROM};
-use crate::{Action, tunnel};
+use crate::model::Action;
+use crate::model::annotations::{CONFIG, CONFIG_HASH, CREATED_FROM};
+use crate::rules::tunnel;
 
 /// Three Machines, each with one of these records of its spec.
 fn of_go(spec: &Value, records: [&str; 3]) -> Observed {
@@ -102,7 +103,7 @@ fn t24_only_the_kubeconfig_of_a_kept_tunnel_is_renewed_even_while_a_change_is_re
     observed.tunnel.keys.action = Some(renewal.clone());
     assert_eq!(
         tunnel::effects(&observed),
-        [Effect::Act(Action::Tunnel(tunnel::Action::WriteKubeconfigs(renewal)))]
+        [Effect::Act(Action::Tunnel(crate::model::tunnel::Action::WriteKubeconfigs(renewal)))]
     );
 }
 

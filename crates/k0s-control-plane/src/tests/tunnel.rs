@@ -5,9 +5,10 @@ use kube::api::DynamicObject;
 use workload::{SecretFact, TunnelClient, TunnelClients};
 
 use super::*;
-use crate::Action;
-use crate::annotations::TUNNEL;
-use crate::tunnel::{self, Record, ServiceFact};
+use crate::model::Action;
+use crate::model::annotations::TUNNEL;
+use crate::model::tunnel::{Record, ServiceFact};
+use crate::rules::tunnel;
 
 fn set(observed: &mut Observed, tunneling: &Value) {
     edit(observed, json!({"k0sConfigSpec": {"args": ["--enable-worker"], "tunneling": tunneling}}));
@@ -41,7 +42,7 @@ fn settle(observed: &mut Observed) {
                 Effect::Apply(it) if it.name_any() == "cp-frps-internal" => {
                     facts.internal = Some(service(&it));
                 }
-                Effect::Act(Action::Tunnel(tunnel::Action::WriteSecret(record))) => {
+                Effect::Act(Action::Tunnel(crate::model::tunnel::Action::WriteSecret(record))) => {
                     let keys =
                         ["value", "server.crt", "server.key", "client.crt", "client.key", TUNNEL_MANIFEST];
                     let digests = keys.into_iter().map(|key| (key.to_owned(), String::new())).collect();
@@ -85,7 +86,7 @@ fn record(observed: &Observed) -> &Record {
 }
 
 fn outdated(observed: &Observed) -> bool {
-    crate::up_to_date::compare(observed).iter().any(|it| !it.is_up_to_date())
+    crate::rules::up_to_date::compare(observed).iter().any(|it| !it.is_up_to_date())
 }
 
 fn former_client() -> TunnelClients {
@@ -103,7 +104,7 @@ fn reached_through(way: &str) -> Observed {
 }
 
 fn corrects_clients(observed: &Observed) -> bool {
-    let correction = tunnel::Action::CorrectClients(record(observed).clone());
+    let correction = crate::model::tunnel::Action::CorrectClients(record(observed).clone());
     tunnel::effects(observed).contains(&Effect::Act(Action::Tunnel(correction)))
 }
 
@@ -294,7 +295,8 @@ fn a_disabled_tunnel_is_removed_when_no_machine_has_a_client() {
     assert_eq!(tunnel::effects(&observed), []);
     replace_machines(&mut observed);
     let effects = tunnel::effects(&observed);
-    let [Effect::Act(Action::Tunnel(tunnel::Action::Remove(_))), others @ ..] = &effects[..] else {
+    let [Effect::Act(Action::Tunnel(crate::model::tunnel::Action::Remove(_))), others @ ..] = &effects[..]
+    else {
         panic!("{effects:?}")
     };
     assert!(others.len() == 4 && others.iter().all(|it| matches!(it, Effect::Delete { .. })), "{effects:?}");

@@ -1,0 +1,32 @@
+//! What a plan can ask for beyond a write to the management cluster.
+
+use workload::keys;
+
+use super::{recovery, tunnel};
+
+/// Objects of the workload cluster are given by the name of their Machine, and taken from the live observation.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Action {
+    Keys(keys::Action),
+    Tunnel(tunnel::Action),
+    Recovery(recovery::Action),
+    PushConfig,
+    RecordClusterId,
+    /// Ask a member to leave, or withdraw the request.
+    SetLeave(String, bool),
+    SignalLeave(String),
+    DeleteControlNode(String),
+    /// This is the name of the lease.
+    DeleteLease(String),
+    /// Delete EtcdMember, lease and ControlNode.
+    CleanUp(String),
+    /// The same for a controller whose Machine is gone.
+    Forget(String),
+    /// Ask the member of this name to leave.
+    RemoveMember(String),
+    /// Replace our Plan, if there is one, by a new one.
+    StartUpdate(u32),
+    /// The same, to restart one controller.
+    Restart(String, u32),
+    CancelUpdate,
+}

@@ -1,0 +1,41 @@
+//! What only an adoption reads.
+
+use k8s_openapi::api::core::v1::ConfigMap;
+use kube::{Api, ResourceExt};
+use reconcile::Key;
+use workload::KUBE_SYSTEM;
+use workload::keys::Purpose;
+
+use crate::ControlPlanes;
+use crate::model::Observed;
+use crate::model::adoption::{KUBECONFIG, UsersSecret};
+
+/// The ConfigMap in which the API server publishes the CAs that it trusts.
+const TRUSTED: &str = "extension-apiserver-authentication";
+
+pub async fn observe(
+    controller: &ControlPlanes,
+    observed: &mut Observed,
+    cluster: &Key,
+) -> anyhow::Result<()> {
+    if !observed.is_adopting() {
+        return Ok(());
+    }
+    for suffix in Purpose::ALL.map(Purpose::suffix).into_iter().chain([KUBECONFIG]) {
+        let name = format!("{}-{suffix}", cluster.name);
+        let found = reconcile::read_secret(&controller.client, &cluster.namespace, &name).await?;
+        observed.adoption.secrets.extend(found.map(|secret| (suffix, UsersSecret::of(suffix, secret))));
+    }
+    if observed.controllers().is_some() && observed.candidates().all(|it| it.installation().is_none()) {
+        let workload = controller.workloads.of(cluster, false).await?.required()?;
+        let found = workload.ask("read the CAs", |client| async move {
+            Api::<ConfigMap>::namespaced(client, KUBE_SYSTEM).get(TRUSTED).await
+        });
+        observed.adoption.trusted = Some(found.await.map(|it| digest(&it)));
+    }
+    Ok(())
+}
+
+fn digest(trusted: &ConfigMap) -> Option<String> {
+    pki::certificates_digest(trusted.data.as_ref()?.get("client-ca-file")?.as_bytes()).ok()
+}

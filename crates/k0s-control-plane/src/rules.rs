@@ -1,0 +1,20 @@
+//! The second layer: one module per question, and the objects that follow from the answers.
+
+pub mod adoption;
+pub mod certificates;
+pub mod config;
+pub mod content;
+mod facts;
+pub mod health_paths;
+pub mod in_place;
+pub mod label;
+pub mod machine_template;
+pub mod objects;
+pub mod obstacles;
+pub mod outage;
+pub mod recovery;
+pub mod refused;
+pub mod restore;
+pub mod tunnel;
+pub mod up_to_date;
+pub mod version;
