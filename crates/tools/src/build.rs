@@ -82,7 +82,8 @@ fn in_group(group: Group, tools: &[Tool]) -> Result<()> {
 fn calls(tools: &[Tool]) -> Vec<Vec<Tool>> {
     let mut calls: Vec<Vec<Tool>> = Vec::new();
     for &tool in tools {
-        let alone = |tool: Tool| tool == Tool::Pause || WITH_C.contains(&tool);
+        let alone =
+            |tool: Tool| matches!(tool, Tool::Pause | Tool::KubernetesTests) || WITH_C.contains(&tool);
         let fits = |call: &&mut Vec<Tool>| {
             let distinct = |other: Tool| source(other).1 == source(tool).1 || result(other) != result(tool);
             !alone(tool) && call.iter().all(|other| !alone(*other) && distinct(*other))
@@ -121,7 +122,12 @@ fn go(group: Group, tools: &[Tool], names: &str, bin: &Path) -> Result<()> {
     let packages: Vec<&str> = packages.into_iter().collect();
     // With the slash, `go build` writes into a folder also if there is only one program.
     let folder = format!("{}/", unfinished.display());
-    progress::go_build(names, command, &["-ldflags", &link, "-o", &folder], &packages)?;
+    if let [tests @ Tool::KubernetesTests] = tools {
+        let binary = unfinished.join(result(*tests));
+        run(command("test").args(["-c", "-vet=off", "-ldflags", &link, "-o"]).arg(binary).args(&packages))?;
+    } else {
+        progress::go_build(names, command, &["-ldflags", &link, "-o", &folder], &packages)?;
+    }
     // Several tools can be the same program. All of them are now available, not only those that were requested.
     let all = Tool::ALL.into_iter().chain(tools.iter().copied());
     for tool in all.filter(|tool| source(*tool).1.is_some_and(|package| packages.contains(&package))) {

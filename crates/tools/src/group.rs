@@ -26,6 +26,8 @@ pub enum Group {
     GatewayApi,
     /// Infrastructure providers, of which only the manifests are used.
     Providers,
+    /// The pods of a complete k0s cluster, and the conformance tests of Kubernetes.
+    Workloads,
 }
 
 /// The folder of the groups.
@@ -34,7 +36,7 @@ pub fn folder() -> PathBuf {
 }
 
 impl Group {
-    pub const ALL: [Self; 13] = [
+    pub const ALL: [Self; 14] = [
         Self::Programs,
         Self::Etcdctl,
         Self::HostedEtcd,
@@ -48,6 +50,7 @@ impl Group {
         Self::CertManager,
         Self::GatewayApi,
         Self::Providers,
+        Self::Workloads,
     ];
 
     pub fn of(tool: Tool) -> Self {
@@ -61,6 +64,13 @@ impl Group {
             Tool::MetricsServer => Self::MetricsServer,
             Tool::KubeRouter => Self::KubeRouter,
             Tool::Helm | Tool::Actionlint => Self::Release,
+            Tool::WorkloadCoredns
+            | Tool::WorkloadKubeRouter
+            | Tool::WorkloadMetricsServer
+            | Tool::KubernetesTests
+            | Tool::Ginkgo
+            | Tool::Agnhost
+            | Tool::SampleApiserver => Self::Workloads,
             _ => Self::Programs,
         }
     }
@@ -80,6 +90,7 @@ impl Group {
             Self::Release => "release",
             Self::CertManager => "cert-manager",
             Self::Providers => "providers",
+            Self::Workloads => "workloads",
         }
     }
 
@@ -108,7 +119,7 @@ impl Group {
         if self == Self::Ignition {
             flags.push_str(&[" -X ", IGNITION, "/internal/version.Raw=", &self.version(IGNITION)?].concat());
         }
-        if self != Self::Programs {
+        if !matches!(self, Self::Programs | Self::Workloads) {
             return Ok(flags);
         }
         let kubernetes = self.version(KUBERNETES)?;
@@ -116,7 +127,7 @@ impl Group {
         for (package, version) in [
             ("k8s.io/component-base/version", &kubernetes),
             ("k8s.io/client-go/pkg/version", &kubernetes),
-            ("sigs.k8s.io/cluster-api/version", &self.version(CLUSTER_API)?),
+            ("sigs.k8s.io/cluster-api/version", &Self::Programs.version(CLUSTER_API)?),
         ] {
             let mut parts = version.trim_start_matches('v').split('.');
             let (major, minor) = (parts.next().unwrap_or_default(), parts.next().unwrap_or_default());
@@ -132,7 +143,7 @@ impl Group {
                 flags.push_str(&[" -X ", package, ".", name, "=", value].concat());
             }
         }
-        flags.push_str(&[" -X ", KINE, "/pkg/version.Version=", &self.version(KINE)?].concat());
+        flags.push_str(&[" -X ", KINE, "/pkg/version.Version=", &Self::Programs.version(KINE)?].concat());
         Ok(flags)
     }
 }
@@ -173,7 +184,7 @@ pub fn source(tool: Tool) -> (&'static str, Option<&'static str>) {
         Tool::Kine => (KINE, Some(KINE)),
         Tool::KonnectivityServer => (KONNECTIVITY, Some("sigs.k8s.io/apiserver-network-proxy/cmd/server")),
         Tool::KonnectivityAgent => (KONNECTIVITY, Some("sigs.k8s.io/apiserver-network-proxy/cmd/agent")),
-        Tool::Coredns => ("github.com/coredns/coredns", Some("./coredns")),
+        Tool::Coredns | Tool::WorkloadCoredns => ("github.com/coredns/coredns", Some("./coredns")),
         Tool::Frps => (FRP, Some("github.com/fatedier/frp/cmd/frps")),
         Tool::Frpc => (FRP, Some("github.com/fatedier/frp/cmd/frpc")),
         Tool::IgnitionCompare => (IGNITION, Some("./compare")),
@@ -184,10 +195,16 @@ pub fn source(tool: Tool) -> (&'static str, Option<&'static str>) {
         }
         Tool::Traefik => ("github.com/traefik/traefik/v3", Some("github.com/traefik/traefik/v3/cmd/traefik")),
         Tool::NatsServer => (NATS, Some(NATS)),
-        Tool::MetricsServer => {
+        Tool::MetricsServer | Tool::WorkloadMetricsServer => {
             ("sigs.k8s.io/metrics-server", Some("sigs.k8s.io/metrics-server/cmd/metrics-server"))
         }
-        Tool::KubeRouter => (KUBE_ROUTER, Some("github.com/cloudnativelabs/kube-router/v2/cmd/kube-router")),
+        Tool::KubeRouter | Tool::WorkloadKubeRouter => {
+            (KUBE_ROUTER, Some("github.com/cloudnativelabs/kube-router/v2/cmd/kube-router"))
+        }
+        Tool::KubernetesTests => (KUBERNETES, Some("k8s.io/kubernetes/test/e2e")),
+        Tool::Ginkgo => ("github.com/onsi/ginkgo/v2", Some("github.com/onsi/ginkgo/v2/ginkgo")),
+        Tool::Agnhost => (KUBERNETES, Some("k8s.io/kubernetes/test/images/agnhost")),
+        Tool::SampleApiserver => ("k8s.io/sample-apiserver", Some("k8s.io/sample-apiserver")),
         Tool::Kwok => (KWOK, Some("sigs.k8s.io/kwok/cmd/kwok")),
     }
 }
@@ -217,6 +234,9 @@ pub fn files(files: Files) -> (Group, &'static str, &'static [&'static str]) {
         }
         Files::GatewayApi => (Group::GatewayApi, GATEWAY_API, &["config/crd/experimental"]),
         Files::GatewayApiOfTraefik => (Group::Traefik, GATEWAY_API, &["config/crd/experimental"]),
+        Files::TestImages => {
+            (Group::Workloads, KUBERNETES, &["test/images/agnhost/porter", "test/images/nautilus/html"])
+        }
         Files::Kwok => (Group::Kwok, KWOK, &["kustomize/stage"]),
     }
 }

@@ -80,6 +80,17 @@ pub enum Tool {
     KubeRouter,
     /// The program in the pause image; it is static.
     Pause,
+    /// CoreDNS with the plugins that k0s configures. Only `hack/test kubernetes` uses it and those below.
+    WorkloadCoredns,
+    /// The kube-router that k0s deploys.
+    WorkloadKubeRouter,
+    /// The metrics-server for k0s to deploy.
+    WorkloadMetricsServer,
+    /// `e2e.test`, the end-to-end tests of Kubernetes.
+    KubernetesTests,
+    Ginkgo,
+    Agnhost,
+    SampleApiserver,
 }
 
 impl Tool {
@@ -138,7 +149,7 @@ impl Tool {
             Self::Kine => "kine",
             Self::KonnectivityServer => "konnectivity-server",
             Self::KonnectivityAgent => "konnectivity-agent",
-            Self::Coredns => "coredns",
+            Self::Coredns | Self::WorkloadCoredns => "coredns",
             Self::Frps => "frps",
             Self::Frpc => "frpc",
             Self::IgnitionCompare => "ignition-compare",
@@ -148,9 +159,13 @@ impl Tool {
             Self::Kwok => "kwok",
             Self::Traefik => "traefik",
             Self::NatsServer => "nats-server",
-            Self::MetricsServer => "metrics-server",
-            Self::KubeRouter => "kube-router",
+            Self::MetricsServer | Self::WorkloadMetricsServer => "metrics-server",
+            Self::KubeRouter | Self::WorkloadKubeRouter => "kube-router",
             Self::Pause => "pause",
+            Self::KubernetesTests => "e2e.test",
+            Self::Ginkgo => "ginkgo",
+            Self::Agnhost => "agnhost",
+            Self::SampleApiserver => "sample-apiserver",
         }
     }
 }
@@ -180,6 +195,8 @@ pub enum Files {
     GatewayApiOfTraefik,
     /// kwok: `kustomize/stage/`.
     Kwok,
+    /// Kubernetes: the data in its test images, below `test/images/`.
+    TestImages,
 }
 
 /// The paths of tools.

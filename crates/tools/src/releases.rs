@@ -76,6 +76,13 @@ pub fn release(tool: Tool, version: &str) -> Option<Release> {
         | Tool::KubeRouter
         | Tool::Helm
         | Tool::Actionlint
+        | Tool::WorkloadCoredns
+        | Tool::WorkloadKubeRouter
+        | Tool::WorkloadMetricsServer
+        | Tool::KubernetesTests
+        | Tool::Ginkgo
+        | Tool::Agnhost
+        | Tool::SampleApiserver
         | Tool::Pause => None,
     }
 }

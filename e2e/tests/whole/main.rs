@@ -17,6 +17,7 @@ mod hosting;
 mod hosts;
 mod jobs;
 mod joining;
+mod kubernetes;
 mod machines;
 mod mistakes;
 mod observed;
@@ -240,6 +241,7 @@ async fn long_scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
             charts::NAME => Box::pin(charts::survive_a_restart(run)).await,
             dual_stack::NAME => Box::pin(dual_stack::a_service_is_reached_by_both_families(run)).await,
             workers_in_pods::NAME => Box::pin(workers_in_pods::run_a_deployment(run)).await,
+            _ if name.starts_with(kubernetes::PREFIX) => Box::pin(kubernetes::scenario(run, name)).await,
             _ if recovery::LONG.contains(name) => Box::pin(recovery::long_scenario(run, name)).await,
             _ if sites::LONG.contains(name) => Box::pin(sites::long_scenario(run, name)).await,
             _ => Box::pin(machines::long_scenario(run, name)).await,
