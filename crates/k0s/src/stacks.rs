@@ -13,6 +13,7 @@ const HOLD: &str = r#"hold() {
   [ ! -e "$folder/.filled" ] && mkdir -p "$folder" && echo '[k0s has not filled this folder yet' > "$folder/hold.yaml"
 }
 release() { mv "$folder/hold.yaml" "$folder/.filled"; }
+crds() { "$k0s" kubectl --kubeconfig "$manifests/../pki/admin.conf" --request-timeout=10s get crd "$@" --ignore-not-found -o name; }
 for stack in $stacks; do
   hold "$stack" && first=$(ls -li "$folder"/*.yaml) || continue
   (
@@ -33,11 +34,21 @@ const HOLD_HELM: &str = r#"if hold helm; then (
     sleep 2
     set -- "$folder"/*.yaml
     [ $# -gt 1 ] || continue
-    crd=$("$k0s" kubectl --kubeconfig "$manifests/../pki/admin.conf" --request-timeout=10s \
-      get crd charts.helm.k0sproject.io --ignore-not-found -o name) && [ -z "$crd" ] && break
+    crd=$(crds charts.helm.k0sproject.io) && [ -z "$crd" ] && break
   done
   release
 ) & fi
+"#;
+
+/// The database may come from a cluster with Calico, whose configuration the user has forgotten to repeat. Then its CRDs
+/// stay held, so that the policies are still there when that is corrected.
+const UNLESS_CALICO: &str = r#"(
+  while sleep 20 && [ -e "$manifests/calico_init/hold.yaml" ]; do
+    crd=$(crds -l k0s.k0sproject.io/stack=calico_init) || continue
+    [ -n "$crd" ] || rm "$manifests/calico_init/hold.yaml"
+    break
+  done
+) &
 "#;
 
 /// k0s writes CoreDNS after the Charts.
@@ -74,7 +85,8 @@ impl Stacks<'_> {
             ("kubeproxy", runs("kube-proxy")),
             ("metricserver", runs("metrics-server")),
             ("kuberouter", uses("kuberouter")),
-            ("calico_init calico", uses("calico")),
+            ("calico_init", runs("network-provider")),
+            ("calico", uses("calico")),
             ("metrics", scraper.as_ref().is_some_and(Flag::is_true)),
             // The CRD of EtcdMembers.
             ("etcd-member", self.own_etcd && self.version.is_none_or(|it| (30..34).contains(&it.minor()))),
@@ -85,10 +97,12 @@ impl Stacks<'_> {
         let has_processes = runs("kube-scheduler") || runs("kube-controller-manager");
         let end = if runs("coredns") { Some(AFTER_DNS) } else { has_processes.then_some(AFTER_A_MINUTE) };
         let end = end.filter(|_| runs("helm") && !has(Feature::ChartsWithoutFiles));
-        let helm = end
-            .map(|end| format!("k0s={binary}\nhas_charts() {{ {end}; }}\n{HOLD_HELM}"))
-            .unwrap_or_default();
-        format!("manifests={data_dir}/manifests stacks='{}'\n{HOLD}{helm}", stacks.join(" "))
+        let helm = end.map(|end| format!("has_charts() {{ {end}; }}\n{HOLD_HELM}")).unwrap_or_default();
+        let calico = if runs("network-provider") && !uses("calico") { UNLESS_CALICO } else { "" };
+        format!(
+            "manifests={data_dir}/manifests k0s={binary} stacks='{}'\n{HOLD}{helm}{calico}",
+            stacks.join(" ")
+        )
     }
 
     /// Whether a script has such commands, also those of an earlier release.
@@ -101,7 +115,7 @@ impl Stacks<'_> {
 mod tests {
     use std::process::Command;
 
-    use super::{AFTER_DNS, HOLD, HOLD_HELM};
+    use super::{AFTER_DNS, HOLD, HOLD_HELM, UNLESS_CALICO};
 
     /// Runs a script in an empty folder, a hundred times as fast.
     fn output(script: &str) -> String {
@@ -151,6 +165,18 @@ mod tests {
                 touch coredns/coredns.yaml; until_gone helm/hold.yaml; echo helm/*"
             ));
             assert_eq!(files, "helm/crd.yaml helm/hold.yaml\nhelm/crd.yaml\n", "{answer}");
+        }
+    }
+
+    #[test]
+    fn with_another_provider_calico_stays_held_only_if_the_database_has_its_crds() {
+        for (answer, held) in [("echo found", "hold.yaml\n"), ("true", "")] {
+            let files = output(&format!(
+                "stacks=calico_init; k0s() {{ mkdir asked 2> /dev/null && return 1; {answer}; }}
+                {HOLD}{UNLESS_CALICO}
+                wait $!; ls calico_init; rm -r calico_init"
+            ));
+            assert_eq!(files, held);
         }
     }
 

@@ -260,7 +260,7 @@ fn patches_of_the_configuration_and_the_script_restart_the_pods_and_others_do_no
     let script = script["spec"]["containers"][0]["args"][2].as_str().unwrap();
     assert!(script.starts_with(&additions::without_proxy("kmc-one-etcd-client.ns.svc")));
     assert!(k0s::Stacks::are_held_by(script));
-    assert!(script.ends_with("done\necho $$$$"), "the kubelet halves these");
+    assert!(script.ends_with(") &\necho $$$$"), "the kubelet halves these");
 }
 
 #[test]
