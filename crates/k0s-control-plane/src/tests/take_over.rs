@@ -121,4 +121,8 @@ fn t24_a_kept_tunnel_is_removed_only_if_cluster_api_does_without_it() {
     assert_eq!(deleted(&observed), "Deployment");
     observed.tunnel.server = None;
     assert_eq!(deleted(&observed), "Secret");
+    let mut of_user = observed.tunnel.secret.take().unwrap().meta();
+    of_user.owner_references = None;
+    observed.tunnel.secret = Some(entry(&of_user, SecretFact::default()));
+    assert!(deleted(&observed).starts_with("[Patch"), "a Secret that it does not own only loses the record");
 }

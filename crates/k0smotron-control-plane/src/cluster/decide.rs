@@ -57,7 +57,7 @@ use super::rules::etcd::membership::{MemberStep, Membership};
 use super::rules::pods::rollout::{RESTART_AT_LATEST, Restart, Rollout};
 use super::rules::pods::{hibernation, surge};
 use super::rules::recovery::phases::DataStep;
-use super::rules::storage::claims::{former_claims, other_size_of_nats};
+use super::rules::storage::claims::{former_claims, other_size_of_nats, stranger_in_the_way};
 use super::rules::storage::database_in_pod;
 use super::rules::storage::growth::{Growth, Stage};
 use super::rules::storage::loss::{self, Loss};
@@ -199,7 +199,12 @@ pub fn decide(situation: &Situation<'_>) -> Step {
     if let Restart::Pod { name, uid, why, repair: true } = &next {
         return Step::RestartControlPlane(PodRestart { name: name.clone(), uid: uid.clone(), why });
     }
-    let members = situation.membership.as_ref().map_or(MemberStep::Nothing, Membership::next);
+    let members = match situation.membership.as_ref().map_or(MemberStep::Nothing, Membership::next) {
+        MemberStep::AddLearner(pod) => {
+            stranger_in_the_way(seen, &pod).map_or(MemberStep::AddLearner(pod), MemberStep::Wait)
+        }
+        step => step,
+    };
     if let Some(step) = change_members(&members) {
         return step;
     }

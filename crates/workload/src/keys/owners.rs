@@ -18,17 +18,20 @@ pub fn take_back_cas<Action>(wanted: &Wanted, facts: &KeyFacts) -> Vec<Effect<Ac
         let name = purpose.secret(&wanted.cluster);
         let (meta, _) = facts.0.get(&name)?;
         let what = ObjectId::of::<Secret>(meta.namespace.as_deref().unwrap_or_default(), &name);
-        if meta.annotations.as_ref().and_then(|all| all.get(GENERATED_FOR)) == Some(&owner.name) {
-            return reconcile::take_back(what, meta, owner);
-        }
-        // A user may have added the control plane as a plain owner.
-        let owners = meta.owner_references.as_deref()?;
-        let is_ours = owners.iter().any(|it| it.controller == Some(true)) && Tie::of(owners, owner).holds();
-        is_ours.then(|| Effect::Patch {
+        let owners = meta.owner_references.as_deref().unwrap_or_default();
+        let mark = |what, name: Option<&str>| Effect::Patch {
             what,
             guard: Guard::Uid(meta.uid.clone().unwrap_or_default()),
-            patch: json!({"metadata": {"annotations": {GENERATED_FOR: owner.name}}}),
-        })
+            patch: json!({"metadata": {"annotations": {GENERATED_FOR: name}}}),
+        };
+        if meta.annotations.as_ref().and_then(|all| all.get(GENERATED_FOR)) == Some(&owner.name) {
+            // A user has kept it from a cluster of the same name, so it is theirs.
+            let is_kept = !wanted.in_use && Tie::of(owners, owner) == Tie::Lost;
+            return if is_kept { Some(mark(what, None)) } else { reconcile::take_back(what, meta, owner) };
+        }
+        // A user may have added the control plane as a plain owner.
+        let is_ours = owners.iter().any(|it| it.controller == Some(true)) && Tie::of(owners, owner).holds();
+        is_ours.then(|| mark(what, Some(&owner.name)))
     };
     Purpose::ALL.into_iter().filter_map(patch).collect()
 }

@@ -146,6 +146,18 @@ fn k38_a_ca_of_an_earlier_release_is_marked_and_one_of_the_user_with_the_same_la
 }
 
 #[test]
+fn k38_a_ca_that_was_kept_for_a_new_cluster_outlives_that_one_too() {
+    let (mut wanted, mut facts) = settled();
+    facts.0.retain(|name, _| name == "c-ca");
+    facts.0.get_mut("c-ca").unwrap().0.owner_references = None;
+    for (in_use, patched) in [(true, "ownerReferences"), (false, "annotations")] {
+        wanted.in_use = in_use;
+        let [reconcile::Effect::Patch { patch, .. }] = &take_back_cas::<()>(&wanted, &facts)[..] else { panic!() };
+        assert_eq!(Vec::from_iter(patch["metadata"].as_object().unwrap().keys()), [patched]);
+    }
+}
+
+#[test]
 fn a_ca_may_have_the_line_ends_of_windows_but_a_new_one_no_byte_order_mark() {
     use super::rules::{CaState, check_ca};
     let pair = pki::generate_service_account().unwrap();

@@ -125,15 +125,22 @@ pub(super) fn effects(observed: &Observed, kept: &Kept, step: &Step) -> Vec<Effe
         );
     }
     let name = kept.kubeconfig_secret(observed.cluster_name());
+    let cluster = observed.cluster.as_ref().and_then(|it| it.metadata.uid.as_ref());
     let kubeconfigs = facts.user_kubeconfigs.iter().filter(|it| {
-        it.name() == name && it.label(LABEL_CLUSTER_NAME) == Some(observed.cluster_name()) && !it.deleting()
+        it.name() == name && it.owners().iter().any(|owner| Some(&owner.uid) == cluster) && !it.deleting()
     });
     let mut effects: Vec<_> = kubeconfigs.map(|it| delete::<Secret, _>(observed, it)).collect();
     effects.extend(delete_own::<Deployment, _>(observed, facts.server.as_deref()));
     effects.extend(delete_own::<Service, _>(observed, facts.public.as_deref()));
     // The record goes last, so that an interrupted removal goes on.
-    if effects.is_empty() {
-        effects.extend(facts.secret.as_deref().map(|it| delete::<Secret, _>(observed, it)));
+    if effects.is_empty()
+        && let Some(token) = facts.secret.as_deref()
+    {
+        effects.push(delete_own::<Secret, _>(observed, Some(token)).unwrap_or_else(|| Effect::Patch {
+            what: ObjectId::of::<Secret>(observed.namespace(), token.name()),
+            guard: Guard::Uid(token.uid().to_owned()),
+            patch: json!({"metadata": {"annotations": {KEPT: null}}}),
+        }));
     }
     effects
 }

@@ -227,8 +227,10 @@ pub fn revision(
     parts.extend(wanted.restart_at().0.map(|at| json!(at)));
     parts.extend(wanted.runs_nats().then(|| json!(nats::config(wanted))));
     let text = sorted(&json!(parts)).to_string();
-    Ok(hex::encode(&Sha256::digest(text)[..5]))
+    Ok(hex::encode(&Sha256::digest(text)[..REVISION_BYTES]))
 }
+
+pub(super) const REVISION_BYTES: usize = 5;
 
 /// What replaces the data source where its password must not appear (H-34).
 pub fn placeholder(wanted: &Wanted<'_>) -> Option<&'static str> {

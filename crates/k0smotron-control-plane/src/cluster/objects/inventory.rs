@@ -119,10 +119,18 @@ impl Item {
     /// Whether an object of its kind is this part.
     pub fn is(&self, object: &AnyObject) -> bool {
         if self.part == Part::ConfigRevision {
-            return object.labels.get(COMPONENT).is_some_and(|it| it == Component::ClusterConfig.as_str());
+            return is_config_revision(object);
         }
         object.name == self.name
     }
+}
+
+/// Whether a Secret is a revision of the k0s configuration. A user's copy of one has its labels, but not such a name.
+pub(in crate::cluster) fn is_config_revision(secret: &AnyObject) -> bool {
+    let hash = secret.name.rsplit('-').next().unwrap_or_default();
+    secret.labels.get(COMPONENT).is_some_and(|it| it == Component::ClusterConfig.as_str())
+        && secret.name.starts_with("kmc-")
+        && hex::decode(hash).is_ok_and(|it| it.len() == super::config::REVISION_BYTES)
 }
 
 impl Part {

@@ -8,7 +8,6 @@ use reconcile::Effect;
 use super::action::Action;
 use super::remove;
 use crate::cluster::model::facts::{SecretFact, Seen, ServiceFact, SetFact};
-use crate::cluster::model::labels::COMPONENT;
 use crate::cluster::objects::inventory::{self, AnyObject, Item, Kind, Part};
 use crate::cluster::rules::address::exposure::FORMER_SERVICE;
 use crate::cluster::rules::from_go::kept;
@@ -30,8 +29,7 @@ pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
                 || seen.pods.iter().any(|pod| pod.fact.config.as_deref() == Some(name))
         };
         let ours = |secret: &&Seen<SecretFact>| {
-            seen.origin.ownership(secret).is_own()
-                && secret.labels.get(COMPONENT).is_some_and(|component| component == "cluster-config")
+            seen.origin.ownership(secret).is_own() && inventory::is_config_revision(*secret)
         };
         let unused =
             seen.secrets.iter().filter(ours).filter(|secret| !secret.deleting && !in_use(&secret.name));

@@ -237,3 +237,21 @@ fn h_31_pvcs_of_vanished_members_stay_also_if_the_record_does_not_know_them() {
     seen.config_maps[map].fact.members = Some(record.text());
     assert_eq!(plan(&seen).step, "MembershipUnknown");
 }
+
+/// H-36.
+#[test]
+fn a_pvc_that_only_has_the_name_of_the_next_member_is_neither_adopted_nor_deleted_nor_used() {
+    for label in [Some("another-cluster"), None] {
+        let mut seen = settled(ETCD);
+        let mut stranger = seen.claims[0].clone();
+        (stranger.name, stranger.uid) = ("etcd-data-kmc-one-etcd-3".into(), "stranger".into());
+        stranger.labels =
+            label.into_iter().map(|uid| ("k0smotron.io/cluster-uid".into(), uid.into())).collect();
+        seen.claims.push(stranger);
+        seen.spec = with_spec(&ETCD.replace("replicas: 3", "replicas: 5")).spec;
+        seen.members = Some(Reach::Yes(three_members()));
+        let next = plan(&seen);
+        assert!(effects(&next).iter().all(|it| !it.contains("etcd-3")), "{:?}", effects(&next));
+        assert!(next.message.contains("PVC etcd-data-kmc-one-etcd-3"), "{}", next.message);
+    }
+}

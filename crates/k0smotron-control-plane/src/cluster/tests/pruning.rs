@@ -78,3 +78,12 @@ fn a_clone_of_a_volume_is_not_deleted_with_the_cluster() {
     let kept: Vec<_> = crate::cluster::rules::storage::retention::kept(&seen).map(|it| &*it.name).collect();
     assert_eq!(kept, ["etcd-data-kmc-one-etcd-0-copy"]);
 }
+
+#[test]
+fn a_copy_of_the_configuration_is_neither_deleted_nor_given_an_owner() {
+    let mut seen = settled(ETCD);
+    let before = effects(&plan(&seen));
+    let used = seen.secret(seen.pods[0].fact.config.as_deref().unwrap()).unwrap().clone();
+    seen.secrets.push(Seen { name: format!("{}-copy", used.name), controller: None, owners: Vec::new(), ..used });
+    assert_eq!(effects(&plan(&seen)), before);
+}

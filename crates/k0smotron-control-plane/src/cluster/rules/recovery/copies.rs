@@ -34,7 +34,9 @@ pub fn is_expendable(seen: &Observed, claim: &Seen<ClaimFact>) -> bool {
         return true;
     }
     if claim.labels.contains_key(CLUSTER_UID) {
-        return is_current(seen, claim) && seen.saved_as().is_some();
+        // A PVC that a user has put in its place since has the same labels, and other data.
+        let was_saved = seen.data_record().is_some_and(|record| claim.created <= record.since);
+        return is_current(seen, claim) && was_saved && seen.saved_as().is_some();
     }
     // The empty substitute of a deleted PVC looks like one that a user has filled since.
     claims::is_unused(claim) && !claim.fact.is_prefilled

@@ -1,7 +1,8 @@
 //! Which PVCs belong to this cluster, and which to a deleted cluster of the same name.
 
-use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::model::facts::{ClaimFact, Seen, SetFact};
 use crate::cluster::model::labels::CLUSTER_UID;
+use crate::cluster::model::names::ordinal;
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::nats;
@@ -41,12 +42,35 @@ pub fn any_used(seen: &Observed) -> bool {
     seen.claims.iter().any(used)
 }
 
+fn are_reused(seen: &Observed) -> bool {
+    seen.origin.annotations.get("k0smotron.io/reuse-volumes").is_some_and(|value| value == "true")
+}
+
+/// Whether only its name ties a PVC to this StatefulSet: no replica mounts it, and neither a uid nor the user says that its
+/// data is this cluster's (H-36).
+pub fn is_stranger(seen: &Observed, set: &Seen<SetFact>, claim: &Seen<ClaimFact>) -> bool {
+    let is_known = if claim.labels.contains_key(CLUSTER_UID) {
+        seen.origin.has_labelled(claim) || restore::is_restored(seen, claim)
+    } else {
+        // The Go implementation labels none.
+        seen.origin.go.is_some() || (is_unused(claim) && !claim.fact.is_prefilled)
+    };
+    !is_known && !are_reused(seen) && ordinal(&claim.name) >= Some(set.fact.replicas)
+}
+
+/// Why this pod of etcd cannot become a member, if it would mount such a PVC.
+pub fn stranger_in_the_way(seen: &Observed, pod: &str) -> Option<String> {
+    let name = format!("etcd-data-{pod}");
+    let claim = seen.claims.iter().find(|claim| claim.name == name)?;
+    is_stranger(seen, seen.etcd.as_ref()?, claim).then(|| {
+        format!("{pod} cannot join, because PVC {name} has data that is not this cluster's; save what you need and delete it")
+    })
+}
+
 /// PVCs that a deleted cluster of this name left behind (H-36). One that never had a volume has no data. It may belong
 /// to this cluster, if its StatefulSet was deleted before the PVC got its label.
 pub fn former_claims<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a str> {
-    let reuse =
-        seen.origin.annotations.get("k0smotron.io/reuse-volumes").is_some_and(|value| value == "true");
-    if reuse || copies::are_in_bucket(seen, wanted) {
+    if are_reused(seen) || copies::are_in_bucket(seen, wanted) {
         return Vec::new();
     }
     let former = |claim: &&Seen<ClaimFact>| {
@@ -83,11 +107,11 @@ pub fn unlabelled<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a Seen<C
     if copies::are_in_bucket(seen, wanted) {
         return claims;
     }
-    if seen.control_plane.is_some() {
-        claims.extend(of_control_plane(seen, wanted));
+    if let Some(set) = &seen.control_plane {
+        claims.extend(of_control_plane(seen, wanted).filter(|it| !is_stranger(seen, set, it)));
     }
-    if seen.etcd.is_some() {
-        claims.extend(claims_of(seen, "etcd-data", &wanted.names.etcd()));
+    if let Some(set) = &seen.etcd {
+        claims.extend(claims_of(seen, "etcd-data", &set.name).filter(|it| !is_stranger(seen, set, it)));
     }
     let has_volume = |claim: &Seen<ClaimFact>| {
         let mut pods = seen.pods.iter().chain(&seen.etcd_pods);

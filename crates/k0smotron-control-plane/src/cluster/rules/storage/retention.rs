@@ -135,6 +135,7 @@ pub fn unlabelled<'a>(seen: &'a Observed, set: &Seen<SetFact>) -> Vec<&'a Seen<C
     all.filter(|claim| {
         !claim.deleting
             && !seen.origin.has_labelled(claim)
+            && !claims::is_stranger(seen, set, claim)
             && is_deleted(seen, claim)
             && (!claims::is_unused(claim) || claim.labels.contains_key(CLUSTER_UID))
     })

@@ -82,6 +82,18 @@ fn lost_volumes_name_the_newest_snapshot_and_only_the_user_gives_up_their_substi
 }
 
 #[test]
+fn h91_a_pvc_that_came_after_the_final_snapshot_is_not_deleted() {
+    let mut world = World::new(ON_CLAIM);
+    world.hibernate(true);
+    world.seen.now += SignedDuration::from_mins(1);
+    world.seen.claims[0].created = Some(world.seen.now);
+    world.seen.spec.hibernate = None;
+    world.restore("old");
+    world.rounds(14);
+    world.says("Restoring", "WaitingForVolumeDeletion", "no final Snapshot of the present data");
+}
+
+#[test]
 fn h90_bad_input_names_its_cause_and_changes_nothing() {
     let cases: [(fn(&mut World), _); 9] = [
         (

@@ -3,12 +3,14 @@
 use jiff::{SignedDuration, Timestamp};
 
 use super::{Claim, Membership, Pod};
+use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::model::names::ordinal;
 use crate::cluster::model::observed::{Observed, count};
 use crate::cluster::model::record::Record;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::rules::from_go::kept;
 use crate::cluster::rules::pods::window;
-use crate::cluster::rules::storage::claims::claims_of;
+use crate::cluster::rules::storage::claims::{claims_of, is_stranger};
 
 impl Membership {
     /// Derives it from an observation.
@@ -26,17 +28,25 @@ impl Membership {
             deleting: pod.deleting,
         });
         let prefix = "etcd-data-";
-        let claims = claims_of(seen, "etcd-data", &set).map(|claim| Claim {
-            pod: claim.name.strip_prefix(prefix).unwrap_or(&claim.name).to_owned(),
-            uid: claim.uid.clone(),
-            lost: claim.fact.phase == "Lost",
-            deleting: claim.deleting,
-        });
         let text = seen.config_map(&wanted.names.etcd_members()).and_then(|map| map.fact.members.as_deref());
+        let record = text.and_then(Record::parse);
+        let is_foreign = |claim: &Seen<ClaimFact>| {
+            record.as_ref().zip(seen.etcd.as_ref()).is_some_and(|(record, etcd)| {
+                ordinal(&claim.name) >= Some(record.pods())
+                    && !record.retired.contains(&claim.uid)
+                    && is_stranger(seen, etcd, claim)
+            })
+        };
+        let claims =
+            claims_of(seen, "etcd-data", &set).filter(|claim| !is_foreign(claim)).map(|claim| Claim {
+                pod: claim.name.strip_prefix(prefix).unwrap_or(&claim.name).to_owned(),
+                uid: claim.uid.clone(),
+                lost: claim.fact.phase == "Lost",
+                deleting: claim.deleting,
+            });
         let delay = scale_down_delay(wanted);
         let since = shrinking_since(seen).and_then(|since| since.checked_add(delay).ok());
         Self {
-            record: text.and_then(Record::parse),
             replicas: seen.etcd.as_ref().map(|etcd| etcd.fact.replicas),
             live: seen.members.as_ref().and_then(|members| members.yes().cloned()),
             pods: pods.collect(),
@@ -51,6 +61,7 @@ impl Membership {
             may_shrink: delay.is_zero() || since.is_some_and(|at| at <= seen.now),
             is_kept: kept::etcd(seen),
             now: seen.now,
+            record,
             set,
         }
     }
