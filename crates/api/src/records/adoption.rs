@@ -24,6 +24,9 @@ pub struct Installation {
     pub config_file: Option<String>,
     /// A controller's [`k0s::fixed`] settings.
     pub fixed: Option<Value>,
+    /// The user's own folders among a controller's manifests.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub stacks: Vec<String>,
 }
 
 impl Installation {

@@ -126,8 +126,22 @@ async fn installation(
             if has_file { text.as_deref().and_then(config) } else { ClusterConfig::from_user(None).ok() };
         found.config_file = has_file.then(|| path.to_owned());
         found.fixed = config.map(|config| k0s::fixed(Storage::of(&config, words), &config));
+        let folders = ask(shell, r#"ls "$FILE""#, &format!("{}/manifests", facts.data_dir())).await?;
+        found.stacks = own_stacks(&folders.unwrap_or_default());
     }
     Ok(found)
+}
+
+/// The folders that no version of k0s writes, as many as a message has room for.
+fn own_stacks(listing: &str) -> Vec<String> {
+    const OF_K0S: &str = "api-config autopilot bootstraprbac calico calico_init coredns etcd etcd-member helm konnectivity \
+        kubelet kubeproxy kuberouter metrics metricserver windows";
+    listing
+        .lines()
+        .filter(|name| !OF_K0S.split(' ').any(|it| it == *name))
+        .take(20)
+        .map(str::to_owned)
+        .collect()
 }
 
 /// The output of a command, if it succeeds.
@@ -154,4 +168,9 @@ fn a_configuration_is_read_however_it_was_saved() {
         assert_eq!(config(&text).unwrap().network_provider(), "calico", "{text:?}");
     }
     assert!(config("").is_some() && config("spec: [").is_none());
+}
+
+#[test]
+fn only_the_users_folders_are_listed() {
+    assert_eq!(own_stacks("calico_init\nkubelet\nmy apps\nwindows\n"), ["my apps"]);
 }
