@@ -29,6 +29,8 @@ pub(crate) const POOLED_MACHINE: &str = "k0smotron.io/pooled-machine";
 /// On a PooledRemoteMachine: why its host stays out of the pool. In the status this would not survive `clusterctl move`
 /// or the restore of a backup.
 pub(crate) const NOT_CLEAN: &str = "k0smotron.io/not-clean";
+/// On a PooledRemoteMachine: the cleanup that its last RemoteMachine gave up, see [`crate::pool::late::Pending`].
+pub(crate) const PENDING_CLEAN_UP: &str = "k0smotron.io/pending-clean-up";
 /// Set to `true` by the user on a PooledRemoteMachine: the host is clean again.
 pub(crate) const MARK_CLEAN: &str = "k0smotron.io/mark-clean";
 /// On a PooledRemoteMachine: when a RemoteMachine that could not log in there was deleted. Other hosts are preferred

@@ -54,7 +54,7 @@ reasons! {
         }
         CLEAN_UP_FAILED "CleanUpFailed" {
             meaning: "The last RemoteMachine of the host was deleted without a successful clean-up.",
-            next: "No RemoteMachine gets the host.",
+            next: "No RemoteMachine gets the host. If BestEffort gave up because it did not answer, it is cleaned when it does.",
             remedy: "Clean the host, for example with `sh /var/lib/k0smotron/clean-up.sh` as root, then set \
                      the annotation k0smotron.io/mark-clean: \"true\".",
         }
@@ -67,6 +67,11 @@ reasons! {
     }
 
     events {
+        CLEANED "Cleaned" {
+            meaning: "The host did not answer when its RemoteMachine was deleted, and has been cleaned since.",
+            next: "A RemoteMachine that needs a host of this pool can reserve it.",
+            remedy: "",
+        }
         MARKED_CLEAN "MarkedClean" {
             meaning: "The host counts as clean again, because an annotation says that it is.",
             next: "A RemoteMachine that needs a host of this pool can reserve it.",

@@ -49,7 +49,9 @@ pub(super) async fn act(
         Action::Forget => controller.tasks.cancel(&reconcile.key),
         Action::Learn => {
             let Some(hop) = super::host_keys::unknown(observed) else { return Ok(false) };
-            let Some(target) = target(controller, observed, hop).await? else { return Ok(false) };
+            let Some(target) = target(&controller.client, &observed.remote, hop).await? else {
+                return Ok(false);
+            };
             start(controller, reconcile, observed, Work::Learn, |_| async move {
                 let fingerprint = match hop {
                     Hop::Jump => fingerprint_of_jump_host(&target).await?,
@@ -95,7 +97,7 @@ pub(super) async fn act(
             });
         }
         Action::Probe => {
-            let Some(access) = access(controller, observed).await? else { return Ok(false) };
+            let Some(access) = access(&controller.client, &observed.remote).await? else { return Ok(false) };
             let expected = super::adoption::expected(observed);
             start(controller, reconcile, observed, Work::Probe, |_| async move {
                 let found = Box::new(crate::host::probe(&access, &expected).await?);
@@ -155,7 +157,7 @@ fn start<F>(
 
 /// The clean-up follows from the recorded facts. Hosts of the Go implementation have none, but the kind of the
 /// Machine's bootstrap config still tells what k0s does there.
-fn clean_up_job(observed: &Observed) -> CleanUp {
+pub(super) fn clean_up_job(observed: &Observed) -> CleanUp {
     let spec = &observed.remote.spec;
     let machine = observed.machine.as_ref();
     let facts = observed.annotation(CLEAN_UP).and_then(CleanUpFacts::read).unwrap_or_else(|| CleanUpFacts {

@@ -1,5 +1,6 @@
 //! The deletion of a RemoteMachine: rules 1 to 5 of [`super::decide()`].
 
+use api::PooledRemoteMachine;
 use api::remote_machine::CleanUpPolicy;
 use cluster_api::names::ANNOTATION_DELETE_FOR_MOVE;
 
@@ -9,6 +10,7 @@ use super::{host_keys, pooled, retry};
 use crate::failure::{Failure, Reason};
 use crate::host::Leave;
 use crate::names::SKIP_CLEAN_UP;
+use crate::pool::late::{Pending, is_silence};
 use crate::tasks::{State, Task, Work};
 
 pub(super) fn deletion(observed: &Observed) -> Step {
@@ -177,6 +179,24 @@ fn next_clean_up(observed: &Observed) -> Step {
 fn give_up(failure: &Failure) -> Step {
     let why = format!("the host could not be cleaned ({failure}), and its clean-up is BestEffort");
     remove_finalizer(&why, true)
+}
+
+/// The cleanup that was given up only because the host did not answer. The host's mark must prove later whose k0s it has.
+pub(super) fn left_to_pool(observed: &Observed, host: &PooledRemoteMachine) -> Option<Pending> {
+    let spec = &observed.remote.spec;
+    let State::Failed { failure, .. } = &observed.task.as_ref()?.state else { return None };
+    let is_wanted =
+        spec.effective_clean_up_policy() == CleanUpPolicy::BestEffort && !observed.requested(SKIP_CLEAN_UP);
+    let is_possible = spec.provision_job.is_none()
+        && observed.annotation(crate::names::HOST_OWNER).is_some()
+        && spec.clean_up_commands == host.spec.machine.clean_up_commands;
+    // Unless a working cluster has let it go, a controller may have the newest or the only copy of the data.
+    let is_dispensable = observed.machine.as_ref().is_some_and(|it| {
+        !it.of_control_plane
+            || it.annotations.get(api::records::JOINED_AT).is_some_and(|it| it == api::records::LEFT)
+    });
+    (is_wanted && is_possible && is_dispensable && is_silence(failure))
+        .then(|| Pending::from(super::act::clean_up_job(observed)))
 }
 
 fn remove_finalizer(why: &str, dirty: bool) -> Step {

@@ -22,7 +22,7 @@ mod objects;
 mod observe;
 mod plan;
 mod pooled;
-mod retry;
+pub(crate) mod retry;
 mod route;
 mod secrets;
 mod service;
@@ -37,6 +37,7 @@ use cluster_api::{Cluster, Machine};
 use reconcile::{Cache, Context, Controller, FieldManager, Key, Plan, Reconcile};
 use tokio::sync::mpsc;
 
+pub(crate) use access::access;
 pub use act::Action;
 pub use adoption::Adoption;
 pub use decide::{Step, decide};

@@ -34,7 +34,12 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
             ("RemoveFinalizer", why.clone())
         }
         Step::MarkHostDirty { host, reason, why } => {
-            effects.push(writes::mark_dirty(host, *reason, why));
+            effects.push(writes::mark_dirty(
+                host,
+                *reason,
+                why,
+                super::deletion::left_to_pool(observed, host).as_ref(),
+            ));
             ("MarkHostDirty", why.clone())
         }
         Step::SetLastFailure { host, time } => {

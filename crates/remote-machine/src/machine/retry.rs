@@ -15,7 +15,7 @@ pub(super) const BEST_EFFORT_ATTEMPTS: u32 = 3;
 pub(super) const BEST_EFFORT_ATTEMPTS_WHILE_BUSY: u32 = 12;
 
 /// How long to wait after this many failures in a row.
-pub(super) fn wait(failures: u32) -> Duration {
+pub(crate) fn wait(failures: u32) -> Duration {
     FIRST.saturating_mul(1 << failures.saturating_sub(1).min(10)).min(LAST)
 }
 

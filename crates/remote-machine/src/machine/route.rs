@@ -26,7 +26,7 @@ impl Route {
                 remote: remote.clone(),
                 how,
             }))),
-            None => access(controller, observed).await?.map(|access| Self::Ssh(Box::new(access))),
+            None => access(&controller.client, remote).await?.map(|access| Self::Ssh(Box::new(access))),
         })
     }
 

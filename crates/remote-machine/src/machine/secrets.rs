@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use api::remote_machine::{HostKeyPolicy, RemoteMachine, RemoteMachineSpec};
 use k8s_openapi::ByteString;
-use kube::ResourceExt as _;
+use kube::{Client, ResourceExt as _};
 use reconcile::Key;
 use sha2::{Digest as _, Sha256};
 
@@ -30,84 +30,14 @@ impl RemoteMachines {
         let (mut private, mut pinned) = (Vec::new(), Vec::new());
         // The host comes first, because the jump host may have inherited a wrong key from it.
         for (hop, spec) in Hop::all(&remote.spec).into_iter().rev() {
-            private.push(self.user_key(remote, hop, &spec).await?.map(|key| key.digest().to_owned()));
-            pinned.push(self.host_keys(remote, hop, &spec).await?.map(String::from_iter));
+            private
+                .push(user_key(&self.client, remote, hop, &spec).await?.map(|key| key.digest().to_owned()));
+            pinned.push(host_keys(&self.client, remote, hop, &spec).await?.map(String::from_iter));
         }
         Ok([private, pinned].map(|all| {
             let all: Vec<String> = all.into_iter().collect::<Result<_, Failure>>()?;
             Ok(hex::encode(&Sha256::digest(all.join(" "))[..8]))
         }))
-    }
-
-    /// The private key of the user who logs in, or why there is none.
-    pub(super) async fn user_key(
-        &self,
-        remote: &RemoteMachine,
-        hop: Hop,
-        spec: &RemoteMachineSpec,
-    ) -> anyhow::Result<Result<UserKey, Failure>> {
-        let path = hop.path();
-        let Some(name) = spec.ssh_key_secret() else {
-            return Ok(Err(Failure::new(
-                Reason::MissingFields,
-                "spec.sshKeyRef is not set; name the Secret with the private SSH key",
-            )));
-        };
-        let Some(data) = self.secret(remote, name).await? else {
-            return Ok(Err(Failure::new(
-                Reason::SSHKeyMissing,
-                format!(
-                    "Secret {name} of {path}.sshKeyRef does not exist; create it with the private SSH key under \"value\""
-                ),
-            )));
-        };
-        let wanted = spec.ssh_key_ref.as_ref().and_then(|reference| reference.key.as_deref());
-        let names: Vec<&str> = wanted.map_or_else(|| vec!["value", "ssh-privatekey"], |key| vec![key]);
-        let Some(text) = names.iter().find_map(|name| data.get(*name)) else {
-            return Ok(Err(Failure::new(
-                Reason::SSHKeyMissing,
-                format!("Secret {name} of {path}.sshKeyRef has no key {}", names.join(" or ")),
-            )));
-        };
-        let text_of = |key: &str| pki::secret_text(&data.get(key)?.0);
-        let (text, certificate) =
-            (pki::secret_text(&text.0).unwrap_or_default(), text_of("ssh-publickey-cert"));
-        let key = with_passphrase(data.get("passphrase"), |passphrase| {
-            UserKey::parse(&text, passphrase, certificate.as_deref())
-        });
-        Ok(key.map_err(|error| {
-            Failure::new(Reason::SSHKeyInvalid, format!("Secret {name} of {path}.sshKeyRef: {error}"))
-        }))
-    }
-
-    /// The fingerprints of the host keys that the spec names; none unless the policy is `Pinned`.
-    pub(super) async fn host_keys(
-        &self,
-        remote: &RemoteMachine,
-        hop: Hop,
-        spec: &RemoteMachineSpec,
-    ) -> anyhow::Result<Result<BTreeSet<String>, Failure>> {
-        let path = hop.path();
-        if spec.effective_host_key_policy() != HostKeyPolicy::Pinned {
-            return Ok(Ok(BTreeSet::new()));
-        }
-        let invalid = |why: String| Failure::new(Reason::HostKeysInvalid, why);
-        let mut known_hosts = None;
-        if let Some(reference) = &spec.host_keys_ref {
-            let key = reference.key.as_deref().unwrap_or("known_hosts");
-            let data = self.secret(remote, &reference.name).await?;
-            let Some(text) = data.as_ref().and_then(|data| data.get(key)) else {
-                let name = &reference.name;
-                return Ok(Err(invalid(format!(
-                    "Secret {name} of {path}.hostKeysRef does not exist or has no key {key}"
-                ))));
-            };
-            known_hosts =
-                pki::secret_document(&text.0).or_else(|| Some(String::from_utf8_lossy(&text.0).into_owned()));
-        }
-        let address = spec.wanted_address().unwrap_or_default();
-        let pinned = pins_of(hop, &spec.host_keys, known_hosts.as_deref(), address, spec.effective_port());
-        Ok(pinned.map_err(|error| invalid(error.to_string())))
     }
 
     /// The bootstrap data, or why it cannot be used; `None` while the Machine names none.
@@ -120,7 +50,7 @@ impl RemoteMachines {
         };
         let role =
             observed.machine.as_ref().and_then(|machine| Role::of_config(machine.config_kind.as_deref()?));
-        Ok(Some(match self.secret(&observed.remote, name).await? {
+        Ok(Some(match secret(&self.client, &observed.remote, name).await? {
             Some(data) => Payload::read(&data, role),
             None => Err(Failure::new(
                 Reason::BootstrapSecretMissing,
@@ -148,16 +78,86 @@ impl RemoteMachines {
         }
         Ok(unheld)
     }
+}
 
-    async fn secret(
-        &self,
-        remote: &RemoteMachine,
-        name: &str,
-    ) -> anyhow::Result<Option<BTreeMap<String, ByteString>>> {
-        let namespace = remote.metadata.namespace.as_deref().unwrap_or_default();
-        let found = reconcile::read_secret(&self.client, namespace, name).await?;
-        Ok(found.map(|secret| secret.data.unwrap_or_default()))
+/// The private key of the user who logs in, or why there is none.
+pub(super) async fn user_key(
+    client: &Client,
+    remote: &RemoteMachine,
+    hop: Hop,
+    spec: &RemoteMachineSpec,
+) -> anyhow::Result<Result<UserKey, Failure>> {
+    let path = hop.path();
+    let Some(name) = spec.ssh_key_secret() else {
+        return Ok(Err(Failure::new(
+            Reason::MissingFields,
+            "spec.sshKeyRef is not set; name the Secret with the private SSH key",
+        )));
+    };
+    let Some(data) = secret(client, remote, name).await? else {
+        return Ok(Err(Failure::new(
+            Reason::SSHKeyMissing,
+            format!(
+                "Secret {name} of {path}.sshKeyRef does not exist; create it with the private SSH key under \"value\""
+            ),
+        )));
+    };
+    let wanted = spec.ssh_key_ref.as_ref().and_then(|reference| reference.key.as_deref());
+    let names: Vec<&str> = wanted.map_or_else(|| vec!["value", "ssh-privatekey"], |key| vec![key]);
+    let Some(text) = names.iter().find_map(|name| data.get(*name)) else {
+        return Ok(Err(Failure::new(
+            Reason::SSHKeyMissing,
+            format!("Secret {name} of {path}.sshKeyRef has no key {}", names.join(" or ")),
+        )));
+    };
+    let text_of = |key: &str| pki::secret_text(&data.get(key)?.0);
+    let (text, certificate) = (pki::secret_text(&text.0).unwrap_or_default(), text_of("ssh-publickey-cert"));
+    let key = with_passphrase(data.get("passphrase"), |passphrase| {
+        UserKey::parse(&text, passphrase, certificate.as_deref())
+    });
+    Ok(key.map_err(|error| {
+        Failure::new(Reason::SSHKeyInvalid, format!("Secret {name} of {path}.sshKeyRef: {error}"))
+    }))
+}
+
+/// The fingerprints of the host keys that the spec names; none unless the policy is `Pinned`.
+pub(super) async fn host_keys(
+    client: &Client,
+    remote: &RemoteMachine,
+    hop: Hop,
+    spec: &RemoteMachineSpec,
+) -> anyhow::Result<Result<BTreeSet<String>, Failure>> {
+    let path = hop.path();
+    if spec.effective_host_key_policy() != HostKeyPolicy::Pinned {
+        return Ok(Ok(BTreeSet::new()));
     }
+    let invalid = |why: String| Failure::new(Reason::HostKeysInvalid, why);
+    let mut known_hosts = None;
+    if let Some(reference) = &spec.host_keys_ref {
+        let key = reference.key.as_deref().unwrap_or("known_hosts");
+        let data = secret(client, remote, &reference.name).await?;
+        let Some(text) = data.as_ref().and_then(|data| data.get(key)) else {
+            let name = &reference.name;
+            return Ok(Err(invalid(format!(
+                "Secret {name} of {path}.hostKeysRef does not exist or has no key {key}"
+            ))));
+        };
+        known_hosts =
+            pki::secret_document(&text.0).or_else(|| Some(String::from_utf8_lossy(&text.0).into_owned()));
+    }
+    let address = spec.wanted_address().unwrap_or_default();
+    let pinned = pins_of(hop, &spec.host_keys, known_hosts.as_deref(), address, spec.effective_port());
+    Ok(pinned.map_err(|error| invalid(error.to_string())))
+}
+
+async fn secret(
+    client: &Client,
+    remote: &RemoteMachine,
+    name: &str,
+) -> anyhow::Result<Option<BTreeMap<String, ByteString>>> {
+    let namespace = remote.metadata.namespace.as_deref().unwrap_or_default();
+    let found = reconcile::read_secret(client, namespace, name).await?;
+    Ok(found.map(|secret| secret.data.unwrap_or_default()))
 }
 
 /// Blanks around a passphrase may be part of it, so they are removed only if it does not work with them.

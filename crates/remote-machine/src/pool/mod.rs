@@ -1,8 +1,9 @@
 //! Pools of hosts, and the PooledRemoteMachine controller.
 //!
 //! A RemoteMachine reserves and returns its host itself (`machine/pooled.rs`). This controller reports what each host
-//! is doing, repairs reservations, and lets a host back into its pool when the user says that it is clean. It never
-//! contacts a host. It needs no finalizer, because a RemoteMachine has a copy of all fields of its host.
+//! is doing, repairs reservations, and lets a host back into its pool when the user says that it is clean. It contacts a
+//! host only for a cleanup that was given up (`late`). It needs no finalizer, because a RemoteMachine has a copy of all
+//! fields of its host.
 //!
 //! It watches PooledRemoteMachines and RemoteMachines. Each of them triggers the hosts with the same address, and a
 //! RemoteMachine also those that are reserved for it.
@@ -10,17 +11,19 @@
 mod decide;
 mod gauges;
 pub(crate) mod inventory;
+pub(crate) mod late;
 mod observe;
 mod plan;
 mod status;
 pub(crate) mod writes;
 
-use std::convert::Infallible;
 use std::sync::Arc;
 
 use api::{PooledRemoteMachine, PooledRemoteMachineStatus, RemoteMachine};
 use reconcile::{Cache, Change, Context, Controller, Entry, FieldManager, Key, Plan, Reconcile, Triggers};
+use tokio::sync::{Semaphore, mpsc};
 
+use crate::tasks::Tasks;
 pub use decide::{Step, decide};
 pub use inventory::HostState;
 use inventory::{Endpoint, is_bound, is_reserved_for, is_same_host};
@@ -32,11 +35,20 @@ pub async fn run(context: Context, concurrency: usize) {
     let hosts = context.primary::<PooledRemoteMachine>();
     gauges::register(context.metrics(), hosts.clone());
     let remotes = context.typed::<RemoteMachine>("");
-    let controller = Arc::new(Pools { hosts: hosts.clone(), remotes: remotes.clone() });
+    let (wake, woken) = mpsc::unbounded_channel();
+    // A host that never returns must not take the turn of another one.
+    let tasks = Tasks::new(Semaphore::MAX_PERMITS, wake, context.stop().clone());
+    let controller = Arc::new(Pools {
+        client: context.client().clone(),
+        hosts: hosts.clone(),
+        remotes: remotes.clone(),
+        tasks,
+    });
     let (for_remotes, for_hosts) = (controller.clone(), controller.clone());
     let triggers = Triggers::new()
         .by(&remotes, move |change| for_remotes.of_remote(change))
-        .by(&hosts, move |change| for_hosts.duplicates(change));
+        .by(&hosts, move |change| for_hosts.duplicates(change))
+        .signal(woken);
     reconcile::run(context, controller, hosts, triggers, concurrency).await;
 }
 
@@ -64,6 +76,8 @@ pub(crate) fn in_namespace<P: Clone + Send + Sync + 'static, K, T: PartialEq>(
 }
 
 struct Pools {
+    client: kube::Client,
+    tasks: Arc<Tasks>,
     hosts: Cache<PooledRemoteMachine>,
     /// All of them, because one that the watch filter leaves to another manager occupies its host all the same.
     remotes: Cache<RemoteMachine>,
@@ -99,30 +113,33 @@ impl Pools {
 
 impl Controller for Pools {
     type Kind = PooledRemoteMachine;
-    type Observed = Observed;
+    type Observed = late::Seen;
     type Status = PooledRemoteMachineStatus;
-    type Action = Infallible;
+    type Action = late::Action;
 
     const NAME: &'static str = "pooledremotemachine";
     const FIELD_MANAGER: FieldManager = FieldManager::OPERATOR;
     const FINALIZER: Option<&'static str> = None;
 
-    async fn observe(&self, reconcile: &Reconcile<PooledRemoteMachine>) -> anyhow::Result<Observed> {
+    async fn observe(&self, reconcile: &Reconcile<PooledRemoteMachine>) -> anyhow::Result<late::Seen> {
         observe::observe(self, reconcile).await
     }
 
-    fn plan(&self, observed: &Observed) -> Plan<PooledRemoteMachineStatus> {
-        plan::plan(observed)
+    fn plan(&self, seen: &late::Seen) -> Plan<PooledRemoteMachineStatus, late::Action> {
+        late::plan(seen)
     }
 
-    /// There are no actions besides Kubernetes writes.
     async fn act(
         &self,
-        _: &Reconcile<PooledRemoteMachine>,
-        _: &Observed,
-        action: &Infallible,
+        reconcile: &Reconcile<PooledRemoteMachine>,
+        seen: &late::Seen,
+        action: &late::Action,
     ) -> anyhow::Result<bool> {
-        match *action {}
+        late::act(self, &reconcile.key, &seen.pool.host, *action).await
+    }
+
+    fn forget(&self, key: &Key) {
+        self.tasks.cancel(key);
     }
 
     /// A pool belongs to no Cluster, whatever labels its hosts have.

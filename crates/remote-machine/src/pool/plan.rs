@@ -13,6 +13,10 @@ use crate::names::MARK_CLEAN;
 
 /// What follows from an observation.
 pub fn plan(observed: &Observed) -> Plan<PooledRemoteMachineStatus> {
+    of_reservation(observed)
+}
+
+pub(super) fn of_reservation<A>(observed: &Observed) -> Plan<PooledRemoteMachineStatus, A> {
     let host = &observed.host;
     let write = |step, message: &str, effect| Plan { effects: vec![effect], ..Plan::nothing(step, message) };
     // A cache may still lack a RemoteMachine, or still show one, so reservations are changed only on live reads.
@@ -25,7 +29,7 @@ pub fn plan(observed: &Observed) -> Plan<PooledRemoteMachineStatus> {
         }
         Step::MarkDirty(name) => {
             let why = format!("RemoteMachine {name} is gone and has not returned the host");
-            live(write("MarkDirty", &why, writes::mark_dirty(host, clean::CLEAN_UP_FAILED, &why)))
+            live(write("MarkDirty", &why, writes::mark_dirty(host, clean::CLEAN_UP_FAILED, &why, None)))
         }
         Step::Release => live(write("Release", "the reservation ends", writes::release(host))),
         Step::MarkClean => {

@@ -8,8 +8,9 @@ use reconcile::{Effect, Guard, ObjectId};
 use serde_json::{Value, json};
 
 use super::inventory::awaited;
+use super::late::Pending;
 use crate::hop::Hop;
-use crate::names::{LAST_FAILURE, MARK_CLEAN, NOT_CLEAN, USED_BY};
+use crate::names::{LAST_FAILURE, MARK_CLEAN, NOT_CLEAN, PENDING_CLEAN_UP, USED_BY};
 
 pub(crate) fn reserve<A>(host: &PooledRemoteMachine, remote: &RemoteMachine) -> Effect<A> {
     let to = json!({"name": remote.name_any(), "namespace": remote.namespace(), "uid": remote.uid()});
@@ -22,13 +23,24 @@ pub(crate) fn release<A>(host: &PooledRemoteMachine) -> Effect<A> {
 }
 
 /// Keeps the host out of the pool. If the user has called it clean before this moment, that no longer counts.
-pub(crate) fn mark_dirty<A>(host: &PooledRemoteMachine, reason: Reason, why: &str) -> Effect<A> {
+pub(crate) fn mark_dirty<A>(
+    host: &PooledRemoteMachine,
+    reason: Reason,
+    why: &str,
+    pending: Option<&Pending>,
+) -> Effect<A> {
     let value = format!("{}: {why}", reason.name);
-    annotate(host, Guard::Version(version(host)), &json!({NOT_CLEAN: value, MARK_CLEAN: null}))
+    let pending = pending.map(|it| json!(it).to_string());
+    annotate(
+        host,
+        Guard::Version(version(host)),
+        &json!({NOT_CLEAN: value, MARK_CLEAN: null, PENDING_CLEAN_UP: pending}),
+    )
 }
 
 pub(super) fn mark_clean<A>(host: &PooledRemoteMachine) -> Effect<A> {
-    annotate(host, Guard::Version(version(host)), &json!({NOT_CLEAN: null, MARK_CLEAN: null, USED_BY: null}))
+    let none = json!({NOT_CLEAN: null, MARK_CLEAN: null, USED_BY: null, PENDING_CLEAN_UP: null});
+    annotate(host, Guard::Version(version(host)), &none)
 }
 
 /// Keeps the annotation `used-by` current. That of a restored host stays until its RemoteMachine is back.

@@ -196,6 +196,32 @@ fn r3_a_machine_that_has_had_a_host_takes_no_other() {
 }
 
 #[test]
+fn r55_only_a_cleanup_that_was_given_up_on_a_silent_host_is_left_to_the_pool() {
+    for (policy, reason, record, is_left) in [
+        ("BestEffort", "ConnectFailed", api::records::LEFT, true),
+        ("BestEffort", "ConnectFailed", "2026-01-01T00:00:00Z", false),
+        ("BestEffort", "CleanUpFailed", api::records::LEFT, false),
+        ("Skip", "ConnectFailed", api::records::LEFT, false),
+    ] {
+        let mut observed =
+            task(deleting(bound(json!({"cleanUpPolicy": policy}))), "CleanUp", failed(reason), 3);
+        let machine = observed.machine.as_mut().unwrap();
+        (machine.of_control_plane, machine.annotations) =
+            (true, [(api::records::JOINED_AT.into(), record.into())].into());
+        machine.deleting = true;
+        observed.cluster.as_mut().unwrap().initialized = true;
+        let annotations = observed.remote.metadata.annotations.get_or_insert_default();
+        annotations.insert("k0smotron.io/host-owner".into(), "ns/m/u".into());
+        let hosts = [host(1, reserved("m", Some("u")))];
+        let marked = after(&hosts[0], &plan(&among(observed, &hosts, &[])).effects);
+        assert_eq!(
+            marked.metadata.annotations.unwrap().contains_key("k0smotron.io/pending-clean-up"),
+            is_left
+        );
+    }
+}
+
+#[test]
 fn r4_a_host_returns_before_the_finalizer_goes_and_is_free_only_if_it_is_clean() {
     let ended = |state| task(deleting(bound(json!({"cleanUpPolicy": "BestEffort"}))), "CleanUp", state, 3);
     let cases = vec![
