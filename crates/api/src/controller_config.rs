@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::{
     FreeForm, cel,
     hosted::ServiceType,
-    shared::{File, LabelsAndAnnotations},
+    shared::{File, LabelsAndAnnotations, NodeAddress},
     worker_config::{ConfigStatus, Provisioner},
 };
 
@@ -49,6 +49,9 @@ pub struct K0sConfigSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = false))]
     pub use_system_hostname: Option<bool>,
+    /// The address of the API server, etcd and the Node. Default: k0s takes the first interface, whatever the routes are.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node_address: Option<NodeAddress>,
     /// Files that are written to the host before k0s is installed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<File>,

@@ -18,6 +18,17 @@ pub struct LabelsAndAnnotations {
     pub annotations: BTreeMap<String, String>,
 }
 
+/// How a host chooses among its addresses. With both families, the kubelet gets both, and the rest uses IPv4.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+pub struct NodeAddress {
+    /// Up to 256 interface names, IPv4 subnets or IPv4 addresses. Each host uses the first that it has.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ipv4: Vec<String>,
+    /// The same for IPv6.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub ipv6: Vec<String>,
+}
+
 /// Metadata of the objects that are created from a template.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct TemplateMetadata {

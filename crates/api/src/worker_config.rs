@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::{
     Sensitive, cel,
-    shared::{ContentSource, File, LabelsAndAnnotations, TemplateMetadata},
+    shared::{ContentSource, File, LabelsAndAnnotations, NodeAddress, TemplateMetadata},
 };
 
 cluster_api::kind! {
@@ -41,6 +41,9 @@ pub struct K0sWorkerConfigSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = false))]
     pub use_system_hostname: Option<bool>,
+    /// The address of the Node. Default: that of the default route. Linux only.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub node_address: Option<NodeAddress>,
     /// Files that are written to the host before k0s is installed.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub files: Vec<File>,

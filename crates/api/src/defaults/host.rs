@@ -5,7 +5,7 @@ use cluster_api::ValidationError;
 
 use crate::{
     controller_config::K0sConfigSpec,
-    shared::{ContentSource, File, LabelsAndAnnotations},
+    shared::{ContentSource, File, LabelsAndAnnotations, NodeAddress},
     worker_config::{Ignition, IgnitionVariant, K0sWorkerConfigSpec, Platform, Provisioner, ProvisionerType},
 };
 
@@ -23,6 +23,7 @@ pub struct HostSpec<'a> {
     pub provisioner: Option<&'a Provisioner>,
     pub k0s_install_dir: Option<&'a str>,
     pub use_system_hostname: bool,
+    pub node_address: Option<&'a NodeAddress>,
     pub files: &'a [File],
     pub args: &'a [String],
     pub shell_expansion: Option<bool>,
@@ -50,6 +51,7 @@ macro_rules! host_spec {
                     provisioner: self.provisioner.as_ref(),
                     k0s_install_dir: self.k0s_install_dir.as_deref(),
                     use_system_hostname: self.use_system_hostname == Some(true),
+                    node_address: self.node_address.as_ref().filter(|it| **it != NodeAddress::default()),
                     files: &self.files,
                     args: &self.args,
                     shell_expansion: self.shell_expansion,

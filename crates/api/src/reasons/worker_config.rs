@@ -134,6 +134,11 @@ reasons! {
             next: "The host gets the text as it is.",
             remedy: "Set shellExpansion to true and replace the Machine, or set it to false if you mean the text.",
         }
+        NODE_ADDRESS_MISSING "NodeAddressMissing" {
+            meaning: "The Cluster has two address families, and nothing gives the kubelet an address of each.",
+            next: "k0s looks the name of the Machine up in DNS, and does not start without both addresses.",
+            remedy: "Set nodeAddress.ipv4 and nodeAddress.ipv6, for example to the name of the interface.",
+        }
         JOIN_TOKEN_REMOVED "JoinTokenRemoved" {
             meaning: "The Machine no longer needs its join token, so the token was deleted.",
             next: "There is nothing to do.",

@@ -116,7 +116,7 @@ fn version(version: Option<&str>) -> Option<ValidationError> {
 }
 
 fn host(spec: &str, host: HostSpec<'_>) -> Vec<ValidationError> {
-    let mut errors = Vec::new();
+    let mut errors = super::node_address::errors(spec, host);
     let is_absolute = match host.platform() {
         Platform::Linux => text::is_absolute,
         Platform::Windows => text::is_absolute_on_windows,

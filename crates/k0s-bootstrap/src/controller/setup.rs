@@ -8,6 +8,7 @@ use pki::SecretBytes;
 
 use super::{guard, leave_unit};
 use crate::host::content::Data;
+use crate::host::node_address;
 use crate::host::parts::Parts;
 use crate::host::setup::{Ours, token_file};
 
@@ -29,17 +30,23 @@ pub fn ours(
     secrets: Secrets,
 ) -> anyhow::Result<Ours> {
     let machine = parts.machine.context("a controller needs a Machine")?;
-    let config = spec.cluster_config()?;
+    let mut config = spec.cluster_config()?;
     let own_etcd = Storage::of(&config, &parts.words) == Storage::OwnEtcd;
     let is_old =
         parts.version.as_ref().is_some_and(|version| !Feature::EtcdMemberReliable.in_version(version));
     let is_first = secrets.token.is_none();
     let data_dir = k0s::data_dir(&parts.words).trim_end_matches('/');
     let binary = names::binary(parts.install_dir);
-    let config_path = spec.k0s.is_some().then(|| names::rendered_config_path(parts.spec.working_dir));
+    let has_address = parts.spec.node_address.is_some();
+    let config_path =
+        (spec.k0s.is_some() || has_address).then(|| names::rendered_config_path(parts.spec.working_dir));
     let token_path = (!is_first).then(|| parts.spec.token_path());
 
     let mut ours = Ours::default();
+    if has_address {
+        node_address::fill(&mut config, own_etcd);
+    }
+    ours.before_download.extend(node_address::step(parts, config_path.as_deref()));
     if let Some(path) = &config_path {
         // Users edit this file with sed, so it looks as in the Go implementation: compact JSON with sorted keys.
         let text = format!("{}\n", k0s::sorted(&config.to_value()));
@@ -65,7 +72,7 @@ pub fn ours(
         config_path.as_deref(),
         token_path.as_deref(),
         machine,
-        &parts.args(&parts.words),
+        &parts.args(&node_address::with_node_ip(parts, k0s::Role::Controller, &parts.words)),
     );
     // k0s refuses to start a service that has failed, even if that was before the host was reset.
     let reset = format!("systemctl reset-failed {} >/dev/null 2>&1 || true", names::CONTROLLER_SERVICE);

@@ -14,6 +14,8 @@ use super::setup::{Secrets, ours};
 use super::{Action, Observed, address};
 use crate::host::{content::Data, decide::HostStep, parts::Parts, setup::setup, testing::merge};
 
+mod node_address;
+
 const NOW: &str = "2026-01-01T00:00:00Z";
 
 /// A first controller that has the lock and needs nothing more, with some facts changed.

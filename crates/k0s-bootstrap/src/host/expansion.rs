@@ -3,11 +3,13 @@
 use bootstrap_data::{Command, Phase, Step, is_template, quote_expanding, quote_posix, template_problem};
 use cluster_api::ValidationError;
 
+use super::node_address;
 use super::parts::Parts;
 
-/// Lets the shell expand the user's arguments of `k0s install`. Returns the words of that command.
+/// Lets the shell expand the user's arguments of `k0s install`, and the address of the Node. Returns the words of that command.
 pub fn expand_install(parts: &Parts<'_>, steps: &mut [Step]) -> Option<Vec<String>> {
-    let step = steps.iter_mut().find(|step| step.phase == Phase::Install && parts.shell_expansion)?;
+    let needs_shell = parts.shell_expansion || parts.spec.node_address.is_some();
+    let step = steps.iter_mut().find(|step| step.phase == Phase::Install && needs_shell)?;
     let Command::Run(argv) = step.command.clone() else { return None };
     let given = &parts.given;
     let for_shell = |word: &String| {
@@ -15,7 +17,8 @@ pub fn expand_install(parts: &Parts<'_>, steps: &mut [Step]) -> Option<Vec<Strin
         let is_joined =
             ["--kubelet-extra-args=", "AUTOPILOT_HOSTNAME="].iter().any(|it| word.starts_with(it));
         match given.iter().find(|given| given.text == *word && k0s::has_expansion(word)) {
-            _ if is_joined => quote_expanding(word),
+            _ if !parts.shell_expansion => node_address::quote(word, quote_posix),
+            _ if is_joined => node_address::quote(word, quote_expanding),
             Some(given) => given.source.clone().unwrap_or_else(|| quote_expanding(word)),
             None => quote_posix(word),
         }

@@ -10,6 +10,7 @@ pub mod act;
 pub mod content;
 pub mod decide;
 mod expansion;
+pub(crate) mod node_address;
 pub mod observe;
 pub mod parts;
 pub mod plan;

@@ -121,7 +121,10 @@ pub struct ClusterFacts {
     pub control_plane_initialized: bool,
     /// Its control plane runs in pods of this management cluster.
     pub hosted: bool,
-    /// That control plane is hibernated.
+    /// Its pods have addresses of both families.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub dual_stack: bool,
+    /// Its hosted control plane is hibernated.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub hibernated: bool,
     /// It was taken over, so a shell reads the arguments. Known only while data may have to be made.
@@ -170,7 +173,10 @@ impl<S: Spec> ConfigFacts<S> {
 
 impl From<&Cluster> for ClusterFacts {
     fn from(cluster: &Cluster) -> Self {
+        let pods = cluster.spec.cluster_network.as_ref().and_then(|it| it.pods.as_ref());
+        let has = |sign: char| pods.iter().flat_map(|it| &it.cidr_blocks).any(|block| block.contains(sign));
         Self {
+            dual_stack: has('.') && has(':'),
             name: cluster.metadata.name.clone().unwrap_or_default(),
             uid: cluster.uid().unwrap_or_default(),
             id: cluster.annotations().get(api::records::CLUSTER_ID).cloned(),

@@ -3,15 +3,18 @@
 use bootstrap_data::{Command, Phase, Step};
 use pki::SecretBytes;
 
+use crate::host::node_address;
 use crate::host::parts::Parts;
 use crate::host::setup::{Ours, token_file};
 
 /// What a worker adds to the parts of its config. `args` take the place of those in the spec.
 pub fn ours(parts: &Parts<'_>, args: &[String], token: SecretBytes) -> Ours {
-    let args = parts.args(args);
+    let words = node_address::with_node_ip(parts, k0s::Role::Worker, args);
+    let args = parts.args(&words);
     let install = k0s::install_worker(parts.install_dir, &parts.spec.token_path(), &args);
     Ours {
         files: vec![token_file(parts, token)],
+        before_download: node_address::step(parts, None).into_iter().collect(),
         start: vec![
             Step { phase: Phase::Install, command: Command::run(install) },
             Step { phase: Phase::Start, command: Command::Script(k0s::START_WORKER.to_owned()) },
