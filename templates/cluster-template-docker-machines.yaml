@@ -7,8 +7,8 @@
 #   CONTROL_PLANE_ENDPOINT_PORT  6443
 #   CONTROL_PLANE_MACHINE_COUNT  1; three controllers survive the loss of one
 #   WORKER_MACHINE_COUNT         0; pods also run on the controllers
-#   POD_CIDR                     ["192.168.0.0/16"]
-#   SERVICE_CIDR                 ["10.128.0.0/12"]
+#   POD_CIDR                     ["10.244.0.0/16"]
+#   SERVICE_CIDR                 ["10.96.0.0/12"]; neither range may overlap the network of the hosts
 #   NODE_IMAGE                   kindest/node:v1.36.4; its version does not matter, because k0s brings its own kubelet
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: Cluster
@@ -18,9 +18,9 @@ metadata:
 spec:
   clusterNetwork:
     pods:
-      cidrBlocks: ${POD_CIDR:=["192.168.0.0/16"]}
+      cidrBlocks: ${POD_CIDR:=["10.244.0.0/16"]}
     services:
-      cidrBlocks: ${SERVICE_CIDR:=["10.128.0.0/12"]}
+      cidrBlocks: ${SERVICE_CIDR:=["10.96.0.0/12"]}
     serviceDomain: cluster.local
   controlPlaneRef:
     apiGroup: controlplane.cluster.x-k8s.io

@@ -9,8 +9,8 @@
 # Variables with a default:
 #   CONTROL_PLANE_MACHINE_COUNT  1; number of control plane pods
 #   CONTROL_PLANE_SERVICE_TYPE   NodePort; or ClusterIP or LoadBalancer. The host must be able to reach it
-#   POD_CIDR                     ["192.168.0.0/16"]
-#   SERVICE_CIDR                 ["10.128.0.0/12"]
+#   POD_CIDR                     ["10.244.0.0/16"]
+#   SERVICE_CIDR                 ["10.96.0.0/12"]; neither range may overlap the network of the hosts
 #   REMOTE_MACHINE_PORT          22
 #   REMOTE_MACHINE_USER          root; other users need sudo without a password, and REMOTE_MACHINE_SUDO=true
 #   REMOTE_MACHINE_SUDO          false
@@ -27,9 +27,9 @@ metadata:
 spec:
   clusterNetwork:
     pods:
-      cidrBlocks: ${POD_CIDR:=["192.168.0.0/16"]}
+      cidrBlocks: ${POD_CIDR:=["10.244.0.0/16"]}
     services:
-      cidrBlocks: ${SERVICE_CIDR:=["10.128.0.0/12"]}
+      cidrBlocks: ${SERVICE_CIDR:=["10.96.0.0/12"]}
     serviceDomain: cluster.local
   controlPlaneRef:
     apiGroup: controlplane.cluster.x-k8s.io

@@ -15,8 +15,8 @@
 #   CONTROL_PLANE_ENDPOINT_PORT  6443
 #   CONTROL_PLANE_MACHINE_COUNT  1; three controllers survive the loss of one
 #   WORKER_MACHINE_COUNT         0; pods also run on the controllers
-#   POD_CIDR                     ["192.168.0.0/16"]
-#   SERVICE_CIDR                 ["10.128.0.0/12"]
+#   POD_CIDR                     ["10.244.0.0/16"]
+#   SERVICE_CIDR                 ["10.96.0.0/12"]; neither range may overlap the network of the hosts
 #   POOL_NAME                    default
 #   POOLED_REMOTE_MACHINE_PORT   22
 #   POOLED_REMOTE_MACHINE_USER   root; other users need sudo without a password, and POOLED_REMOTE_MACHINE_SUDO=true
@@ -29,9 +29,9 @@ metadata:
 spec:
   clusterNetwork:
     pods:
-      cidrBlocks: ${POD_CIDR:=["192.168.0.0/16"]}
+      cidrBlocks: ${POD_CIDR:=["10.244.0.0/16"]}
     services:
-      cidrBlocks: ${SERVICE_CIDR:=["10.128.0.0/12"]}
+      cidrBlocks: ${SERVICE_CIDR:=["10.96.0.0/12"]}
     serviceDomain: cluster.local
   controlPlaneEndpoint:
     host: "${CONTROL_PLANE_ENDPOINT_HOST}"

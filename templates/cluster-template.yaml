@@ -9,13 +9,13 @@
 #   SSH_PRIVATE_KEY                private key for the hosts in PEM or OpenSSH format, base64 encoded
 #   POOLED_REMOTE_MACHINE_ADDRESS  DNS name or IP address of the first host
 #   CONTROL_PLANE_ENDPOINT_HOST    a load balancer that passes TCP ports 6443, 8132 and 9443 to the hosts; if the pool
-#                                  has only one host, that host
+#                                  has only one host, that host, which no rollout then replaces
 # Variables with a default:
 #   CONTROL_PLANE_ENDPOINT_PORT  6443
 #   CONTROL_PLANE_MACHINE_COUNT  1; three controllers survive the loss of one
 #   WORKER_MACHINE_COUNT         0; pods also run on the controllers
-#   POD_CIDR                     ["192.168.0.0/16"]
-#   SERVICE_CIDR                 ["10.128.0.0/12"]
+#   POD_CIDR                     ["10.244.0.0/16"]
+#   SERVICE_CIDR                 ["10.96.0.0/12"]; neither range may overlap the network of the hosts
 #   POOL_NAME                    default
 #   POOLED_REMOTE_MACHINE_PORT   22
 #   POOLED_REMOTE_MACHINE_USER   root; other users need sudo without a password, and POOLED_REMOTE_MACHINE_SUDO=true
@@ -28,9 +28,9 @@ metadata:
 spec:
   clusterNetwork:
     pods:
-      cidrBlocks: ${POD_CIDR:=["192.168.0.0/16"]}
+      cidrBlocks: ${POD_CIDR:=["10.244.0.0/16"]}
     services:
-      cidrBlocks: ${SERVICE_CIDR:=["10.128.0.0/12"]}
+      cidrBlocks: ${SERVICE_CIDR:=["10.96.0.0/12"]}
     serviceDomain: cluster.local
   controlPlaneRef:
     apiGroup: controlplane.cluster.x-k8s.io

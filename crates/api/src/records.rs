@@ -17,6 +17,8 @@ pub const ADDRESSES: &str = "k0smotron.io/addresses";
 pub const ALLOW_DOWNGRADE: &str = "k0smotron.io/allow-downgrade";
 /// On a Cluster whose API server has answered: `kube-system:` and the uid of that namespace.
 pub const CLUSTER_ID: &str = "k0sproject.io/cluster-id";
+/// On a K0sControlPlane or a `k0smotron.io` Cluster: the running [`k0s::Ranges`] as JSON, while its Cluster has others.
+pub const KEPT_RANGES: &str = "k0smotron.io/kept-ranges";
 /// A label on what is generated for a `k0smotron.io` Cluster: its uid.
 pub const CLUSTER_UID: &str = "k0smotron.io/cluster-uid";
 /// The key in the kubeconfig Secret of a control plane in another cluster whose value is the certificate of its CA. The

@@ -15,8 +15,7 @@ use workload::WorkloadCluster;
 
 use crate::ControlPlanes;
 use crate::model::{Action, Observed};
-use crate::rules::tunnel::for_cluster_api;
-use crate::rules::{certificates, in_place, objects};
+use crate::rules::{certificates, endpoint, in_place, objects};
 
 pub async fn act(
     controller: &ControlPlanes,
@@ -34,7 +33,7 @@ pub async fn act(
     };
     match action {
         Action::Keys(action) => {
-            let wanted = for_cluster_api(observed, objects::wanted_keys(observed, cluster));
+            let wanted = endpoint::kubeconfig(observed, objects::wanted_keys(observed, cluster));
             return controller.keys.act(reconcile, &wanted, action).await;
         }
         Action::Tunnel(action) => {

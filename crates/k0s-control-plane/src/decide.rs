@@ -10,7 +10,7 @@ use workload::keys;
 
 use crate::model::{FINALIZER, Observed};
 use crate::rules::obstacles::{creation_obstacle, spec_obstacle, topology_obstacle};
-use crate::rules::{adoption, objects, recovery, refused, restore, tunnel, version};
+use crate::rules::{adoption, endpoint, objects, recovery, refused, restore, tunnel, version};
 
 /// What is done next.
 #[derive(Debug, PartialEq)]
@@ -40,7 +40,7 @@ pub enum Step<'a> {
 /// 5. The spec has no version: write one. Controllers run that we did not install: follow `adoption`. A Snapshot is
 ///    being restored: follow `recovery`. A new cluster has no CAs: generate them.
 /// 6. Do what the rules for members say, but neither create a Machine that could not work, nor delete one for it, nor
-///    delete the one through whose tunnel client the cluster is managed.
+///    delete the one through whose tunnel client the cluster is managed. Do neither while a new endpoint is silent.
 pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     let has_finalizer = |name| observed.object.finalizers().iter().any(|one| one == name);
     if observed.is_paused() {
@@ -99,8 +99,9 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
         }
         _ => None,
     };
-    let obstacle =
-        obstacle.or_else(|| Some((reconciled::WAITING_FOR_TUNNEL, tunnel::holds_back(observed, &step)?)));
+    let obstacle = obstacle
+        .or_else(|| endpoint::obstacle(observed, &step))
+        .or_else(|| Some((reconciled::WAITING_FOR_TUNNEL, tunnel::holds_back(observed, &step)?)));
     obstacle.map_or(Step::Members(step), |(reason, message)| Step::Wait(reason, message))
 }
 

@@ -17,7 +17,7 @@ pub use steps::{of_step, of_trouble};
 use crate::model::annotations::{PAUSE_ROLLOUT, RETRY_JOIN, SKIP_LEAVE};
 use crate::model::{Observed, OwnMachine, annotations};
 use crate::rules::outage::why_unknown;
-use crate::rules::{certificates, health_paths, in_place, obstacles, refused, up_to_date};
+use crate::rules::{certificates, endpoint, health_paths, in_place, obstacles, refused, up_to_date};
 
 /// k0s gives up a join after four minutes, so after this time users are told what may have happened.
 pub const SLOW_JOIN: SignedDuration = SignedDuration::from_mins(5);
@@ -128,6 +128,7 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
         Cause::Paused(name) => {
             (reasons::MACHINE_HELD, format!("Machine {name} is paused; remove its annotation cluster.x-k8s.io/paused"))
         }
+        Cause::IsEndpoint(name) => (reasons::HOST_IS_ENDPOINT, endpoint::why_held(observed, name)),
         Cause::SkipsLeave(name) => (
             reasons::MACHINE_HELD,
             format!("Machine {name} would stay a member of etcd if it were deleted; remove its annotation {SKIP_LEAVE}"),

@@ -3,6 +3,7 @@
 mod adoption;
 pub mod content;
 mod creation;
+mod new_endpoint;
 mod outage;
 mod recovery;
 pub mod refusal;
@@ -24,9 +25,9 @@ use crate::model::annotations::UNHEALTHY_SINCE;
 use crate::model::recovery::Phase;
 use crate::model::{Desired, GROUP, KIND, Observed, OwnMachine};
 use crate::rules::adoption::needed_keys;
-use crate::rules::objects;
 use crate::rules::recovery::hide_strangers;
-use crate::rules::tunnel::{for_cluster_api, for_users};
+use crate::rules::tunnel::for_users;
+use crate::rules::{endpoint, objects};
 
 /// Every read of a reconcile.
 pub async fn observe(
@@ -79,6 +80,7 @@ pub async fn observe(
         observed.init_lock = creation::lock(&controller.client, &key.namespace, &key.name).await?;
     }
     observed.tunnel.clients_have_moved = tunnel::clients_have_moved(controller, &observed).await?;
+    observed.new_endpoint_problem = Box::pin(new_endpoint::problem(controller, &observed, &cluster)).await?;
     read_keys(controller, reconcile, &mut observed, &cluster).await?;
     adoption::observe(controller, &mut observed, &key).await?;
     observed.recovery = recovery::observe(controller, reconcile, &observed).await?;
@@ -103,8 +105,12 @@ async fn read_keys(
     let for_users = for_users(observed, plain.clone());
     let further = for_users.iter().flat_map(keys::Wanted::kubeconfig_secrets).collect();
     let secrets = controller.keys.observe(reconcile, &plain.cluster, further).await?;
-    observed.keys =
-        keys::check_only(needed_keys(observed), &for_cluster_api(observed, plain), &secrets, reconcile.now);
+    observed.keys = keys::check_only(
+        needed_keys(observed),
+        &endpoint::kubeconfig(observed, plain),
+        &secrets,
+        reconcile.now,
+    );
     observed.tunnel.keys = for_users.map(|it| keys::check(&it, &secrets, reconcile.now)).unwrap_or_default();
     observed.secrets = secrets;
     Ok(())

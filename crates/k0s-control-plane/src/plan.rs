@@ -20,8 +20,8 @@ use crate::model::patch::{annotate, id, if_unchanged, record};
 use crate::model::recovery::Action::HandOver;
 use crate::model::{Action, Observed, OwnMachine, annotations};
 use crate::rules::{
-    adoption, certificates, config, content, health_paths, in_place, label, machine_template, objects,
-    recovery, restore, tunnel, up_to_date,
+    adoption, certificates, config, content, endpoint, health_paths, in_place, label, machine_template,
+    objects, ranges, recovery, restore, tunnel, up_to_date,
 };
 use crate::status::Report;
 use crate::{messages, take_over, upkeep};
@@ -71,6 +71,7 @@ pub fn plan(observed: &Observed) -> OwnPlan {
         plan.disruptive = !plan.effects.is_empty();
     }
     if !plan.disruptive && !facts.deleting && !observed.is_paused() {
+        plan.independent.extend(endpoint::marks(observed).into_iter().chain(ranges::record(observed)));
         plan.independent.extend(observed.joined().filter_map(pass_on_addresses));
         plan.independent.extend(observed.joined().filter_map(|it| certificates::record(observed, it)));
         plan.independent.extend(observed.machines.iter().filter_map(|it| content::record(observed, it)));
@@ -80,6 +81,7 @@ pub fn plan(observed: &Observed) -> OwnPlan {
     let warnings = label::warnings(observed)
         .chain(certificates::warning(observed))
         .chain(config::port_warning(observed))
+        .chain(ranges::warnings(observed))
         .chain(config::doubts(observed))
         .chain(content::warnings(observed))
         .chain(health_paths::warning(observed));

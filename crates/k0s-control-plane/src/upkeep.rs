@@ -85,6 +85,7 @@ pub fn next(observed: &Observed, facts: &Facts) -> Next {
     let polls = [
         observed.missing.as_ref().map(|_| LOOK_FOR_REFERENCES),
         observed.is_adopting().then_some(LOOK_FOR_REFERENCES),
+        observed.new_endpoint_problem.as_ref().map(|_| LOOK_AT_OUTAGE),
         is_out.then_some(LOOK_AT_OUTAGE),
         tunnel::next(observed, facts),
     ];

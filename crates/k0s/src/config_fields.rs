@@ -13,6 +13,7 @@ use serde_json::{Map, Value};
 use crate::features::is_reached;
 use crate::{ClusterConfig, ConfigError, Version};
 pub use formats::is_host;
+pub(crate) use formats::range;
 use table::{DOCUMENT, Fields, NEWEST_MINOR, SPEC, Type, each};
 
 /// What is wrong with a field.

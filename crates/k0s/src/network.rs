@@ -1,9 +1,12 @@
 //! The network of a Cluster as k0s configuration (H-44).
 
+use std::net::IpAddr;
+
 use cluster_api::cluster::{ClusterNetwork, NetworkRanges};
 use serde_json::{Map, Value, json};
 
-use crate::config_fields::respell;
+use crate::config_fields::{range, respell};
+use crate::features::is_reached;
 use crate::{ClusterConfig, Feature, Version};
 
 /// The user's configuration, completed by the network of the Cluster: the user's values win. For two address families
@@ -21,6 +24,29 @@ pub fn with_network(config: &Map<String, Value>, network: &ClusterNetwork) -> Op
 }
 
 impl ClusterConfig {
+    /// Whether controllers share a virtual address.
+    pub fn control_plane_load_balancing(&self) -> bool {
+        self.get("network.controlPlaneLoadBalancing.enabled") == Some(&Value::Bool(true))
+    }
+
+    fn keepalived(&self, list: &str) -> impl Iterator<Item = &Value> + use<'_> {
+        let list = self.get(&format!("network.controlPlaneLoadBalancing.keepalived.{list}"));
+        list.filter(|_| self.control_plane_load_balancing()).and_then(Value::as_array).into_iter().flatten()
+    }
+
+    /// The addresses that controllers share.
+    pub fn virtual_addresses(&self) -> impl Iterator<Item = IpAddr> {
+        let fields = self.keepalived("vrrpInstances").filter_map(Value::as_object).flatten();
+        let lists = fields.filter(|(name, _)| name.eq_ignore_ascii_case("virtualIPs"));
+        lists.filter_map(|(_, list)| list.as_array()).flatten().filter_map(|it| Some(range(it.as_str()?)?.0))
+    }
+
+    /// Whether this version of k0s starts with `api.externalAddress` beside the rest.
+    pub fn allows_external_address(&self, version: &Version) -> bool {
+        !self.node_local_load_balancing()
+            && (is_reached(&[(32, 0, 0)], version) || self.keepalived("virtualServers").next().is_none())
+    }
+
     /// Adds the network of the Cluster like [`with_network`]. With two address families, that of the first range of
     /// Services becomes the primary one, if this version of k0s has a field for that.
     pub fn fill_network(&mut self, network: &ClusterNetwork, version: &Version) {

@@ -257,6 +257,7 @@ records:
 - k0smotron.io/endpoint-settings-for
 - k0smotron.io/etcd-upgrade-from
 - k0smotron.io/finalizer
+- k0smotron.io/former-endpoint
 - k0smotron.io/former-not-after
 - k0smotron.io/found-installation
 - k0smotron.io/frpc-config
@@ -271,6 +272,7 @@ records:
 - k0smotron.io/joined-at
 - k0smotron.io/joining-since
 - k0smotron.io/kept-tunnel
+- k0smotron.io/kept-ranges
 - k0smotron.io/key-in-use
 - k0smotron.io/last-failure
 - k0smotron.io/leave
@@ -280,6 +282,7 @@ records:
 - k0smotron.io/monitoring-patches
 - k0smotron.io/network
 - k0smotron.io/not-clean
+- k0smotron.io/pending-clean-up
 - k0smotron.io/pooled-machine
 - k0smotron.io/reached-through
 - k0smotron.io/referenced-content

@@ -75,10 +75,11 @@ fn of_members(members: &Members) -> Step {
             }
             update::next(members).or(deferred.map(Step::Wait)).unwrap_or(step)
         }
-        // Another version may be the way out.
-        (step @ Step::Wait(Cause::NeedsSurvivingQuorum(_) | Cause::OnlyCopy(_)), _) => {
-            update::next(members).unwrap_or(step)
-        }
+        // Another version may be the way out, and certificates expire while a user is awaited.
+        (
+            step @ Step::Wait(Cause::NeedsSurvivingQuorum(_) | Cause::OnlyCopy(_) | Cause::IsEndpoint(_)),
+            _,
+        ) => update::next(members).unwrap_or(step),
         (step, _) => step,
     }
 }

@@ -51,6 +51,8 @@ pub struct Facts {
     pub machines: Vec<MachineFact>,
     /// What the workload cluster shows; `None` if it does not answer.
     pub workload: Option<Controllers>,
+    /// It has not answered for longer than an election or a restart of the manager takes.
+    pub lasting_outage: bool,
 }
 
 impl Facts {
@@ -183,6 +185,8 @@ pub struct MachineFact {
     pub replaces: Option<Remediation>,
     /// A user wants it to go first when the control plane is scaled down.
     pub delete_first: bool,
+    /// Clients reach the cluster at the address of its host.
+    pub is_endpoint: bool,
     /// A user wants it to go without leaving etcd.
     pub skip_leave: bool,
     /// It is paused.

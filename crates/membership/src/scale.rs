@@ -103,6 +103,11 @@ fn down(members: &Members, replicas: usize) -> Result<String, Cause> {
     may_delete(members, victim).map(|()| victim.name())
 }
 
+/// The host that is the endpoint goes only if a user asks for that (I-23).
+fn keeps_endpoint(one: &Controller) -> bool {
+    one.machine.is_endpoint && !one.machine.delete_first
+}
+
 /// One of these Machines that does nothing for the cluster, and may go at once.
 pub fn useless<'a>(members: &'a Members, which: impl Fn(&Controller) -> bool) -> Option<&'a Controller<'a>> {
     let is_useless = |one: &&Controller| match one.role {
@@ -111,7 +116,7 @@ pub fn useless<'a>(members: &'a Members, which: impl Fn(&Controller) -> bool) ->
         Role::Joiner => one.liveness != Some(Liveness::Unknown) && is_dispensable(members.facts, one.machine),
         Role::Voter => one.is_dead() && !one.machine.skip_leave && members.may_leave(one).is_ok(),
     };
-    let candidates = members.active().filter(|one| !one.machine.paused && which(one));
+    let candidates = members.active().filter(|one| !one.machine.paused && !keeps_endpoint(one) && which(one));
     candidates.filter(is_useless).min_by_key(|one| one.role == Role::Voter)
 }
 
@@ -129,12 +134,13 @@ pub fn missed_least<'a>(
             members.active().filter(|other| other.machine.failure_domain == machine.failure_domain).count();
         let wanted = Reverse((machine.node_unready, machine.delete_first, machine.outdated, neighbours));
         // A Machine that skips its leave would take a vote with it.
-        (machine.paused || machine.skip_leave, wanted, leads, machine.created)
+        (machine.paused || machine.skip_leave || keeps_endpoint(one), wanted, leads, machine.created)
     };
     match members.active().filter(|one| which(one)).min_by_key(order) {
         None => Err(Cause::AllLost),
         Some(victim) if victim.machine.skip_leave => Err(Cause::SkipsLeave(victim.name())),
         Some(victim) if victim.machine.paused => Err(Cause::Paused(victim.name())),
+        Some(victim) if keeps_endpoint(victim) => Err(Cause::IsEndpoint(victim.name())),
         Some(victim) => Ok(victim),
     }
 }

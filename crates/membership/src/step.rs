@@ -107,6 +107,8 @@ pub enum Cause {
     Paused(String),
     /// It works, and is annotated to go without leaving etcd. Only a user deletes such a Machine.
     SkipsLeave(String),
+    /// Its host is the endpoint, and no user has chosen it for deletion.
+    IsEndpoint(String),
     /// Its lease has not been observed long enough.
     Unobserved(String),
     /// It votes, and is not known to work.

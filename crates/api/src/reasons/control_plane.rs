@@ -197,6 +197,16 @@ reasons! {
             next: "It removes its finalizer when that Cluster is gone.",
             remedy: "",
         }
+        RANGES_KEPT "RangesKept" {
+            meaning: "The Cluster has other pod or Service ranges than the running cluster.",
+            next: "The running ranges stay, and the rest of the spec is followed.",
+            remedy: "Put the ranges from the message into spec.clusterNetwork of the Cluster.",
+        }
+        ADDRESS_IN_RANGE "AddressInRange" {
+            meaning: "The endpoint has an address inside the pod or Service range.",
+            next: "Nothing is held back, but nodes may lose their route to that address.",
+            remedy: "Use another address, or create the Cluster with other ranges.",
+        }
         REPLICAS_RESTORED "ReplicasRestored" {
             meaning: "Somebody has scaled the `k0smotron.io` Cluster, but the K0smotronControlPlane owns \
                       that number.",

@@ -220,6 +220,16 @@ reasons! {
             next: "The controller only repairs, and never touches that Plan.",
             remedy: "Delete the Plan when it is no longer needed.",
         }
+        HOST_IS_ENDPOINT "HostIsEndpoint" {
+            meaning: "A rollout or scale-down would delete the Machine whose host is, or was, the endpoint.",
+            next: "The Machine stays.",
+            remedy: "Move the endpoint and its clients, then annotate the Machine as the message says.",
+        }
+        NEW_ENDPOINT_UNREACHABLE "NewEndpointUnreachable" {
+            meaning: "The Cluster's endpoint has changed, and the cluster does not answer at the new one.",
+            next: "The kubeconfig keeps the former one, and Machines are neither created nor deleted.",
+            remedy: "Make the new endpoint lead to the controllers, or set it back.",
+        }
         MACHINE_HELD "MachineHeld" {
             meaning: "A Machine cannot be removed safely.",
             next: "The controller holds it.",
@@ -409,6 +419,16 @@ reasons! {
             meaning: "It cannot be applied.",
             next: "The controller tries again.",
             remedy: "Correct what the message names.",
+        }
+        RANGES_KEPT "RangesKept" {
+            meaning: "The Cluster has other pod or Service ranges than the running cluster.",
+            next: "The running ranges stay, and the rest of the spec is followed.",
+            remedy: "Put the ranges from the message into spec.clusterNetwork of the Cluster.",
+        }
+        ENDPOINT_MOVED "EndpointMoved" {
+            meaning: "Some controllers were set up for a former endpoint.",
+            next: "Only new Machines get the present one.",
+            remedy: "Replace the controllers and workers, as the message says.",
         }
         NODE_LOCAL_DRIFT "NodeLocalDrift" {
             meaning: "A part has changed that k0s reads only from the file on its host.",
@@ -663,6 +683,11 @@ reasons! {
             meaning: "A MachineHealthCheck selects by a value of the control-plane label that the Machines do not have.",
             next: "The Machines keep their label.",
             remedy: "Select by the existence of the label, or set it in spec.machineTemplate.metadata.labels.",
+        }
+        ADDRESS_IN_RANGE "AddressInRange" {
+            meaning: "The endpoint or a controller has an address inside the pod or Service range.",
+            next: "Nothing is held back, but nodes may lose their route to that address.",
+            remedy: "Use another address, or create the Cluster with other ranges.",
         }
         ENDPOINT_PORT_MISMATCH "EndpointPortMismatch" {
             meaning: "Pods are sent to a load balancer port that differs from the port of the endpoint.",

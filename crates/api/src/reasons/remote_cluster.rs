@@ -27,6 +27,11 @@ reasons! {
             next: "There is nothing to do.",
             remedy: "",
         }
+        ENDPOINT_IGNORED "EndpointIgnored" {
+            meaning: "The Cluster has another address, because Cluster API copies this one only once.",
+            next: "The Cluster's address is used.",
+            remedy: "Give both objects the same spec.controlPlaneEndpoint.",
+        }
         ENDPOINT_MISSING "EndpointMissing" {
             meaning: "The address is not known, and nothing but the user can set it.",
             next: "The controller waits for it.",
@@ -34,5 +39,11 @@ reasons! {
         }
     }
 
-    events {}
+    events {
+        ADDRESS_IN_RANGE "AddressInRange" {
+            meaning: "A host has an address inside the pod or Service range.",
+            next: "Nothing is held back, but nodes may lose their route to that address.",
+            remedy: "Use another address, or create the Cluster with other ranges.",
+        }
+    }
 }

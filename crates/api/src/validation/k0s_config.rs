@@ -182,6 +182,17 @@ impl K0sConfigSpec {
             let why =
                 format!("is written to {ours}, but k0s starts with the file that --config names in args");
             found.add(stage, Flaw::Doubt, format!("{spec}.k0s"), &why);
+        } else if Storage::of(&config, &self.words()) == Storage::Single {
+            let balancers = [
+                ("controlPlaneLoadBalancing", config.control_plane_load_balancing()),
+                ("nodeLocalLoadBalancing", config.node_local_load_balancing()),
+            ];
+            for (name, _) in balancers.into_iter().filter(|(_, enabled)| *enabled) {
+                let why = format!(
+                    "k0s does not start with both this and --single in {spec}.args; remove one of them"
+                );
+                found.add(stage, Flaw::Value, format!("{spec}.k0s.spec.network.{name}.enabled"), &why);
+            }
         }
         found
     }

@@ -29,6 +29,8 @@ pub const CREATED_FROM: &str = "k0smotron.io/created-from";
 /// On a Machine: the version of k0s for which it got the ports of the Cluster and the health paths. Control planes of
 /// earlier releases do not have it, and get neither (I-21).
 pub const ENDPOINT_SETTINGS: &str = "k0smotron.io/endpoint-settings-for";
+/// On a Machine: the endpoint for which it was set up, as `host:port`. It is written when the Cluster gets another one.
+pub const FORMER_ENDPOINT: &str = "k0smotron.io/former-endpoint";
 /// On a Machine: since when it has had bootstrap data and a host.
 pub const JOINING_SINCE: &str = "k0smotron.io/joining-since";
 /// On a Machine, by users: release it without asking its member to leave.

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use k0s::{ClusterConfig, Version};
-use kube::ResourceExt;
 use kube::api::ApiResource;
 use reconcile::{Entry, ObjectId};
 use serde_json::Value;
@@ -57,6 +56,8 @@ pub struct Desired {
     pub config: ClusterConfig,
     /// What is recorded as `ENDPOINT_SETTINGS`.
     pub settings_for: Option<Version>,
+    /// The running ranges, if they take the place of those of the Cluster.
+    pub kept_ranges: Option<k0s::Ranges>,
 }
 
 /// What matters of a MachineHealthCheck.

@@ -7,12 +7,12 @@
 
 use std::sync::Arc;
 
-use api::K0sControllerConfig;
 use api::reasons::remote_machine::bootstrap_exec_succeeded as bootstrap;
+use api::{K0sConfigSpec, K0sControllerConfig};
 use cluster_api::names::LABEL_CONTROL_PLANE;
 use cluster_api::{Machine, MachineAddress, contract};
 use jiff::Timestamp;
-use k0s::{ClusterConfig, Storage};
+use k0s::{ClusterConfig, Flag, Storage};
 use kube::ResourceExt;
 use kube::api::DynamicObject;
 use serde_json::{Map, Value};
@@ -24,6 +24,7 @@ use super::{KIND, annotations};
 pub struct Config {
     pub k0s: Option<ClusterConfig>,
     pub storage: Storage,
+    pub is_dynamic: bool,
     /// Its tunnel, in case the Go implementation has created it.
     pub tunnel: Option<takeover::tunnel::Kept>,
     /// Why it is not ready.
@@ -66,7 +67,21 @@ pub fn config(object: DynamicObject) -> anyhow::Result<Config> {
     let spec = reconcile::typed::<K0sControllerConfig>(object)?.spec.config;
     let k0s = spec.cluster_config().ok();
     let storage = k0s.as_ref().map(|config| Storage::of(config, &spec.words())).unwrap_or_default();
-    Ok(Config { k0s, storage, tunnel: takeover::tunnel::Kept::of(&spec), problem })
+    Ok(Config {
+        k0s,
+        storage,
+        is_dynamic: is_dynamic(&spec),
+        tunnel: takeover::tunnel::Kept::of(&spec),
+        problem,
+    })
+}
+
+/// Whether a controller that we install takes a part of its configuration from the running cluster.
+pub fn is_dynamic(spec: &K0sConfigSpec) -> bool {
+    k0s::flags(&spec.words())
+        .iter()
+        .rfind(|flag| flag.name == "--enable-dynamic-config")
+        .is_none_or(Flag::is_true)
 }
 
 pub fn infrastructure(object: DynamicObject) -> anyhow::Result<Infrastructure> {

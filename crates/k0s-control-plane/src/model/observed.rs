@@ -7,7 +7,7 @@ use api::records::CLUSTER_ID;
 use cluster_api::{Cluster, Machine, ValidationError};
 use jiff::Timestamp;
 use k0s::{ControlNodeFact, Controllers, Version};
-use kube::{Resource, ResourceExt};
+use kube::ResourceExt;
 use membership::Record;
 use reconcile::Entry;
 use workload::{PushState, Reach, keys};
@@ -51,6 +51,8 @@ pub struct Observed {
     pub cached_lock: Option<Arc<Entry<()>>>,
     /// `None` inside while the watches begin.
     pub workload: Reach<Option<Controllers>>,
+    /// Why the endpoint does not answer. It is asked only while the kubeconfig has a former one.
+    pub new_endpoint_problem: Option<String>,
     pub lost_quorum: Option<LostQuorum>,
     pub push: PushState,
 }
@@ -81,6 +83,7 @@ impl Observed {
             init_lock: None,
             cached_lock: None,
             workload: Reach::No("no controller has started".to_owned()),
+            new_endpoint_problem: None,
             lost_quorum: None,
             push: PushState::default(),
         }

@@ -1,7 +1,7 @@
 //! What only an adoption reads.
 
 use k8s_openapi::api::core::v1::ConfigMap;
-use kube::{Api, ResourceExt};
+use kube::Api;
 use reconcile::Key;
 use workload::KUBE_SYSTEM;
 use workload::keys::Purpose;

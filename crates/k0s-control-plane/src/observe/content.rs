@@ -3,7 +3,6 @@
 use api::K0sControlPlane;
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use k8s_openapi::api::core::v1::ConfigMap;
-use kube::ResourceExt;
 use kube::api::{ApiResource, DynamicObject};
 use reconcile::{Cache, Change, Context, Entry, Holder, Key, Pairs, Reconcile, Reference, Triggers};
 use workload::{REFERENCED_CONTENT, SecretFact};

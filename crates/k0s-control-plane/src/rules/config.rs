@@ -8,7 +8,7 @@ use reconcile::Event;
 
 use crate::model::annotations::ENDPOINT_SETTINGS;
 use crate::model::{Desired, Observed, OwnMachine};
-use crate::rules::{health_paths, tunnel};
+use crate::rules::{health_paths, ranges, tunnel};
 
 const EXTERNAL_ADDRESS: &str = "api.externalAddress";
 
@@ -40,7 +40,7 @@ impl Desired {
             && settings_for.as_ref().is_some_and(|it| Feature::ExternalAddressWithPort.in_version(it));
         match external_address(&config) {
             Some(address) if address == host => {}
-            None if !config.node_local_load_balancing() => {
+            None if config.allows_external_address(settings_for.as_ref().unwrap_or(&version)) => {
                 config
                     .set(EXTERNAL_ADDRESS, if with_port { endpoint.to_string().into() } else { host.into() });
             }
@@ -54,10 +54,12 @@ impl Desired {
         if let Some(tunnel) = tunnel::kept::record(observed) {
             config.add_sans([tunnel.server_address]);
         }
-        if let Some(network) = &cluster.spec.cluster_network {
+        let kept_ranges = cluster.spec.cluster_network.as_ref().and_then(|network| {
+            let own = config.ranges();
             config.fill_network(network, &version);
-        }
-        Some(Self { version, config, settings_for })
+            ranges::running(observed).filter(|running| config.keep_ranges(running, &own, network))
+        });
+        Some(Self { version, config, settings_for, kept_ranges })
     }
 
     /// The configuration of one controller. Its member gets the name of its Machine, because hosts are used again.
@@ -80,7 +82,7 @@ impl Desired {
     }
 }
 
-fn external_address(config: &ClusterConfig) -> Option<&str> {
+pub fn external_address(config: &ClusterConfig) -> Option<&str> {
     config.text(EXTERNAL_ADDRESS).filter(|address| !address.is_empty())
 }
 

@@ -18,7 +18,7 @@ use crate::model::annotations::{
 };
 use crate::model::{Observed, OwnMachine, annotations};
 use crate::rules::up_to_date::Comparison;
-use crate::rules::{certificates, in_place, obstacles, refused, up_to_date};
+use crate::rules::{certificates, endpoint, in_place, obstacles, refused, up_to_date};
 
 /// The default of `minHealthyPeriodSeconds`, as in KubeadmControlPlane.
 const MIN_HEALTHY: SignedDuration = SignedDuration::from_hours(1);
@@ -62,6 +62,7 @@ impl Observed {
             remediation: annotations::remediation(recorded, ANNOTATION_REMEDIATION_IN_PROGRESS),
             former_names: self.former_names(),
             machines: compared.iter().map(fact_of).collect(),
+            lasting_outage: self.has_lasting_outage(),
             workload: self.controllers().cloned(),
         }
     }
@@ -194,6 +195,7 @@ impl Observed {
             skip_remediation: machine.has(ANNOTATION_SKIP_REMEDIATION),
             replaces: annotations::remediation(object.annotations(), ANNOTATION_REMEDIATION_FOR),
             delete_first: machine.has(ANNOTATION_DELETE_MACHINE),
+            is_endpoint: endpoint::held_by(self, machine).is_some(),
             skip_leave: annotations::is_on(object.annotations(), SKIP_LEAVE),
             paused: machine.has(ANNOTATION_PAUSED),
             // A pool gives out a host of another domain if the requested one is full.

@@ -17,15 +17,15 @@ use reconcile::{Effect, Guard, ObjectId};
 use serde_json::{Map, Value, json};
 
 use crate::model::annotations::{
-    CONFIG, CONFIG_HASH, CREATED_FROM, ENDPOINT_SETTINGS, FIXED, JOINING_SINCE, SKIP_LEAVE, TEMPLATE,
-    UNHEALTHY_SINCE,
+    CONFIG, CONFIG_HASH, CREATED_FROM, ENDPOINT_SETTINGS, FIXED, FORMER_ENDPOINT, JOINING_SINCE, SKIP_LEAVE,
+    TEMPLATE, UNHEALTHY_SINCE,
 };
 use crate::model::{Action, Observed, OwnMachine, WORKER_ENABLED};
 use crate::rules::label;
 
 /// Labels and annotations on which decisions about single Machines depend. A template can neither set nor remove them,
 /// except that it chooses between the two values of the control-plane label.
-const OURS: [&str; 25] = [
+const OURS: [&str; 26] = [
     LABEL_CLUSTER_NAME,
     LABEL_CONTROL_PLANE,
     LABEL_CONTROL_PLANE_NAME,
@@ -50,6 +50,7 @@ const OURS: [&str; 25] = [
     crate::model::adoption::ADOPTED,
     workload::REFERENCED_CONTENT,
     FIXED,
+    FORMER_ENDPOINT,
     TEMPLATE,
 ];
 

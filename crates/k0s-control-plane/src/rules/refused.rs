@@ -9,7 +9,7 @@ pub use k0s::fixed;
 
 use crate::model::annotations::{FIXED, SAME_DATABASE};
 use crate::model::{Observed, OwnMachine};
-use crate::rules::{adoption, config, in_place};
+use crate::rules::{adoption, config, in_place, up_to_date};
 
 /// A change that the running cluster cannot follow, and the remedy.
 pub fn impossible_change(observed: &Observed) -> Option<String> {
@@ -33,6 +33,24 @@ pub fn impossible_for_new_machine(observed: &Observed) -> Option<String> {
     refused_version(observed, &machines)
         .or_else(|| adoption::would_lose_config(observed))
         .or_else(|| refused_config(observed))
+        .or_else(|| needs_static_config(observed))
+}
+
+/// A controller with dynamic configuration gets its vote in etcd, and then waits for a ClusterConfig that only a leader
+/// with dynamic configuration provides (C-82). If we have ever written that object, it exists.
+pub fn needs_static_config(observed: &Observed) -> Option<String> {
+    let is_static = |machine: &&OwnMachine| match &machine.config {
+        Some(config) => !config.fact.is_dynamic,
+        None => machine.installation().is_some_and(|it| !it.has("--enable-dynamic-config")),
+    };
+    let machine = observed.joined().find(is_static)?;
+    (up_to_date::is_dynamic(observed) && observed.push.applied.is_none()).then(|| {
+        format!(
+            "spec.k0sConfigSpec.args: Machine {} runs without dynamic configuration, so a controller with it could \
+             not join; add --enable-dynamic-config=false",
+            machine.name()
+        )
+    })
 }
 
 fn refused_version(observed: &Observed, machines: &[&OwnMachine]) -> Option<String> {
@@ -153,7 +171,7 @@ pub fn storage_of(machine: &OwnMachine) -> Option<Storage> {
 }
 
 /// A Machine has its own record, because its config can be deleted while our hook holds it.
-fn fixed_of(machine: &OwnMachine) -> Option<Value> {
+pub fn fixed_of(machine: &OwnMachine) -> Option<Value> {
     let config = machine.config.as_ref().and_then(|it| Some(fixed(it.fact.storage, it.fact.k0s.as_ref()?)));
     config
         .or_else(|| serde_json::from_str(machine.object.annotations().get(FIXED)?).ok())

@@ -5,12 +5,12 @@ use cluster_api::names::{
     ANNOTATION_CERTIFICATES_EXPIRY, ANNOTATION_CLONED_FROM_GROUP_KIND, ANNOTATION_CLONED_FROM_NAME,
 };
 use jiff::{SignedDuration, Timestamp};
-use k0s::{ClusterConfig, Flag, NODE_LOCAL};
+use k0s::{ClusterConfig, NODE_LOCAL};
 use kube::ResourceExt;
 use serde_json::json;
 
 use crate::model::annotations::{CONFIG, CONFIG_HASH, CREATED_FROM, TUNNEL};
-use crate::model::{Desired, Observed, OwnMachine, annotations};
+use crate::model::{Desired, Observed, OwnMachine, annotations, kept};
 use crate::rules::{content, in_place, tunnel};
 
 /// A later release that compares in another way uses another prefix, and then the two do not misread each other.
@@ -179,7 +179,5 @@ pub fn has_drifted(observed: &Observed, machine: &OwnMachine) -> bool {
 
 /// Whether k0s takes a part of its configuration from the running cluster.
 pub fn is_dynamic(observed: &Observed) -> bool {
-    let words = observed.object.spec.k0s_config_spec.words();
-    let flags = k0s::flags(&words);
-    flags.iter().rfind(|flag| flag.name == "--enable-dynamic-config").is_none_or(Flag::is_true)
+    kept::is_dynamic(&observed.object.spec.k0s_config_spec)
 }

@@ -14,7 +14,7 @@ use super::{Report, problem, works};
 use crate::messages::{is_slow, lost_quorum, of_cause, restoring};
 use crate::model::OwnMachine;
 use crate::rules::outage::why_unknown;
-use crate::rules::{adoption, recovery, refused, tunnel, up_to_date};
+use crate::rules::{adoption, endpoint, ranges, recovery, refused, tunnel, up_to_date};
 use crate::upkeep;
 
 /// A condition that has the `usual` status and reason unless there is a message.
@@ -201,12 +201,19 @@ impl Report<'_> {
 
     fn synced(&self) -> Condition {
         let observed = self.observed;
+        if let Some(advice) = endpoint::advice(observed) {
+            return Condition::new(synced::TYPE, false, synced::ENDPOINT_MOVED, advice);
+        }
+        let notice = ranges::kept(observed).map(k0s::Ranges::notice);
+        let in_sync = unless(synced::TYPE, (true, synced::SYNCED), (true, synced::RANGES_KEPT), notice);
         if adoption::keeps_config(observed) {
-            return Condition::new(synced::TYPE, true, synced::SYNCED, "");
+            return in_sync;
         }
         let digest = upkeep::config_digest(observed).unwrap_or_default();
-        let failure =
-            observed.push.failure(&digest).map(|it| format!("spec.k0sConfigSpec.k0s: {}", it.message));
+        let failure = observed.push.failure(&digest).map(|it| {
+            refused::needs_static_config(observed)
+                .unwrap_or_else(|| format!("spec.k0sConfigSpec.k0s: {}", it.message))
+        });
         if let Some(why) = refused::refused_config(observed).or(failure) {
             return Condition::new(synced::TYPE, false, synced::FAILED, why);
         }
@@ -219,6 +226,6 @@ impl Report<'_> {
                  storage; to apply that to {names}, set spec.rollout.after or spec.rollout.includeNodeLocalConfig"
             )
         });
-        unless(synced::TYPE, (true, synced::SYNCED), (false, synced::NODE_LOCAL_DRIFT), drifted)
+        drifted.map_or(in_sync, |why| Condition::new(synced::TYPE, false, synced::NODE_LOCAL_DRIFT, why))
     }
 }

@@ -23,6 +23,7 @@ fn set_host(observed: &mut Observed, at: usize, address: usize, change: impl Fn(
         keys: KEYS.map(|it| (it.into(), it.into())).into(),
         config_file: Some("/etc/k0s/k0s.yaml".into()),
         fixed: Some(k0s::fixed(k0s::Storage::OwnEtcd, &calico)),
+        ..Installation::default()
     };
     found.keys.extend((at > 0).then(|| ("proxy".into(), format!("its own {at}"))));
     change(&mut found);
@@ -175,4 +176,32 @@ fn controllers_are_updated_in_place_under_the_names_of_their_hosts() {
     edit(&mut observed, json!({"version": "v1.36.4"}));
     assert_eq!(plan(&observed).effects, [Effect::Act(Action::StartUpdate(0))]);
     assert_eq!(observed.stored_control_node("m1").unwrap().name, "host1");
+}
+
+#[test]
+fn c82_a_cluster_with_static_configuration_gets_only_such_controllers() {
+    let (mut reported, mut observed) = (hand_made(), adopted());
+    for it in [&mut reported, &mut observed] {
+        set_host(it, 0, 0, |found| found.flags.clear());
+    }
+    annotate(&mut reported, REPORT);
+    assert!(plan(&reported).message.contains("--enable-dynamic-config=false"));
+    assert_eq!(plan(&observed).step, "Settled");
+    edit(
+        &mut observed,
+        json!({"replicas": 5, "k0sConfigSpec": {"k0s": {"spec": {"network": {"provider": "calico"}}}}}),
+    );
+    let refused = plan(&observed);
+    assert!(refused.step == "ChangeRefused" && refused.message.contains("add --enable-dynamic-config=false"));
+    edit(&mut observed, json!({"k0sConfigSpec": {"args": ["--enable-dynamic-config=false"]}}));
+    assert!(plan(&observed).message.starts_with("creating Machine"));
+}
+
+#[test]
+fn c82_dynamic_configuration_returns_only_to_a_cluster_that_has_had_it() {
+    let mut observed = with_spec(3, json!({"k0sConfigSpec": {"args": ["--enable-dynamic-config=false"]}}));
+    edit(&mut observed, json!({"k0sConfigSpec": {"args": []}}));
+    assert_eq!(plan(&observed).step, "ChangeRefused");
+    observed.push.applied = Some("earlier".into());
+    assert!(plan(&observed).message.starts_with("creating Machine"));
 }

@@ -41,7 +41,7 @@ fn violations(module: &str, text: &str) -> Vec<String> {
     let code = code.replace(&"super::".repeat(module.split('/').count()), "crate::");
     let imported = code.split("crate::").skip(1).flat_map(heads);
     let mut found: Vec<_> = imported.filter(|head| layer(head).is_none_or(|other| other > own)).collect();
-    found.extend(["async ", ".await"].into_iter().filter(|word| own < PURE_LAYERS && code.contains(word)));
+    found.extend((own < PURE_LAYERS && code.contains("async ")).then_some("async "));
     found.into_iter().map(str::to_owned).collect()
 }
 

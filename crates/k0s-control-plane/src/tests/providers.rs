@@ -10,7 +10,7 @@ use crate::model::annotations::{ENDPOINT_SETTINGS, JOINING_SINCE};
 
 const FILE: &str = "/var/lib/k0s/k0smotron-health-paths.yaml";
 
-fn edit_cluster(observed: &mut Observed, spec: Value) {
+pub fn edit_cluster(observed: &mut Observed, spec: Value) {
     let mut cluster = json!(observed.cluster);
     k0s::merge(&mut cluster["spec"], spec);
     observed.cluster = from_value(cluster).unwrap();
@@ -26,11 +26,11 @@ fn recent(count: usize) -> Observed {
 }
 
 /// The spec of the next K0sControllerConfig.
-fn next_config(observed: &Observed) -> Value {
+pub fn next_config(observed: &Observed) -> Value {
     objects::of_machine(observed, &observed.facts(), "new").unwrap()[1].data["spec"].clone()
 }
 
-fn next_api(observed: &Observed) -> Value {
+pub fn next_api(observed: &Observed) -> Value {
     next_config(observed)["k0s"]["spec"]["api"].clone()
 }
 
@@ -38,7 +38,7 @@ fn next_labels(observed: &Observed) -> [String; 3] {
     objects::of_machine(observed, &observed.facts(), "new").unwrap().map(|it| it.labels()[LABEL].clone())
 }
 
-fn warning(observed: &Observed, reason: &str) -> Option<String> {
+pub fn warning(observed: &Observed, reason: &str) -> Option<String> {
     plan(observed).events.into_iter().find(|it| it.warning && it.reason == reason).map(|it| it.message)
 }
 

@@ -76,7 +76,7 @@ pub fn obstacle(observed: &Observed) -> Option<String> {
 
 fn differences(observed: &Observed) -> Vec<String> {
     let Some((go, cluster)) = facts(observed).zip(observed.cluster.as_ref()) else { return Vec::new() };
-    hosted::differences(&objects::spec(observed, cluster), &go.spec, &observed.namespace, &cluster.name)
+    hosted::differences(&objects::spec(observed), &go.spec, &observed.namespace, &cluster.name)
 }
 
 /// Keeps the address that Go has found and stored only there, which workers and kubeconfigs have.
@@ -117,7 +117,7 @@ pub fn effects(observed: &Observed) -> Vec<Effect> {
     }
     // Go has written the spec by an update, so no apply could remove a field from it.
     if !differences(observed).is_empty()
-        && let Some(spec) = reconcile::merge_patch(&json!(go.spec), &json!(objects::spec(observed, cluster)))
+        && let Some(spec) = reconcile::merge_patch(&json!(go.spec), &json!(objects::spec(observed)))
     {
         effects.push(patch(objects::hosted_id(observed, &cluster.name), &hosted.uid, json!({"spec": spec})));
     }

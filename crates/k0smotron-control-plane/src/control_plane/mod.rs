@@ -14,6 +14,7 @@ mod infrastructure;
 mod objects;
 mod observe;
 mod plan;
+mod ranges;
 mod recovery;
 mod status;
 

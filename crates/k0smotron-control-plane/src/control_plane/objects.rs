@@ -1,9 +1,8 @@
 //! The objects that a control plane applies, whole or in part.
 
 use anyhow::Context as _;
-use api::FreeForm;
 use api::hosted::{HostedCluster, HostedControlPlaneSpec};
-use api::records::CLUSTER_ID;
+use api::records::{CLUSTER_ID, KEPT_RANGES};
 use cluster_api::cluster::ApiEndpoint;
 use cluster_api::contract;
 use kube::ResourceExt;
@@ -12,7 +11,7 @@ use reconcile::{ObjectId, part_of};
 use serde_json::{Value, json};
 
 use super::observe::{ClusterFacts, InfrastructureFacts, Observed};
-use super::{GROUP, KIND};
+use super::{GROUP, KIND, ranges};
 use crate::cluster::Storage;
 
 /// The reason in the annotation that holds back `clusterctl move` (K-28).
@@ -20,20 +19,16 @@ pub const DATA_STAYS: &str =
     "the data of this control plane is in volumes of this cluster, which clusterctl does not move";
 
 /// The spec of the `k0smotron.io` Cluster.
-pub fn spec(observed: &Observed, cluster: &ClusterFacts) -> HostedControlPlaneSpec {
+pub fn spec(observed: &Observed) -> HostedControlPlaneSpec {
     let mut spec = observed.spec.clone();
-    if let Some(network) = &cluster.network
-        && let Some(merged) = k0s::with_network(&spec.k0s_config.clone().unwrap_or_default(), network)
-    {
-        spec.k0s_config = Some(FreeForm(merged));
-    }
+    spec.k0s_config = ranges::config(observed).0;
     super::from_go::keep_address(observed, &mut spec);
     spec
 }
 
 /// The `k0smotron.io` Cluster (H-44).
 pub fn hosted(observed: &Observed, cluster: &ClusterFacts) -> anyhow::Result<DynamicObject> {
-    let mut object = HostedCluster::new(&cluster.name, spec(observed, cluster));
+    let mut object = HostedCluster::new(&cluster.name, spec(observed));
     object.metadata.namespace = Some(observed.namespace.clone());
     object.labels_mut().insert(cluster_api::names::LABEL_CLUSTER_NAME.into(), cluster.name.clone());
     if let Some(filter) = &observed.watch_filter {
@@ -42,6 +37,9 @@ pub fn hosted(observed: &Observed, cluster: &ClusterFacts) -> anyhow::Result<Dyn
     object.metadata.annotations = Some(observed.former_service.clone()).filter(|all| !all.is_empty());
     for (key, value) in &observed.confirmations {
         object.annotations_mut().insert(key.clone(), value.clone());
+    }
+    if let Some(kept) = ranges::kept(observed) {
+        object.annotations_mut().insert(KEPT_RANGES.into(), json!(kept).to_string());
     }
     if blocks_move(observed) {
         object.annotations_mut().insert(cluster_api::names::ANNOTATION_BLOCK_MOVE.into(), DATA_STAYS.into());

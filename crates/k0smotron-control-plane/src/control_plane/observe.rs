@@ -159,6 +159,8 @@ pub struct HostedFacts {
     pub other_replicas: Option<i32>,
     /// Its status does not answer the hibernation or restore that this control plane asks for yet.
     pub is_behind: bool,
+    /// The ranges with which it runs.
+    pub ranges: Option<k0s::Ranges>,
     /// Its status.
     pub status: HostedClusterStatus,
 }
@@ -205,6 +207,7 @@ pub(super) async fn observe(
                     != entry.generation()
                     || entry.fact.spec.hibernates() != object.spec.hibernates()
                     || entry.fact.spec.restore != object.spec.restore,
+                ranges: super::ranges::running(&entry.fact),
                 status: entry.fact.status.clone().unwrap_or_default(),
             }
         });

@@ -11,7 +11,7 @@ use serde_json::json;
 
 use super::decide::{Step, decide};
 use super::observe::{ClusterFacts, Observed, auto_delete};
-use super::{from_go, objects, status};
+use super::{from_go, objects, ranges, status};
 
 pub(super) fn plan(observed: &Observed) -> Plan<K0smotronControlPlaneStatus> {
     let step = decide(observed);
@@ -43,6 +43,7 @@ pub(super) fn plan(observed: &Observed) -> Plan<K0smotronControlPlaneStatus> {
         }
         Step::Declare => {
             independent = publish_endpoint(observed, &mut events);
+            events.extend(ranges::warnings(observed));
             declare(observed, &mut events)
         }
         Step::WaitForWorkers { .. }

@@ -16,7 +16,7 @@ use reconcile::{Condition, ConditionStatus};
 
 use super::decide::Step;
 use super::observe::Observed;
-use super::{infrastructure, recovery};
+use super::{infrastructure, ranges, recovery};
 
 impl Step {
     /// The reason of the condition that reports it. Its name is also that of the step in logs and metrics.
@@ -147,7 +147,10 @@ pub fn conditions(observed: &Observed, step: &Step) -> Vec<Condition> {
     let rejected = find(hosted, cluster::config_applied::TYPE)
         .filter(|it| it.reason == cluster::config_applied::REJECTED);
     let cause = of_spec.filter(|it| it.status == "False").or(rejected).or(of_spec);
-    let repeated = copied(reconciled::TYPE, cause, reconciled::UNKNOWN);
+    let mut repeated = copied(reconciled::TYPE, cause, reconciled::UNKNOWN);
+    if let Some(kept) = ranges::kept(observed).filter(|_| repeated.status == ConditionStatus::True) {
+        repeated.message = kept.notice();
+    }
     let own = infrastructure::unknown(observed).filter(|_| repeated.status != ConditionStatus::False);
     all.push(own.unwrap_or(repeated));
     let up_to_date = find(hosted, cluster::control_plane_up_to_date::TYPE);

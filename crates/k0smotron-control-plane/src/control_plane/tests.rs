@@ -170,7 +170,7 @@ fn a_hosted_cluster_of_the_go_implementation_is_left_alone_until_it_is_deleted()
 #[test]
 fn t11_a_difference_is_named_at_the_take_over_and_applied_later() {
     let mut observed = serving();
-    let mut spec = super::objects::spec(&observed, observed.cluster.as_ref().unwrap());
+    let mut spec = super::objects::spec(&observed);
     (spec.external_address, spec.service_account) = (Some("192.0.2.1".into()), Some("own".into()));
     let hosted = observed.hosted.as_mut().unwrap();
     hosted.go.get_or_insert_default().spec = spec;
@@ -477,4 +477,33 @@ fn moves_and_restores_name_what_the_workers_lack_and_never_answer_a_former_spec(
     assert_eq!(find(&observed, "ReadyToMove").status, ConditionStatus::True);
     observed.hosted.as_mut().unwrap().is_behind = true;
     assert_eq!(find(&observed, "ReadyToMove").status, ConditionStatus::Unknown);
+}
+
+#[test]
+fn k0s31_other_ranges_of_the_cluster_change_nothing_that_runs() {
+    let mut observed = serving();
+    let mut apply = |pods: &[&str], services: &[&str], reason: &str| {
+        let network = json!({"pods": {"cidrBlocks": pods}, "services": {"cidrBlocks": services}});
+        observed.cluster.as_mut().unwrap().network = serde_json::from_value(network).unwrap();
+        let warnings: Vec<_> = super::ranges::warnings(&observed).map(|it| it.reason).collect();
+        let mut hosted = applied(&observed).remove(0);
+        let condition = json!({
+            "type": "Reconciled", "status": "", "reason": reason, "message": "", "lastTransitionTime": "2026-01-01T00:00:00Z",
+        });
+        hosted["status"] = json!({"version": "v1.36.3+k0s.0", "conditions": [condition]});
+        let hosted: api::HostedCluster = serde_json::from_value(hosted).unwrap();
+        observed.hosted.as_mut().unwrap().ranges = super::ranges::running(&hosted);
+        (hosted.spec, warnings.concat())
+    };
+    assert_eq!(apply(&["10.0.0.0/16"], &["wrong"], "InvalidSpec").1, "AddressInRange");
+    let (pods, services) = (["192.168.0.0/16", "fd00::/56"], ["10.128.0.0/12", "fd01::/108"]);
+    let first = apply(&pods, &services, "Reconciled");
+    assert_eq!(first.1, "", "a refused range can be corrected");
+    for reason in ["InvalidSpec", "Reconciled"] {
+        assert_eq!(
+            apply(&["10.244.0.0/16"], &["10.96.0.0/12"], reason),
+            (first.0.clone(), "RangesKept".into())
+        );
+    }
+    assert_eq!(apply(&pods, &services, "Reconciled"), first);
 }

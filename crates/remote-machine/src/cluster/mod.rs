@@ -6,6 +6,7 @@
 //!
 //! It watches RemoteClusters and Clusters. A Cluster triggers the RemoteCluster that it refers to. For the failure
 //! domains it also watches PooledRemoteMachines, K0sControlPlanes and their templates, which trigger their namespace.
+//! RemoteMachines are watched for their addresses.
 //!
 //! This is the smallest controller, with the same files as all others: `observe.rs` reads everything, `decide.rs`
 //! chooses one step, `plan.rs` says what follows from it, and `status.rs` has the conditions and the status that users
@@ -15,6 +16,7 @@ mod decide;
 mod domains;
 mod observe;
 mod plan;
+mod ranges;
 mod status;
 
 #[cfg(test)]
@@ -24,10 +26,11 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use api::remote_cluster::{RemoteCluster, RemoteClusterStatus};
-use api::{PooledRemoteMachine, RemoteMachineTemplate};
+use api::{PooledRemoteMachine, RemoteMachine, RemoteMachineTemplate};
 use cluster_api::Cluster;
+use cluster_api::names::LABEL_CLUSTER_NAME;
 use reconcile::{
-    Cache, Change, Context, Controller, FieldManager, Key, OptionalKind, Plan, Reconcile, Triggers,
+    Cache, Context, Controller, Entry, FieldManager, Key, OptionalKind, Plan, Reconcile, Triggers,
 };
 
 pub use decide::{Step, decide};
@@ -57,15 +60,22 @@ pub async fn run(context: Context, options: Options) {
     let controller = Arc::new(RemoteClusters {
         clusters: context.typed(""),
         hosts: context.primary(),
+        remotes: context.typed(""),
         templates: context.typed(""),
         control_planes: OptionalKind::watch(&context, kind, "", |it| Ok(TemplateName::of(&it))),
     });
     let place =
         |host: &PooledRemoteMachine| Some((host.spec.failure_domain.clone()?, host.spec.pool.clone()));
     let pool = |it: &RemoteMachineTemplate| Some(it.spec.template.spec.as_ref()?.pool.clone());
+    let pooled = |it: &Entry<PooledRemoteMachine>| Some((it.fact.spec.machine.address.clone(), None));
+    let own = |it: &Entry<RemoteMachine>| {
+        Some((it.fact.spec.address.clone()?, Some(it.label(LABEL_CLUSTER_NAME)?.to_owned())))
+    };
     let all = primary.clone();
     let triggers = Triggers::new()
-        .by(&controller.clusters, of_cluster)
+        .by(&controller.clusters, |change| Vec::from_iter(change.entry().and_then(of_cluster)))
+        .by(&controller.hosts, ranges::concerned(controller.clusters.clone(), pooled))
+        .by(&controller.remotes, ranges::concerned(controller.clusters.clone(), own))
         .by(&controller.hosts, in_namespace(primary.clone(), place))
         .by(&controller.templates, in_namespace(primary.clone(), pool))
         .optional(
@@ -77,16 +87,16 @@ pub async fn run(context: Context, options: Options) {
 }
 
 /// The RemoteCluster that a Cluster refers to.
-fn of_cluster(change: &Change<Cluster>) -> Vec<Key> {
-    let Some(entry) = change.entry() else { return Vec::new() };
+fn of_cluster(entry: &Entry<Cluster>) -> Option<Key> {
     let reference = entry.fact.spec.infrastructure_ref.as_ref();
     let ours = reference.filter(|one| one.is_a("infrastructure.cluster.x-k8s.io", "RemoteCluster"));
-    ours.map(|one| Key::new(&*change.key.namespace, &*one.name)).into_iter().collect()
+    ours.map(|one| Key::new(entry.namespace(), &*one.name))
 }
 
 struct RemoteClusters {
     clusters: Cache<Cluster>,
     hosts: Cache<PooledRemoteMachine>,
+    remotes: Cache<RemoteMachine>,
     templates: Cache<RemoteMachineTemplate>,
     /// They belong to another provider, which need not be installed.
     control_planes: OptionalKind<TemplateName>,

@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use api::K0sControlPlaneSpec;
 use api::remote_cluster::RemoteCluster;
-use cluster_api::{Cluster, cluster_owner};
+use cluster_api::names::LABEL_CLUSTER_NAME;
+use cluster_api::{ApiEndpoint, Cluster, cluster_owner};
 use kube::api::DynamicObject;
-use reconcile::{Key, Reconcile, Served};
+use reconcile::{Entry, Key, Reconcile, Served};
 use serde::{Deserialize, Serialize};
 
-use super::RemoteClusters;
+use super::{RemoteClusters, ranges};
 
 /// Everything that a decision looks at.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -30,6 +31,12 @@ pub struct Observed {
     /// How much longer to wait for the first answer of a hosted control plane.
     #[serde(default)]
     pub awaits_api: Option<Duration>,
+    /// The endpoint of the Cluster.
+    #[serde(default)]
+    pub endpoint: Option<ApiEndpoint>,
+    /// Warnings about hosts inside the ranges of the Cluster.
+    #[serde(default)]
+    pub overlaps: Vec<String>,
 }
 
 /// What is used of a Cluster.
@@ -65,6 +72,8 @@ pub(super) async fn observe(
         _ => None,
     };
     let awaits_api = cluster.as_ref().and_then(|it| api::first_answer::awaited(&it.fact, reconcile.now));
+    let endpoint = cluster.as_ref().and_then(|it| it.fact.endpoint().cloned());
+    let overlaps = cluster.as_ref().map(|it| overlaps(controller, it)).unwrap_or_default();
     let cluster = cluster.map(|entry| ClusterFacts {
         control_plane_kind: entry.fact.spec.control_plane_ref.as_ref().map(|one| one.kind.clone()),
         has_endpoint: entry.fact.endpoint().is_some(),
@@ -75,7 +84,20 @@ pub(super) async fn observe(
         domains,
         control_plane_pool,
         awaits_api,
+        endpoint,
+        overlaps,
     })
+}
+
+/// A RemoteCluster names no pool, so each free host of the namespace may become one of its own.
+fn overlaps(controller: &RemoteClusters, cluster: &Entry<Cluster>) -> Vec<String> {
+    let own = controller.remotes.list(cluster.namespace(), &[(LABEL_CLUSTER_NAME, cluster.name())]);
+    let own =
+        own.iter().filter_map(|it| Some(["RemoteMachine", it.name(), it.fact.spec.address.as_deref()?]));
+    let pooled = controller.hosts.list(cluster.namespace(), &[]);
+    let free = pooled.iter().filter(|it| it.fact.status.as_ref().is_none_or(|it| it.machine_ref.is_none()));
+    let free = free.map(|it| ["PooledRemoteMachine", it.name(), &it.fact.spec.machine.address]);
+    ranges::overlaps(&cluster.fact, own.chain(free))
 }
 
 async fn control_plane_pool(

@@ -1,8 +1,8 @@
 //! What follows from the decision.
 
-use api::reasons::remote_cluster::endpoint_set::ENDPOINT_MISSING;
+use api::reasons::remote_cluster::events::ADDRESS_IN_RANGE;
 use api::remote_cluster::RemoteClusterStatus;
-use reconcile::{Event, Next, Plan};
+use reconcile::{Event, Next, Plan, PublishWhen};
 
 use super::decide::{Step, decide};
 use super::observe::Observed;
@@ -20,11 +20,16 @@ pub fn plan(observed: &Observed) -> Plan<RemoteClusterStatus> {
             ..Plan::nothing("WaitingForAPI", "the hosted control plane has not answered yet")
         },
         Step::Report { endpoint } => {
-            let conditions = status::conditions(endpoint);
-            let missing = conditions.iter().find(|condition| condition.reason == ENDPOINT_MISSING);
+            let conditions = status::conditions(observed, endpoint);
+            let problems =
+                conditions.iter().filter(|it| !it.message.is_empty()).map(|it| Event::of(it, true));
+            let overlaps = observed
+                .overlaps
+                .iter()
+                .map(|why| Event { publish: PublishWhen::New, ..Event::warning(ADDRESS_IN_RANGE, why) });
             Plan {
                 status: Some(status::status(observed)),
-                events: missing.map(|missing| Event::of(missing, true)).into_iter().collect(),
+                events: problems.chain(overlaps).collect(),
                 conditions,
                 ..Plan::nothing("Settled", "it is provisioned")
             }

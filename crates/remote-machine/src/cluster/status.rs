@@ -7,9 +7,11 @@ use reconcile::Condition;
 use super::observe::Observed;
 
 /// All conditions. `endpoint` tells whether there is an endpoint; `None` if none is needed.
-pub(super) fn conditions(endpoint: Option<bool>) -> Vec<Condition> {
+pub(super) fn conditions(observed: &Observed, endpoint: Option<bool>) -> Vec<Condition> {
     let endpoint = endpoint.map(|set| {
-        if set {
+        if let Some(why) = ignored_endpoint(observed) {
+Condition::new(endpoint_set::TYPE, true, endpoint_set::ENDPOINT_IGNORED, why)
+} else if set {
             Condition::new(endpoint_set::TYPE, true, endpoint_set::ENDPOINT_SET, "")
         } else {
             let message = "a control plane on machines needs an endpoint: set spec.controlPlaneEndpoint here or in the Cluster";
@@ -17,6 +19,16 @@ pub(super) fn conditions(endpoint: Option<bool>) -> Vec<Condition> {
         }
     });
     [Condition::new(ready::TYPE, true, ready::READY, "")].into_iter().chain(endpoint).collect()
+}
+
+fn ignored_endpoint(observed: &Observed) -> Option<String> {
+    let (own, used) = (observed.remote.spec.control_plane_endpoint.as_ref()?, observed.endpoint.as_ref()?);
+    (*own.host.as_ref().filter(|it| !it.is_empty())? != used.host || own.port? != used.port).then(|| {
+        format!(
+            "spec.controlPlaneEndpoint has no effect, because the Cluster already has {used}; to move the cluster, \
+             change that field of the Cluster too, or else correct this one"
+        )
+    })
 }
 
 /// The only condition until a new hosted control plane answers.

@@ -77,3 +77,28 @@ fn r48_the_domains_of_controllers_survive_the_limit_and_a_missing_template() {
     (observed.remote.status, observed.control_plane_pool) = (Some(status.clone()), None);
     assert_eq!(plan(&observed).status, Some(status));
 }
+
+#[test]
+fn i24_an_endpoint_that_the_cluster_does_not_take_is_reported() {
+    let remote = serde_json::json!({"spec": {"controlPlaneEndpoint": {"host": "new", "port": 6443}}});
+    for (kind, host, expected) in [
+        ("K0sControlPlane", "old", "EndpointIgnored"),
+        ("K0sControlPlane", "new", ""),
+        ("K0smotronControlPlane", "old", ""),
+    ] {
+        let endpoint = Some(cluster_api::ApiEndpoint { host: host.into(), port: 6443 });
+        let events = plan(&Observed { endpoint, ..observed(&remote, owner(kind, true)) }).events;
+        assert_eq!(events.into_iter().map(|it| it.reason).collect::<String>(), expected);
+    }
+}
+
+#[test]
+fn k0s32_a_host_inside_a_range_is_named_and_holds_nothing_up() {
+    let cluster = serde_json::json!({"metadata": {}, "spec": {"clusterNetwork": {"pods": {"cidrBlocks": ["192.168.0.0/16"]}}}});
+    let hosts = [["RemoteMachine", "a", "192.0.2.1"], ["RemoteMachine", "b", "192.168.1.5"]];
+    let overlaps = ranges::overlaps(&serde_json::from_value(cluster).unwrap(), hosts.into_iter());
+    let plan =
+        plan(&Observed { overlaps, ..observed(&serde_json::json!({}), owner("K0sControlPlane", true)) });
+    assert_eq!((plan.step, plan.events.len()), ("Settled", 1));
+    assert!(plan.events[0].message.contains("192.168.1.5 of RemoteMachine b is inside the pod range"));
+}

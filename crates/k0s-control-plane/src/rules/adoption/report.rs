@@ -10,6 +10,7 @@ use super::Step;
 use super::decide::running_version;
 use crate::model::adoption::{KUBECONFIG, REPORT};
 use crate::model::{Observed, OwnMachine};
+use crate::rules::up_to_date;
 
 /// Every new controller gets these.
 const OUR_FLAGS: [&str; 4] = ["--config", "-c", "--token-file", "--enable-dynamic-config"];
@@ -83,9 +84,12 @@ fn of_machine(observed: &Observed, facts: &Facts, machine: &OwnMachine) -> Strin
         );
     }
     let Some(found) = machine.installation() else {
-        parts.push("its host was not inspected, so new controllers may lack its flags and configuration; put those into spec.k0sConfigSpec".to_owned());
+        parts.push("its host was not inspected, so new controllers may lack its flags and configuration; put those into spec.k0sConfigSpec, with --enable-dynamic-config=false unless it has dynamic configuration".to_owned());
         return parts.join("; ");
     };
+    if !found.stacks.is_empty() {
+        parts.push(format!("it has your own manifest folders {}", found.stacks.join(", ")));
+    }
     let words = spec.k0s_config_spec.words();
     let given: Vec<_> = k0s::flags(&words).iter().map(|it| it.name).chain(OUR_FLAGS).collect();
     let lacking: Vec<_> = found.flags.iter().map(String::as_str).filter(|it| !given.contains(it)).collect();
@@ -103,6 +107,12 @@ fn of_machine(observed: &Observed, facts: &Facts, machine: &OwnMachine) -> Strin
     }
     if !found.has("--enable-dynamic-config") {
         parts.push("it lacks --enable-dynamic-config, so it ignores spec.k0sConfigSpec.k0s".to_owned());
+        if up_to_date::is_dynamic(observed) {
+            parts.push(
+                "no controller is added until spec.k0sConfigSpec.args has --enable-dynamic-config=false"
+                    .to_owned(),
+            );
+        }
     }
     parts.join("; ")
 }

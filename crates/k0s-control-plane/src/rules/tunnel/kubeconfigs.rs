@@ -117,6 +117,16 @@ pub(super) fn may_be_only_way(observed: &Observed) -> bool {
     way(observed).map_or(observed.is_initialized(), |way| way == TUNNEL)
 }
 
+/// Whether the server in `<cluster>-kubeconfig` may be that of a tunnel.
+pub fn is_or_was_way(observed: &Observed) -> bool {
+    kept::record(observed).is_some()
+        || observed
+            .tunnel
+            .kubeconfig
+            .as_ref()
+            .is_some_and(|it| it.annotation(REACHED_THROUGH) == Some(TUNNEL))
+}
+
 /// The event for the reconcile that rewrites the Secret.
 pub fn route_event(observed: &Observed) -> Option<Event> {
     let secret = observed.tunnel.kubeconfig.as_ref().filter(|it| it.annotation(REACHED_THROUGH).is_none())?;

@@ -71,6 +71,7 @@ impl World {
             remediation: self.remediation,
             former_names: self.nodes.iter().filter(is_orphan).map(|node| node.name.clone()).collect(),
             machines: self.nodes.iter().filter_map(|node| self.machine(node)).collect(),
+            lasting_outage: false,
             workload: (self.works() && !self.partitioned).then(|| self.controllers()),
         }
     }
@@ -101,6 +102,7 @@ impl World {
             replaces: machine.replaces,
             delete_first: false,
             skip_leave: machine.skip_leave,
+            is_endpoint: false,
             paused: false,
             failure_domain: None,
         })

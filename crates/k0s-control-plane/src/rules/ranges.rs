@@ -1,0 +1,45 @@
+//! A running cluster keeps its ranges (K0S-31), and addresses inside them get a warning (K0S-32).
+
+use api::reasons::k0s_control_plane::events;
+use api::records::KEPT_RANGES;
+use k0s::Ranges;
+use kube::ResourceExt;
+use reconcile::{Effect, Event};
+use serde_json::json;
+
+use crate::model::{Action, Observed, patch};
+use crate::rules::refused;
+
+/// Those of the controllers. Their configs come first, because only these have the second address family.
+pub fn running(observed: &Observed) -> Option<Ranges> {
+    let recorded = observed.object.annotations().get(KEPT_RANGES).filter(|_| observed.is_initialized());
+    let fixed = || {
+        serde_json::from_value(observed.voters().find_map(refused::fixed_of)?.get("network")?.clone()).ok()
+    };
+    let configured = observed.voters().find_map(|it| Some(it.k0s_config()?.ranges()));
+    configured.or_else(|| serde_json::from_str(recorded?).ok()).or_else(fixed)
+}
+
+pub fn kept(observed: &Observed) -> Option<&Ranges> {
+    observed.desired.as_ref()?.kept_ranges.as_ref()
+}
+
+/// The first controller of a restore needs the ranges when no Machine is left to tell them.
+pub fn record(observed: &Observed) -> Option<Effect<Action>> {
+    let wanted = observed.desired.as_ref()?.kept_ranges.as_ref().map(|it| json!(it).to_string());
+    (observed.object.annotations().get(KEPT_RANGES) != wanted.as_ref())
+        .then(|| patch::record(observed, &json!({ KEPT_RANGES: wanted })))
+}
+
+pub fn warnings(observed: &Observed) -> Vec<Event> {
+    let Some(desired) = &observed.desired else { return Vec::new() };
+    let ranges = running(observed).unwrap_or_else(|| desired.config.ranges());
+    let endpoint =
+        observed.cluster.as_ref().and_then(|it| ranges.overlap("the endpoint", &it.endpoint()?.host));
+    // Some providers also list the addresses that the pod network gives to a host.
+    let hosts = observed
+        .machines
+        .iter()
+        .filter_map(|it| ranges.overlap(&format!("Machine {}", it.name()), &it.peer_address()?.to_string()));
+    endpoint.into_iter().chain(hosts).map(|why| Event::warning(events::ADDRESS_IN_RANGE, why)).collect()
+}

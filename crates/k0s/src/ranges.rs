@@ -1,0 +1,122 @@
+//! The ranges of pods and Services, which k0s cannot change in a cluster that exists (K0S-31, K0S-32).
+
+use std::net::IpAddr;
+
+use cluster_api::cluster::ClusterNetwork;
+use serde_json::{Map, Value, json};
+
+use crate::ClusterConfig;
+use crate::config_fields::range;
+
+/// The fields of `spec.network` that follow from the ranges of a Cluster.
+const FIELDS: [&str; 4] = ["podCIDR", "serviceCIDR", "dualStack", "primaryAddressFamily"];
+
+/// The ranges as a configuration spells them. Writing a default out would restart pods.
+#[derive(Clone, Debug, PartialEq, serde::Serialize, serde::Deserialize)]
+pub struct Ranges(Map<String, Value>);
+
+impl Ranges {
+    /// Those of a whole configuration.
+    pub fn of(config: &Map<String, Value>) -> Self {
+        ClusterConfig(config.clone()).ranges()
+    }
+
+    fn as_config(&self) -> ClusterConfig {
+        ClusterConfig(Map::from_iter([("spec".to_owned(), json!({"network": self.0}))]))
+    }
+
+    /// Puts these ranges back into a configuration to which `network` has given others, and says whether it has. The
+    /// user's `own` stay, so that a change of those is still refused.
+    pub fn keep_in(&self, config: &mut Map<String, Value>, own: &Self, network: &ClusterNetwork) -> bool {
+        let (running, wanted) = (self.as_config().network(), Self::of(config).as_config().network());
+        let differs = |field: &&str| running[field] != wanted[field] && !own.0.contains_key(*field);
+        if (network.pods.is_none() && network.services.is_none()) || !FIELDS.iter().any(differs) {
+            return false;
+        }
+        let section = config.get_mut("spec").and_then(|spec| spec.get_mut("network")?.as_object_mut());
+        let Some(section) = section else { return false };
+        let mut kept = json!(self);
+        crate::merge(&mut kept, json!(own));
+        for field in FIELDS {
+            match kept.get(field) {
+                Some(value) => section.insert(field.to_owned(), value.clone()),
+                None => section.shift_remove(field),
+            };
+        }
+        true
+    }
+
+    /// Those of pods, and those of Services.
+    fn effective(&self) -> [Vec<String>; 2] {
+        let config = self.as_config();
+        let is_dual = config.get("network.dualStack.enabled") == Some(&Value::Bool(true));
+        [(config.pod_cidr(), "IPv6podCIDR"), (config.service_cidr(), "IPv6serviceCIDR")].map(
+            |(first, second)| {
+                let second = config.text(&format!("network.dualStack.{second}")).filter(|_| is_dual);
+                [first].into_iter().chain(second).map(str::to_owned).collect()
+            },
+        )
+    }
+
+    /// What users read while these ranges are kept.
+    pub fn notice(&self) -> String {
+        let [pods, services] = self.effective().map(|all| all.join(", "));
+        format!(
+            "spec.clusterNetwork of the Cluster has other ranges than the running cluster, which keeps {pods} for \
+             pods and {services} for Services; put these into the manifest (in templates, POD_CIDR and SERVICE_CIDR)"
+        )
+    }
+
+    /// A warning if `address`, which belongs to `owner`, is inside a range. Names are not resolved.
+    pub fn overlap(&self, owner: &str, address: &str) -> Option<String> {
+        let address = address.trim_matches(['[', ']']).parse().ok()?;
+        ["pod", "Service"].into_iter().zip(self.effective()).find_map(|(kind, all)| {
+            let range = all.iter().find(|range| contains(range, address))?;
+            Some(format!(
+                "the address {address} of {owner} is inside the {kind} range {range}, so nodes may lose their route \
+                 to it; use another address, or create the Cluster with other ranges in spec.clusterNetwork"
+            ))
+        })
+    }
+}
+
+impl ClusterConfig {
+    /// Its ranges.
+    pub fn ranges(&self) -> Ranges {
+        let found = |field: &str| Some((field.to_owned(), self.get(&format!("network.{field}"))?.clone()));
+        Ranges(FIELDS.into_iter().filter_map(found).collect())
+    }
+
+    /// See [`Ranges::keep_in`].
+    pub fn keep_ranges(&mut self, running: &Ranges, own: &Ranges, network: &ClusterNetwork) -> bool {
+        running.keep_in(&mut self.0, own, network)
+    }
+}
+
+fn contains(text: &str, address: IpAddr) -> bool {
+    let Some((first, prefix)) = range(text) else { return false };
+    let common = match (first, address) {
+        (IpAddr::V4(one), IpAddr::V4(other)) => (one.to_bits() ^ other.to_bits()).leading_zeros(),
+        (IpAddr::V6(one), IpAddr::V6(other)) => (one.to_bits() ^ other.to_bits()).leading_zeros(),
+        _ => return false,
+    };
+    common >= prefix.into()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn k0s32_a_range_ends_at_its_prefix_in_both_families() {
+        let dual =
+            json!({"dualStack": {"enabled": true, "IPv6podCIDR": "fd00::/56", "IPv6serviceCIDR": "bad"}});
+        let ranges: Ranges = serde_json::from_value(dual).unwrap();
+        for inside in ["10.96.0.0", "10.111.255.255", "10.244.3.4", "[fd00:0:0:ff::1]"] {
+            assert!(ranges.overlap("a", inside).is_some(), "{inside}");
+        }
+        for outside in ["10.95.255.255", "10.112.0.0", "fd00:0:0:100::1", "example.com", ""] {
+            assert_eq!(ranges.overlap("a", outside), None);
+        }
+    }
+}
