@@ -103,7 +103,11 @@ async fn only_old_scheduled_snapshots_expire(run: &TestRun, store: &Store, mut e
     eventually("the second one has failed", || has(false)).await?;
     ensure!(scheduled(true).await? == first, "a failure has pushed out the last good Snapshot");
     run.patch(CLUSTER, LITE, json!({"spec": {"backup": {"schedule": "@yearly"}}})).await?;
-    configure(run, store, json!({})).await?;
+    // Another spelling of the endpoint leads to the same files.
+    let mut backup = store.backup();
+    backup["s3"]["endpoint"] =
+        json!(format!("{}/", backup["s3"]["endpoint"].as_str().context("no endpoint")?));
+    run.patch(CLUSTER, LITE, json!({"spec": {"backup": backup}})).await?;
     run.until_deleted(SNAPSHOT, &first[0]).await?;
     ensure!(has(true).await?, "the retry is not the only scheduled Snapshot");
     run.log("a retry has replaced the first scheduled Snapshot");

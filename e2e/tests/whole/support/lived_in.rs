@@ -34,6 +34,9 @@ const MAY_DIFFER: &[&str] = &[
     // k0s rolls CoreDNS out again while a rollout adds a Node.
     "ReplicaSet/kube-system/coredns",
     "Deployment/kube-system/coredns (apps/v1).metadata.annotations.deployment.kubernetes.io/revision",
+    // k0s 1.35 writes the arguments in random order, which makes a new revision. They are compared sorted.
+    "ControllerRevision/kube-system/kube-proxy",
+    "DaemonSet/kube-system/kube-proxy (apps/v1).metadata.annotations",
     // See `set_canaries`.
     "ConfigMap/default/canary-",
 ];
@@ -92,8 +95,9 @@ impl<'a> Census<'a> {
     pub async fn after_moving_in(run: &'a TestRun, cluster: &'a str) -> Result<Self> {
         ensure!(run.bed.k0s.genuine(), "the stand-in has neither Calico nor Helm; set K0S_BINARY");
         let client = workload_client(run, cluster).await?;
-        for object in serde_saphyr::from_multiple::<Value>(include_str!("lived_in.yaml"))? {
-            answer("the user's objects are accepted", || apply(&client, std::slice::from_ref(&object)))
+        let own = serde_saphyr::from_multiple::<Value>(include_str!("lived_in.yaml"))?;
+        for object in &own {
+            answer("the user's objects are accepted", || apply(&client, std::slice::from_ref(object)))
                 .await?;
         }
         let objects = answer("the cluster is furnished and at rest", || async {
@@ -107,6 +111,12 @@ impl<'a> Census<'a> {
             ] {
                 ensure!(first.keys().any(|it| it.starts_with(wanted)), "there is no {wanted}");
             }
+            for object in &own {
+                let kind = format!("{}/", object["kind"].as_str().unwrap_or_default());
+                let is_counted =
+                    first.iter().any(|(key, it)| key.starts_with(&kind) && name(it) == name(object));
+                ensure!(is_counted, "no list has {kind}{}", name(object));
+            }
             // k0s would begin an unfinished installation again.
             ensure!(
                 first.values().any(|it| it["metadata"]["labels"]["status"] == "deployed"),
@@ -114,7 +124,7 @@ impl<'a> Census<'a> {
             );
             // k0s adapts CoreDNS every ten seconds.
             tokio::time::sleep(std::time::Duration::from_secs(12)).await;
-            ensure_same(&first, &count(&client).await?).map(|()| first)
+            ensure_same(&first, &count(&client).await?, &[]).map(|()| first)
         });
         let this = Self { run, cluster, objects: objects.await? };
         this.set_canaries(&client).await.map(|()| this)
@@ -135,6 +145,11 @@ impl<'a> Census<'a> {
 
     /// Compares the objects once k0s has applied all its stacks again.
     pub async fn is_the_same(&self, after: &str) -> Result<()> {
+        self.is_the_same_except(&[], after).await
+    }
+
+    /// The same after a change that is meant to alter what begins like one of `changed`.
+    pub async fn is_the_same_except(&self, changed: &[&str], after: &str) -> Result<()> {
         let client = answer("k0s has applied all stacks again", || async {
             let client = workload_client(self.run, self.cluster).await?;
             let maps = Api::<k8s_openapi::api::core::v1::ConfigMap>::namespaced(client.clone(), "default");
@@ -146,19 +161,23 @@ impl<'a> Census<'a> {
         .await?;
         // Objects without a namespace are pruned after the canaries.
         tokio::time::sleep(std::time::Duration::from_secs(5)).await;
-        ensure_same(&self.objects, &answer("all kinds are listed", || count(&client)).await?)?;
-        let compared = self.objects.keys().filter(|it| !may_differ(it)).count();
+        ensure_same(&self.objects, &answer("all kinds are listed", || count(&client)).await?, changed)?;
+        let compared = self.objects.keys().filter(|it| !may_differ(it, changed)).count();
         self.run.log(&format!("{}: all {compared} objects are the same after {after}", self.run.namespace));
         self.set_canaries(&client).await
     }
 }
 
-fn may_differ(what: &str) -> bool {
-    MAY_DIFFER.iter().any(|it| what.starts_with(it))
+fn may_differ(what: &str, changed: &[&str]) -> bool {
+    MAY_DIFFER.iter().chain(changed).any(|it| what.starts_with(it))
 }
 
-fn ensure_same(before: &BTreeMap<String, Value>, after: &BTreeMap<String, Value>) -> Result<()> {
-    let found = differences(before, after).into_iter().filter(|it| !may_differ(it));
+fn ensure_same(
+    before: &BTreeMap<String, Value>,
+    after: &BTreeMap<String, Value>,
+    changed: &[&str],
+) -> Result<()> {
+    let found = differences(before, after).into_iter().filter(|it| !may_differ(it, changed));
     let found: Vec<_> = found.map(|it| format!("{it:.300}")).collect();
     ensure!(found.is_empty(), "the census differs:\n{}", found.join("\n"));
     Ok(())
@@ -178,8 +197,18 @@ async fn count(client: &Client) -> Result<BTreeMap<String, Value>> {
             (meta.resource_version, meta.managed_fields, meta.generation) = (None, None, None);
             let (namespace, mut object) = (meta.namespace.clone().unwrap_or_default(), json!(object));
             object["status"] = Value::Null;
+            if name(&object) == "kube-proxy"
+                && let Some(Value::Array(args)) = object.pointer_mut("/spec/template/spec/containers/0/args")
+            {
+                args.sort_by_key(Value::to_string);
+            }
             all.insert(format!("{}/{namespace}/{} ({})", kind.kind, name(&object), kind.api_version), object);
         }
+    }
+    for (_, crd) in all.iter().filter(|(key, _)| key.starts_with("CustomResourceDefinition/")) {
+        let mut kinds = discovery.groups().flat_map(kube::discovery::ApiGroup::resources_by_stability);
+        let is_listed = kinds.any(|(kind, _)| format!("{}.{}", kind.plural, kind.group) == name(crd));
+        ensure!(is_listed, "discovery lacks {}", name(crd));
     }
     Ok(all)
 }

@@ -1,17 +1,22 @@
 //! A lived-in hosted cluster keeps every object, however its k0s comes to start on empty folders (K0S-30).
 
+use std::time::Duration;
+
 use anyhow::{Result, bail, ensure};
+use api::snapshot::{KEEP, SCHEDULED, TRIGGER};
 use serde_json::{Value, json};
 use testbed::cluster::network::{NODE_IP, POD_SUBNET};
 use testbed::postgres::Postgres;
 
 use super::moves::{arrive, hibernate};
 use super::{back_up, shown, steps};
-use crate::recovery::store::{Store, apply_secret};
+use crate::recovery::store::{SNAPSHOT, Store, apply_secret};
 use crate::recovery::way_station::WayStation;
-use crate::recovery::{SHOP, ask, delete_namespace, demo};
+use crate::recovery::{PVC, SHOP, ask, delete_namespace, demo};
 use crate::support::lived_in::{Census, furnish_pods};
-use crate::support::{CAPI_CLUSTER, HOSTED_CONTROL_PLANE, PlugIn, SECRET, TestRun, hosted_ready, name};
+use crate::support::{
+    CAPI_CLUSTER, HOSTED_CONTROL_PLANE, PlugIn, SECRET, TestRun, eventually, hosted_ready, kubectl, name,
+};
 
 pub async fn with_sqlite(run: &TestRun) -> Result<()> {
     let pvc =
@@ -71,13 +76,21 @@ async fn with_snapshots(run: &TestRun, mut spec: Value, members: usize) -> Resul
                 hibernate(run, false).await?;
             }
             "new" => from_an_older_snapshot(run, spec.clone(), members).await?,
+            "discard" => only_its_own_volumes_are_discarded(run, &store).await?,
+            "undo-upgrade" => a_restore_undoes_an_upgrade(run, members).await?,
+            "forgotten-cni" => return policies_outlive_another_provider(run, spec.clone(), members).await,
             "settings" => return mistakes_show_at_once(run, &store).await,
             _ => bail!("there is no such step"),
         }
         hosted_ready(run, SHOP, 1, members).await?;
         census.is_the_same(name).await
     };
-    steps(run, "restore,settings,restart,hibernation,move,new", step).await?;
+    let usual = if run.namespace == "census-previous" {
+        "restore,undo-upgrade"
+    } else {
+        "restore,settings,discard,restart,hibernation,move,new,forgotten-cni"
+    };
+    steps(run, usual, step).await?;
     delete_namespace(run).await
 }
 
@@ -88,9 +101,9 @@ async fn create(run: &TestRun, spec: &Value, members: usize) -> Result<String> {
         demo(run, SHOP).generate(&run.bed, "cluster-template-hcp.yaml", "/dev/null".as_ref(), &variables)?;
     objects.retain(|it| name(it) == SHOP);
     let own = &mut objects.iter_mut().find(|it| it["kind"] == HOSTED_CONTROL_PLANE.2).unwrap()["spec"];
-    k0s::merge(own, spec.clone());
     own["externalAddress"] = json!(NODE_IP);
     run.apply(&[furnish_pods(run, own)]).await?;
+    k0s::merge(own, spec.clone());
     let file = run.folder(&run.namespace)?.join("shop.json");
     std::fs::write(&file, json!({"apiVersion": "v1", "kind": "List", "items": objects}).to_string())?;
     let mut kubectl = tokio::process::Command::new(testbed::tools::path(testbed::tools::Tool::Kubectl)?);
@@ -102,11 +115,65 @@ async fn create(run: &TestRun, spec: &Value, members: usize) -> Result<String> {
 
 async fn from_an_older_snapshot(run: &TestRun, mut spec: Value, members: usize) -> Result<()> {
     spec["restore"] = json!({"snapshot": back_up(run, SHOP).await?});
-    let newer = format!("Snapshot {} has newer data", back_up(run, SHOP).await?);
+    let second = back_up(run, SHOP).await?;
+    run.patch(SNAPSHOT, &second, json!({"metadata": {"labels": {TRIGGER: SCHEDULED}}})).await?;
+    let newer = format!("Snapshot {second} has newer data");
     run.delete(CAPI_CLUSTER, SHOP).await?;
     let warnings = create(run, &spec, members).await?;
     ensure!(warnings.contains(&newer), "apply has not named the newer Snapshot: {warnings}");
-    run.until_condition(HOSTED_CONTROL_PLANE, SHOP, "Restoring", "Restored", &[&newer]).await.map(drop)
+    run.until_condition(HOSTED_CONTROL_PLANE, SHOP, "Restoring", "Restored", &[&newer]).await?;
+    let is_kept = |it: &Value| it["metadata"]["annotations"][KEEP].is_string();
+    run.until(SNAPSHOT, &second, "retention spares it", is_kept).await.map(drop)
+}
+
+/// The message about the volumes also names the namespace.
+async fn only_its_own_volumes_are_discarded(run: &TestRun, store: &Store) -> Result<()> {
+    let metadata = json!({"name": run.namespace, "namespace": run.namespace});
+    let spec = json!({"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}});
+    run.apply(&[json!({"apiVersion": "v1", "kind": PVC.2, "metadata": metadata, "spec": spec})]).await?;
+    let restore = ["restore", SHOP, "--from", &back_up(run, SHOP).await?, "--yes", "--discard-unsaved"];
+    run.patch(HOSTED_CONTROL_PLANE, SHOP, json!({"spec": {"backup": null}})).await?;
+    shown(run, &PlugIn::of_administrator(run), &restore).await?;
+    let other = run.get(PVC, &run.namespace).await?;
+    ensure!(
+        other.is_object() && other["metadata"]["deletionTimestamp"].is_null(),
+        "an unrelated PVC is deleted"
+    );
+    run.patch(HOSTED_CONTROL_PLANE, SHOP, json!({"spec": {"backup": store.backup()}})).await
+}
+
+async fn a_restore_undoes_an_upgrade(run: &TestRun, members: usize) -> Result<()> {
+    let set = async |version: &str| {
+        run.patch(HOSTED_CONTROL_PLANE, SHOP, json!({"spec": {"version": version}})).await
+    };
+    let runs = async |version: &str| {
+        let is_it = || async {
+            Ok(ask(run, &["exec", "kmc-shop-0", "--", "k0s", "version"])
+                .await
+                .is_ok_and(|it| it.contains(version)))
+        };
+        eventually(&format!("the pod runs {version}"), is_it).await?;
+        hosted_ready(run, SHOP, 1, members).await
+    };
+    let restore = ["restore", SHOP, "--from", &back_up(run, SHOP).await?, "--yes"];
+    set(e2e::k0s::VERSION).await?;
+    runs(e2e::k0s::VERSION).await?;
+    set(run.version()).await?;
+    shown(run, &PlugIn::of_administrator(run), &restore).await?;
+    runs(run.version()).await
+}
+
+/// It must be the last step, because k0s replaces the pods of Calico.
+async fn policies_outlive_another_provider(run: &TestRun, mut spec: Value, members: usize) -> Result<()> {
+    spec["restore"] = json!({"snapshot": back_up(run, SHOP).await?});
+    spec["k0sConfig"] = json!({"spec": {"network": {"provider": "kuberouter"}}});
+    run.delete(CAPI_CLUSTER, SHOP).await?;
+    create(run, &spec, members).await?;
+    let kubeconfig = demo(run, SHOP).kubeconfig(&run.bed.cluster)?;
+    kubectl(&kubeconfig, &["wait", "--for=delete", "configmap/canary-coredns", "--timeout=200s"]).await?;
+    // The start script looks for the CRDs every 20 seconds.
+    tokio::time::sleep(Duration::from_secs(30)).await;
+    kubectl(&kubeconfig, &["get", "globalnetworkpolicy/deny-all", "ippool/second"]).await.map(drop)
 }
 
 /// It needs a Snapshot of an earlier step.
