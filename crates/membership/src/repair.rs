@@ -28,17 +28,18 @@ pub enum Trouble {
     HealthCheck,
 }
 
-/// Keeps the time of a failure on the Machine, so that a restart of the manager does not begin the wait again.
+/// Keeps the time of a failure on the Machine, so that a restart of the manager does not begin the wait again. An outage
+/// of the whole cluster does: its hosts may be off, and the first that was shut down need not be the first to boot.
 pub fn record(facts: &Facts, members: Option<&Members>) -> Option<Step> {
     facts.active().filter(|machine| !machine.paused).find_map(|machine| {
         let one = members.and_then(|members| members.named(&machine.name));
-        let has_recovered =
-            !machine.host_gone && one.is_some_and(|one| one.is_alive() || one.role == Role::Joiner);
+        let has_recovered = one.is_some_and(|one| one.is_alive() || one.role == Role::Joiner);
+        let starts_over = !machine.host_gone && (has_recovered || facts.lasting_outage);
         match machine.unhealthy_since {
             None if machine.host_gone || one.is_some_and(is_down) => {
                 Some(Step::RecordUnhealthy(machine.name.clone()))
             }
-            Some(_) if has_recovered => Some(Step::RecordHealthy(machine.name.clone())),
+            Some(_) if starts_over => Some(Step::RecordHealthy(machine.name.clone())),
             _ => None,
         }
     })

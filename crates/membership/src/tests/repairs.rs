@@ -33,6 +33,21 @@ fn i12_a_dead_controller_is_replaced_after_the_timeout_and_only_if_there_is_one(
 }
 
 #[test]
+fn i12_the_downtime_of_a_whole_site_counts_against_no_controller() {
+    let mut facts = healthy(L3, 3, 3);
+    facts.limits.lost_after = Some(10 * MINUTE);
+    kill(&mut facts, 0);
+    let two_are_up = facts.workload.take();
+    assert_eq!(decide(&facts), Step::Wait(Cause::Unreachable));
+    facts.lasting_outage = true;
+    assert_eq!(decide(&facts), Step::RecordHealthy("m1".into()));
+    facts.machines[0].unhealthy_since = None;
+    assert_eq!(decide(&facts), Step::Wait(Cause::Unreachable));
+    (facts.now, facts.workload, facts.lasting_outage) = (facts.now + 60 * MINUTE, two_are_up, false);
+    assert_eq!(decide(&facts), Step::RecordUnhealthy("m1".into()));
+}
+
+#[test]
 fn the_most_broken_machine_goes_first_and_one_that_works_waits_for_a_complete_cluster() {
     let mut facts = healthy(L3, 5, 5);
     mark(&mut facts, 0);

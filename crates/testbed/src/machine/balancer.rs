@@ -1,7 +1,7 @@
-//! The load balancer in front of controllers on machines: HAProxy from Debian, configured as the docs/machines.md recommends.
+//! The load balancer in front of controllers on machines: HAProxy from Debian. It has TCP checks, as many balancers do.
 
 use std::net::Ipv4Addr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
@@ -17,8 +17,6 @@ const HAPROXY: &str = "/usr/sbin/haproxy";
 /// Only hosts that accept connections get any, so the configuration stays the same when controllers come and go.
 /// Clients of a host that has stopped answering are disconnected, so that they reconnect at once.
 const DEFAULTS: &str = "\
-global
-  maxconn 400
 defaults
   mode tcp
   timeout connect 2s
@@ -32,6 +30,7 @@ defaults
 pub struct Balancer {
     process: Process,
     address: Ipv4Addr,
+    dir: PathBuf,
 }
 
 impl Balancer {
@@ -42,11 +41,8 @@ impl Balancer {
         let address = network.gateway();
         let file = dir.join("haproxy.cfg");
         std::fs::write(&file, config(address, ports, hosts)).with_context(|| file.display().to_string())?;
-        let process = Program::new("haproxy", program, Lifetime::ThisProcess)
-            .args(["-db", "-f"])
-            .args([&file])
-            .start(dir)?;
-        let balancer = Self { process, address };
+        let process = run(program, dir)?;
+        let balancer = Self { process, address, dir: dir.to_owned() };
         let began = Instant::now();
         for port in ports {
             while tokio::net::TcpStream::connect((address, *port)).await.is_err() {
@@ -61,6 +57,15 @@ impl Balancer {
     /// The address at which machines, pods and this computer reach it.
     pub fn address(&self) -> Ipv4Addr {
         self.address
+    }
+
+    /// Restarts it with another `defaults` section.
+    pub fn set_defaults(&mut self, defaults: &str) -> Result<()> {
+        let file = self.dir.join("haproxy.cfg");
+        std::fs::write(&file, std::fs::read_to_string(&file)?.replace(DEFAULTS, defaults))?;
+        self.process.stop(Duration::ZERO);
+        self.process = run(haproxy()?, &self.dir)?;
+        Ok(())
     }
 
     /// Suspends it: connections stay open, but nothing answers.
@@ -81,8 +86,15 @@ impl Drop for Balancer {
     }
 }
 
+fn run(program: &Path, dir: &Path) -> Result<Process> {
+    Program::new("haproxy", program, Lifetime::ThisProcess)
+        .args(["-db", "-f"])
+        .args([dir.join("haproxy.cfg")])
+        .start(dir)
+}
+
 fn config(address: Ipv4Addr, ports: &[u16], hosts: &[Ipv4Addr]) -> String {
-    let mut lines = vec![DEFAULTS.to_owned()];
+    let mut lines = vec![format!("global\n  maxconn 400\n{DEFAULTS}")];
     for port in ports {
         lines.push(format!("listen port-{port}\n  bind {address}:{port}"));
         lines.extend(hosts.iter().map(|host| format!("  server {host} {host}:{port}")));
