@@ -261,7 +261,7 @@ pub fn adapt_to_test_bed(object: &mut Value, k0s: &K0s) -> Result<()> {
             }
             let spec = &mut object["spec"]["k0sConfigSpec"];
             spec["preInstalledK0s"] = true.into();
-            spec["k0s"] = config(k0s)?;
+            ::k0s::merge(&mut spec["k0s"], config(k0s)?);
             let args = spec["args"].as_array_mut().context("the controllers have no arguments")?;
             args.extend(WORKER_ARGS.map(Value::from));
             args.extend(disabled_components(k0s)?.map(Value::from));

@@ -63,8 +63,19 @@ impl Pool {
 
     /// The objects of a cluster with three controllers and a worker. They end with a PooledRemoteMachine for each host.
     pub fn cluster(&self, bed: &Bed, demo: &Demo) -> Result<Vec<Value>> {
-        let objects = demo.generate(bed, "cluster-template.yaml", &self.key, &self.variables(3, 1)?)?;
-        self.with_all_hosts(demo, objects)
+        self.cluster_from(bed, demo, "cluster-template.yaml", &[])
+    }
+
+    /// The same from another file in `templates/`, or with other variables.
+    pub fn cluster_from(
+        &self,
+        bed: &Bed,
+        demo: &Demo,
+        template: &str,
+        variables: &[(&str, String)],
+    ) -> Result<Vec<Value>> {
+        let variables = [&self.variables(3, 1)?, variables].concat();
+        self.with_all_hosts(demo, demo.generate(bed, template, &self.key, &variables)?)
     }
 
     /// The same from the flavor `topology` or `hcp-topology`; see [`topology::generate`].

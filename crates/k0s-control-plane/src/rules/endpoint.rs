@@ -99,6 +99,12 @@ pub fn obstacle(observed: &Observed, step: &Step) -> Option<(Reason, String)> {
 /// The rest of a move.
 pub fn advice(observed: &Observed) -> Option<String> {
     let former = observed.machines.iter().find_map(|it| left_at(observed, it))?;
+    if observed.new_endpoint_problem.is_some() {
+        return Some(format!(
+            "the move from {former} waits until the cluster answers at {}",
+            present(observed)?
+        ));
+    }
     let names: Vec<_> =
         observed.machines.iter().filter(|it| left_at(observed, it).is_some()).map(OwnMachine::name).collect();
     Some(format!(

@@ -107,6 +107,7 @@ fn i24_the_kubeconfig_moves_when_the_machines_are_marked_and_the_endpoint_answer
     assert!(marks.iter().all(|it| plan(&observed).independent.contains(it)));
     patch_machines(&mut observed, &marks);
     assert_eq!(route(&observed).unwrap(), "https://lb:6443");
+    assert!(warning(&observed, "EndpointMoved").unwrap().contains("waits until"));
 
     let mut undone = answering(&observed);
     move_to(&mut undone, "lb");

@@ -16,16 +16,19 @@ mod killed_manager;
 mod moves;
 mod operation;
 mod partitions;
+mod ranges;
 mod repairs;
 mod restores;
 mod rollouts;
 mod scaling;
 mod shown;
+mod site;
 mod stale_cache;
 mod state;
 mod storages;
 mod topology;
 mod updates;
+mod virtual_address;
 
 use std::cell::Cell;
 use std::net::Ipv4Addr;
@@ -49,13 +52,14 @@ pub use stale_cache::a_cache_that_is_behind_causes_no_duplicate_and_keeps_the_fi
 const NAME: &str = "metal";
 
 /// The scenarios of the long run. Each has its own hosts, and a namespace of its name.
-pub const LONG: [&str; 20] = [
+pub const LONG: [&str; 24] = [
     KILLED,
     "updates",
     "rollouts",
     "domains",
     "partitions",
     "repairs",
+    "site",
     "health",
     "postgresql",
     "external-etcd",
@@ -66,6 +70,9 @@ pub const LONG: [&str; 20] = [
     "census-machines",
     "k0s-backup",
     "adoption",
+    "static-adoption",
+    "virtual-address",
+    "hosted-ranges",
     "in-place",
     "topology",
     "hcp-topology",
@@ -89,6 +96,7 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         "domains" => Box::pin(domains::controllers_stay_spread_and_a_full_domain_blocks_no_repair(run)),
         "partitions" => Box::pin(partitions::a_rollout_waits_during_partitions_and_ends_afterwards(run)),
         "repairs" => Box::pin(repairs::lost_hosts_are_replaced_and_a_lost_quorum_is_recovered(run)),
+        "site" => Box::pin(site::a_site_outlives_a_shutdown_and_the_return_of_a_lost_controller(run)),
         "health" => {
             Box::pin(health_checks::broken_controllers_are_replaced_until_the_retries_are_used_up(run))
         }
@@ -105,6 +113,11 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
             Box::pin(k0s_backup::the_commands_of_the_manual_restore_a_cluster_without_kubelets(run))
         }
         "adoption" => Box::pin(adoption::a_hand_made_cluster_is_adopted_updated_and_repaired(run)),
+        "static-adoption" => {
+            Box::pin(adoption::a_default_installation_grows_and_moves_behind_a_balancer(run))
+        }
+        "virtual-address" => Box::pin(virtual_address::one_host_becomes_three_without_a_balancer(run)),
+        "hosted-ranges" => Box::pin(ranges::a_hosted_cluster_keeps_its_ranges_and_its_pod(run)),
         "single" => Box::pin(storages::a_single_node_is_updated_in_place(run)),
         "topology" => {
             Box::pin(topology::a_cluster_of_the_shipped_class_is_changed_through_its_topology(run, &versions))

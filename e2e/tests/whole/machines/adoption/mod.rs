@@ -1,6 +1,7 @@
 //! Three controllers and a worker that were installed with a shell are adopted, updated and replaced (C-80).
 
 mod by_hand;
+mod default_installation;
 mod guide;
 
 use std::cell::{Cell, RefCell};
@@ -17,6 +18,8 @@ use crate::support::{
     CAPI_CLUSTER, CONTROL_PLANE, CONTROLLER_CONFIG, MACHINE, REMOTE_MACHINE, SECRET, TestRun, answer,
     kubectl, name,
 };
+
+pub use default_installation::a_default_installation_grows_and_moves_behind_a_balancer;
 
 /// The cluster is adopted twice: by our guide, and by manifests for the Go implementation.
 const STEPS: &str = "install,note,refusals,give-up,unchanged,report,confirm,adopted,unchanged,let-go,\
@@ -79,7 +82,7 @@ pub async fn a_hand_made_cluster_is_adopted_updated_and_repaired(run: &TestRun) 
 }
 
 impl OnMachines<'_> {
-    async fn reconciled_says(&self, reason: &str, parts: &[&str]) -> Result<()> {
+    pub(super) async fn reconciled_says(&self, reason: &str, parts: &[&str]) -> Result<()> {
         self.log(&self.run.until_condition(CONTROL_PLANE, NAME, "Reconciled", reason, parts).await?);
         Ok(())
     }
