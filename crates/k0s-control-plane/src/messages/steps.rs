@@ -51,6 +51,11 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
                 return of_cause(observed, &Cause::Updating(name.clone()));
             }
             Members::RecordUnhealthy(name) => format!("Machine {name} has failed"),
+            Members::RecordHealthy(name) if facts.lasting_outage => {
+                format!(
+                    "the cluster does not answer, so the timeout of Machine {name} starts over when it does"
+                )
+            }
             Members::RecordHealthy(name) => format!("Machine {name} has recovered{}", progress()),
             Members::RecordDownload(name) => {
                 format!("Machine {name} will be updated with the changed download")

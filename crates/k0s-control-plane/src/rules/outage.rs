@@ -3,10 +3,16 @@
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 
+use api::reasons::k0s_control_plane::control_plane_components_healthy as components;
+use cluster_api::conditions::find;
+use jiff::SignedDuration;
 use k0s::{ClusterConfig, LeaveLevel};
 use membership::{Facts, Record};
 
 use crate::model::{LostQuorum, Observed, OwnMachine};
+
+/// An election or a restart fails reads for less than this.
+const SHORT_OUTAGE: SignedDuration = SignedDuration::from_mins(1);
 
 impl LostQuorum {
     /// `None` if enough members run. They are then only slow or cut off from each other, and a recovery would do harm.
@@ -22,6 +28,15 @@ impl LostQuorum {
 }
 
 impl Observed {
+    pub fn has_lasting_outage(&self) -> bool {
+        let reported =
+            self.object.status.as_ref().and_then(|status| find(&status.conditions, components::TYPE));
+        self.workload.why_not().is_some()
+            && reported.is_some_and(|it| {
+                it.status == "Unknown" && self.now.duration_since(it.last_transition_time.0) >= SHORT_OUTAGE
+            })
+    }
+
     /// Some providers take a host out of the load balancer as soon as its Machine is deleted. If that holds for all
     /// controllers, their replacement depends on these addresses (I-22).
     pub fn dropped_api_servers(&self) -> Vec<SocketAddr> {
