@@ -43,7 +43,10 @@ pub fn of_tests() -> Result<Vec<PathBuf>> {
             "nautilus" => {
                 with_folder(agnhost(name)?, &data.join("nautilus/html"), "")?.command(["test-webserver"])
             }
-            "busybox" => with_busybox(name)?.command(["sh"]),
+            "busybox" => with_bash(with_busybox(name)?).command(["sh"]),
+            "nonewprivs" => ImageBuilder::new(name)
+                .file(&tools::path(Tool::Agnhost)?, "/agnhost", 0o4755)
+                .command(["/agnhost", "nonewprivs"]),
             "glibc-dns-testing" => with_clients(name)?,
             "pause" => running(ImageBuilder::new(name), Tool::Pause)?.user("65535:65535"),
             "etcd" => running(ImageBuilder::new(name), Tool::Etcd)?,
@@ -104,12 +107,16 @@ fn cni_installer(name: &str) -> Result<ImageBuilder> {
 fn with_clients(name: &str) -> Result<ImageBuilder> {
     let clients =
         ["/usr/bin/curl", "/usr/bin/dig", "/usr/bin/nslookup", "/usr/bin/getent", "/bin/ss", "/bin/ip"];
-    Ok(with_programs(name, &clients)?
-        .program(Path::new("/bin/nc.openbsd"), "/bin/nc")
-        .program(Path::new("/bin/bash"), "/bin/bash")
-        .text("/etc/nsswitch.conf", "hosts: files dns\n", 0o644)
-        // Debian's busybox shell would prefer its own nc and nslookup.
-        .symlink("bash", "/bin/sh"))
+    Ok(with_bash(with_programs(name, &clients)?).program(Path::new("/bin/nc.openbsd"), "/bin/nc").text(
+        "/etc/nsswitch.conf",
+        "hosts: files dns\n",
+        0o644,
+    ))
+}
+
+/// The shell of Debian's busybox ignores `PATH` for its applets, and drops variables with names such as `data-1`.
+fn with_bash(image: ImageBuilder) -> ImageBuilder {
+    image.program(Path::new("/bin/bash"), "/bin/bash").symlink("bash", "/bin/sh")
 }
 
 fn agnhost(name: &str) -> Result<ImageBuilder> {

@@ -14,6 +14,9 @@ use super::cluster::Cluster;
 /// Tests mostly wait, so two cores manage this many.
 const AT_ONCE: &str = "8";
 
+/// It looks for Alpine Linux in the image `kitten`, which cannot be built from Debian's packages.
+const LACKS_ITS_IMAGE: &str = "ImageVolume should succeed with pod and pull policy of Always";
+
 /// The outcome of each attempt at each conformance test.
 type Results = BTreeMap<String, Vec<String>>;
 
@@ -46,6 +49,7 @@ pub async fn passes(cluster: &Cluster<'_>, focus: &str, hosts: &str) -> Result<(
         ])
         .args(["--focus", setting("K0SMOTRON_FOCUS").as_deref().unwrap_or(focus)])
         .args(["--procs", setting("K0SMOTRON_PROCS").as_deref().unwrap_or(AT_ONCE)])
+        .args(["--skip", LACKS_ITS_IMAGE])
         .args(passed.map(|(name, _)| format!(r"--skip=^Kubernetes e2e suite \Q{name}\E$")))
         .args((!resumes).then_some("--fail-on-empty"))
         .args(["--timeout=4h", "--output-dir"])
