@@ -30,7 +30,11 @@ impl Ranges {
     pub fn keep_in(&self, config: &mut Map<String, Value>, own: &Self, network: &ClusterNetwork) -> bool {
         let (running, wanted) = (self.as_config().network(), Self::of(config).as_config().network());
         let differs = |field: &&str| running[field] != wanted[field] && !own.0.contains_key(*field);
-        if (network.pods.is_none() && network.services.is_none()) || !FIELDS.iter().any(differs) {
+        let families = |ranges: &Self| ranges.effective()[0].len();
+        let loses_family = families(&Self::of(config)) < families(self) && !own.0.contains_key("dualStack");
+        if (network.pods.is_none() && network.services.is_none())
+            || !(loses_family || FIELDS.iter().any(differs))
+        {
             return false;
         }
         let section = config.get_mut("spec").and_then(|spec| spec.get_mut("network")?.as_object_mut());
@@ -106,6 +110,16 @@ fn contains(text: &str, address: IpAddr) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn k0s31_a_manifest_without_the_second_family_does_not_take_it_away() {
+        let ranges = |it| serde_json::from_value::<Ranges>(it).unwrap();
+        let running = ranges(json!({"dualStack": {"enabled": true, "IPv6podCIDR": "fd00::/56"}}));
+        let network = serde_json::from_value(json!({"pods": {"cidrBlocks": ["10.244.0.0/16"]}})).unwrap();
+        let mut config = ranges(json!({"podCIDR": "10.244.0.0/16"})).as_config();
+        assert!(config.keep_ranges(&running, &ranges(json!({})), &network));
+        assert_eq!(config.ranges(), running);
+    }
 
     #[test]
     fn k0s32_a_range_ends_at_its_prefix_in_both_families() {

@@ -144,6 +144,10 @@ impl HostedControlPlaneSpec {
 }
 
 impl K0sConfigSpec {
+    fn edits_config(&self) -> bool {
+        json!([self.pre_k0s_commands, self.files]).to_string().contains("k0s.yaml")
+    }
+
     /// Checks `k0s`, in a spec that is at the path `spec` of its object.
     pub(crate) fn check_config(
         &self,
@@ -158,8 +162,7 @@ impl K0sConfigSpec {
         };
         let flaws = config.flaws(&version.completed());
         // Values that differ between hosts are often placeholders, which a command or cloud-init fills in.
-        let is_edited =
-            !flaws.is_empty() && json!([self.pre_k0s_commands, self.files]).to_string().contains("k0s.yaml");
+        let is_edited = !flaws.is_empty() && self.edits_config();
         let document = config.to_value();
         for (flaw, error) in flaws {
             let path = format!("{spec}.k0s.{}", error.path);
@@ -182,28 +185,49 @@ impl K0sConfigSpec {
             let why =
                 format!("is written to {ours}, but k0s starts with the file that --config names in args");
             found.add(stage, Flaw::Doubt, format!("{spec}.k0s"), &why);
-        } else if Storage::of(&config, &self.words()) == Storage::Single {
-            let balancers = [
-                ("controlPlaneLoadBalancing", config.control_plane_load_balancing()),
-                ("nodeLocalLoadBalancing", config.node_local_load_balancing()),
-            ];
-            for (name, _) in balancers.into_iter().filter(|(_, enabled)| *enabled) {
-                let why = format!(
-                    "k0s does not start with both this and --single in {spec}.args; remove one of them"
-                );
-                found.add(stage, Flaw::Value, format!("{spec}.k0s.spec.network.{name}.enabled"), &why);
-            }
         }
         found
     }
 }
 
 impl K0sControlPlaneSpec {
+    /// Settings of k0s's load balancers with which no new controller would start. They do not make the spec invalid, because
+    /// they never reach a controller that runs.
+    pub fn balancer_conflicts(&self) -> Vec<ValidationError> {
+        const SINGLE: &str =
+            "k0s does not start with both this and --single in spec.k0sConfigSpec.args; remove one of them";
+        let (spec, words) = (&self.k0s_config_spec, self.k0s_config_spec.words());
+        let Ok(config) = spec.cluster_config() else { return Vec::new() };
+        let is_single = Storage::of(&config, &words) == Storage::Single;
+        let (shared, local) = (config.control_plane_load_balancing(), config.node_local_load_balancing());
+        let has_wrong_address = !local
+            && config.text("api.externalAddress").is_some_and(|it| !it.is_empty())
+            && self.k0s_version().is_some_and(|it| !config.allows_external_address(&it));
+        let all = [
+            (is_single && shared, "network.controlPlaneLoadBalancing.enabled", SINGLE),
+            (is_single && local, "network.nodeLocalLoadBalancing.enabled", SINGLE),
+            (
+                has_wrong_address,
+                "api.externalAddress",
+                "must be empty with virtualServers before v1.32; move it to sans",
+            ),
+        ];
+        all.into_iter()
+            .filter(|(conflicts, ..)| {
+                *conflicts && k0s::config_file(&words).is_none() && !spec.edits_config()
+            })
+            .map(|(_, path, why)| {
+                ValidationError::new(format!("spec.k0sConfigSpec.k0s.spec.{path}"), "", why)
+            })
+            .collect()
+    }
+
     /// Settings of k0s that have no effect, or could not be checked.
     pub fn config_warnings(&self) -> Vec<ValidationError> {
         const NAME: &str = "storage.etcd.extraArgs.name";
         let (spec, version) = (&self.k0s_config_spec, self.wanted_version().or(Some(K0S_VERSION)));
         let mut all = spec.check_config("spec.k0sConfigSpec", version, ConfigStage::ControlPlane).warnings;
+        all.extend(self.balancer_conflicts());
         if self.storage() == Storage::OwnEtcd && spec.cluster_config().is_ok_and(|it| it.get(NAME).is_some())
         {
             let why = "has no effect, because each member is named after its Machine; remove it";

@@ -130,6 +130,29 @@ fn has_virtual(observed: &Observed, address: &str) -> bool {
     observed.joined().filter_map(OwnMachine::k0s_config).any(|it| is_virtual(it, address))
 }
 
+/// Whether neither another controller nor a new one would take this virtual address over.
+fn is_last_holder(observed: &Observed, machine: &OwnMachine, address: &str) -> bool {
+    let holds = |it: &&OwnMachine| {
+        !it.object.is_deleting() && it.k0s_config().is_some_and(|it| is_virtual(it, address))
+    };
+    observed.desired.as_ref().is_some_and(|it| !is_virtual(&it.config, address))
+        && observed.joined().filter(holds).map(OwnMachine::name).eq([machine.name()])
+}
+
+/// A new controller that claims the address of a member would be cut off from it, and take the quorum along.
+pub fn taken_address(observed: &Observed) -> Option<String> {
+    let desired = &observed.desired.as_ref()?.config;
+    observed.joined().filter(|it| it.is_remote() && it.k0s_config().is_some()).find_map(|machine| {
+        let mut own = machine.addresses().map(|it| &it.address);
+        let address = own.find(|it| is_virtual(desired, it) && !has_virtual(observed, it))?;
+        Some(format!(
+            "spec.k0sConfigSpec.k0s.spec.network.controlPlaneLoadBalancing: the virtual address {address} belongs to the \
+             host of Machine {}; choose an unused one",
+            machine.name()
+        ))
+    })
+}
+
 /// The present or former endpoint that would go away with this Machine. Other providers also list floating addresses on
 /// a Machine, and an address that all hosts have, such as loopback or that of a NAT, outlives each of them.
 pub fn held_by(observed: &Observed, machine: &OwnMachine) -> Option<String> {
@@ -138,10 +161,12 @@ pub fn held_by(observed: &Observed, machine: &OwnMachine) -> Option<String> {
         [present(observed).map(|it| &*it.host), former(observed), left_at(observed, machine), configured];
     all.into_iter().flatten().map(host_of).find(|host| {
         let owners = observed.joined().filter(|it| it.addresses().any(|it| host_of(&it.address) == *host));
+        if has_virtual(observed, host) {
+            return is_last_holder(observed, machine, host);
+        }
         machine.is_remote()
             && owners.map(OwnMachine::name).eq([machine.name()])
             && !host.parse().is_ok_and(|it: IpAddr| it.is_loopback())
-            && !has_virtual(observed, host)
     })
 }
 

@@ -6,7 +6,7 @@ use cluster_api::{Reason, ValidationError, reason};
 use kube::ResourceExt;
 
 use crate::model::{Observed, Template};
-use crate::rules::{refused, tunnel};
+use crate::rules::{endpoint, refused, tunnel};
 
 /// Why the number of replicas is not followed.
 pub fn spec_obstacle(observed: &Observed) -> Option<(Reason, String)> {
@@ -44,8 +44,14 @@ pub fn creation_obstacle(observed: &Observed) -> Option<(Reason, String)> {
     if let Some(why) = tunnel::obstacle(observed) {
         return Some((reconciled::WAITING_FOR_TUNNEL, why));
     }
-    if let Some(change) = refused::impossible_for_new_machine(observed) {
+    if let Some(change) =
+        refused::impossible_for_new_machine(observed).or_else(|| endpoint::taken_address(observed))
+    {
         return Some((reconciled::CHANGE_REFUSED, change));
+    }
+    let conflicts = observed.object.spec.balancer_conflicts();
+    if !conflicts.is_empty() {
+        return Some((reason::INVALID_SPEC, ValidationError::join(&conflicts)));
     }
     if let Some(missing) = observed.missing.as_ref().or(observed.template.as_ref().err()) {
         return Some((reconciled::REFERENCE_MISSING, missing.clone()));

@@ -41,15 +41,16 @@ fn route(observed: &Observed) -> Option<String> {
     endpoint::kubeconfig(observed, plain).route.map(|it| it.server)
 }
 
-fn add_virtual_address(observed: &mut Observed) {
+fn virtual_address() -> serde_json::Value {
     let balancing = json!({"enabled": true, "type": "Keepalived", "keepalived": {
         "vrrpInstances": [{"virtualIPs": ["192.0.2.1/24"], "authPass": "example"}],
         "virtualServers": [{"ipAddress": "192.0.2.1"}],
     }});
-    edit(
-        observed,
-        json!({"k0sConfigSpec": {"k0s": {"spec": {"network": {"controlPlaneLoadBalancing": balancing}}}}}),
-    );
+    json!({"k0sConfigSpec": {"k0s": {"spec": {"network": {"controlPlaneLoadBalancing": balancing}}}}})
+}
+
+fn add_virtual_address(observed: &mut Observed) {
+    edit(observed, virtual_address());
 }
 
 #[track_caller]
@@ -84,6 +85,27 @@ fn i23_other_machines_go_first_unless_they_share_the_address() {
         set_address(&mut observed, 1, "lb");
         assert_says(&observed, "deleting Machine m0");
     }
+}
+
+#[test]
+fn i23_the_last_holder_of_a_virtual_endpoint_stays_if_no_new_controller_gets_it() {
+    for (count, is_held) in [(1, true), (2, false)] {
+        let mut observed = with_spec(count, virtual_address());
+        move_to(&mut observed, "192.0.2.1");
+        assert_eq!(endpoint::held_by(&observed, &observed.machines[0]), None);
+        let network = json!({"controlPlaneLoadBalancing": {"enabled": false}});
+        edit(&mut observed, json!({"k0sConfigSpec": {"k0s": {"spec": {"network": network}}}}));
+        assert_eq!(endpoint::held_by(&observed, &observed.machines[0]).is_some(), is_held);
+    }
+}
+
+#[test]
+fn i23_no_controller_gets_the_address_of_another_as_its_virtual_one() {
+    let mut observed = with_controllers(1);
+    add_virtual_address(&mut observed);
+    assert_says(&observed, "creating Machine");
+    set_address(&mut observed, 0, "192.0.2.1");
+    assert_says(&observed, "choose an unused one");
 }
 
 #[test]
@@ -155,7 +177,8 @@ fn k0s7_a_virtual_address_is_never_combined_with_what_k0s_refuses() {
     assert_eq!((next_api(&observed), observed.object.spec.errors()), (json!({"sans": ["lb"]}), vec![]));
     let k0s = json!({"spec": {"api": {"externalAddress": "lb"}}});
     edit(&mut observed, json!({"replicas": 1, "k0sConfigSpec": {"args": ["--single"], "k0s": k0s}}));
-    let errors = cluster_api::ValidationError::join(&observed.object.spec.errors());
+    assert_eq!((observed.object.spec.errors(), plan(&observed).effects), (vec![], vec![]));
+    let errors = plan(&observed).message;
     for part in
         ["controlPlaneLoadBalancing.enabled", "--single in spec.k0sConfigSpec.args", "move it to sans"]
     {

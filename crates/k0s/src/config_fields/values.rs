@@ -211,13 +211,6 @@ impl<'a> Rules<'a, '_> {
                 peers.any(|peer| peer == source || !source.as_str().is_some_and(is_address))
             });
         }
-        if !self.config.allows_external_address(self.check.version) {
-            self.text(
-                "api.externalAddress",
-                "empty with virtualServers before v1.32; move it to sans",
-                str::is_empty,
-            );
-        }
         self.required(&at("virtualServers.*.ipAddress"));
         self.text(&at("virtualServers.*.ipAddress"), ADDRESS, is_address);
         self.one_of(&at("virtualServers.*.lbKind"), &["", "DR", "NAT", "TUN"]);
