@@ -79,7 +79,7 @@ impl OnMachines<'_> {
         );
 
         self.add_spare(2).await?;
-        self.edit(json!({"rollout": {"after": format!("{:.0}", jiff::Timestamp::now())}})).await?;
+        self.edit(json!({"rollout": {"after": format!("{:.0}", reconcile::clock::now())}})).await?;
         next_joins().await?;
         self.reconciled_says("HostIsEndpoint", &[&machine(0), "was the endpoint"]).await?;
         run.annotate(MACHINE, &machine(0), "cluster.x-k8s.io/delete-machine", "true").await?;
