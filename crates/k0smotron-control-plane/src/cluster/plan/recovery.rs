@@ -79,7 +79,8 @@ pub(super) fn step(plan: &mut ClusterPlan, Situation { seen, wanted, .. }: &Situ
             // No member may start as `new`. The others join this one as learners.
             let only = Record { phase: Phase::Running, ..Record::of_new_cluster(&wanted.names.etcd(), 1) };
             plan.effects.extend(wanted.runs_etcd().then(|| Effect::apply(etcd::members(wanted, &only))));
-            let filled = claims::with_data(seen, wanted).filter(|claim| !origin.has_labelled(claim));
+            let filled =
+                claims::replaced_by_restore(seen, wanted).filter(|claim| !origin.has_labelled(claim));
             plan.effects.extend(filled.map(|claim| Effect::apply(super::objects::label(seen, claim))));
             plan.effects.extend(change(seen, next));
         }

@@ -29,6 +29,7 @@ use crate::cluster::rules::from_go::{conversion, keys};
 use crate::cluster::rules::pods::hibernation;
 use crate::cluster::rules::pods::rollout::{Restart, Rollout};
 use crate::cluster::rules::spec::{accepted, preview, validation};
+use crate::cluster::rules::storage::claims::stranger_in_the_way;
 use crate::cluster::rules::storage::{database_in_pod, volumes};
 use crate::cluster::situation::Situation;
 
@@ -366,7 +367,12 @@ fn etcd_healthy(situation: &Situation<'_>, membership: &Membership) -> Condition
         return Condition::new(type_, false, etcd_healthy::MEMBER_NOT_READY, message);
     }
     if record.joining.is_some() || count(all) != membership.wanted {
-        let message = format!("there are {all} members, {} are needed", membership.wanted);
+        let obstacle = match membership.next() {
+            MemberStep::AddLearner(pod) => stranger_in_the_way(situation.seen, &pod),
+            _ => None,
+        };
+        let message =
+            obstacle.unwrap_or_else(|| format!("there are {all} members, {} are needed", membership.wanted));
         return Condition::new(type_, false, etcd_healthy::SCALING, message);
     }
     let message = format!("{all} of {all} members are Ready");

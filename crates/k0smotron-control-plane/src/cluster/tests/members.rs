@@ -252,6 +252,7 @@ fn a_pvc_that_only_has_the_name_of_the_next_member_is_neither_adopted_nor_delete
         seen.members = Some(Reach::Yes(three_members()));
         let next = plan(&seen);
         assert!(effects(&next).iter().all(|it| !it.contains("etcd-3")), "{:?}", effects(&next));
-        assert!(next.message.contains("PVC etcd-data-kmc-one-etcd-3"), "{}", next.message);
+        let message = &condition(&next, "EtcdHealthy").message;
+        assert!(message.contains("PVC etcd-data-kmc-one-etcd-3"), "{message}");
     }
 }

@@ -118,6 +118,13 @@ async fn from_an_older_snapshot(run: &TestRun, mut spec: Value, members: usize) 
     let second = back_up(run, SHOP).await?;
     run.patch(SNAPSHOT, &second, json!({"metadata": {"labels": {TRIGGER: SCHEDULED}}})).await?;
     let newer = format!("Snapshot {second} has newer data");
+    // A user's copy of a volume has the labels of the cluster.
+    let original = run.list(PVC, &format!("cluster={SHOP}")).await?.swap_remove(0);
+    let metadata =
+        json!({"name": "copy", "namespace": run.namespace, "labels": original["metadata"]["labels"]});
+    let mut copy = json!({"apiVersion": "v1", "kind": PVC.2, "metadata": metadata, "spec": original["spec"]});
+    copy["spec"]["volumeName"] = json!("copy");
+    run.apply(&[copy]).await?;
     run.delete(CAPI_CLUSTER, SHOP).await?;
     let warnings = create(run, &spec, members).await?;
     ensure!(warnings.contains(&newer), "apply has not named the newer Snapshot: {warnings}");

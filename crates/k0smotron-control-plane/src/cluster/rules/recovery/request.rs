@@ -21,7 +21,7 @@ pub fn is_for_new_cluster(seen: &Observed) -> bool {
     seen.spec.snapshot_to_restore().is_some()
         && !seen.has_run()
         && seen.etcd.is_none()
-        && seen.claims.iter().all(claims::is_unused)
+        && !claims::bring_a_database(seen)
 }
 
 /// Whether no API server may run, whatever `spec.hibernate` says.

@@ -55,7 +55,7 @@ impl Rules<'_> {
             return Recovery::record(DataRecord { snapshot: Some(snapshot.to_owned()), ..record.clone() });
         }
         let (expendable, others): (Vec<_>, Vec<_>) =
-            claims::with_data(seen, wanted).partition(|claim| copies::is_expendable(seen, claim));
+            claims::replaced_by_restore(seen, wanted).partition(|claim| copies::is_expendable(seen, claim));
         let waiting = self.unless_down().or_else(|| self.unless_deleted_by_user(&others));
         waiting.unwrap_or_else(|| self.commit(snapshot, &expendable))
     }
@@ -86,7 +86,7 @@ impl Rules<'_> {
         }
         let restore = request::confirmation(seen, record.snapshot.as_deref().unwrap_or_default());
         let is_released = |claim: &Seen<ClaimFact>| claim.deleting || record.released.contains(&claim.uid);
-        let (new, old): (Vec<_>, Vec<_>) = claims::with_data(seen, wanted)
+        let (new, old): (Vec<_>, Vec<_>) = claims::replaced_by_restore(seen, wanted)
             .partition(|claim| claim.annotation(CREATED_FOR) == Some(&restore) && !is_released(claim));
         if record.snapshot.as_deref() != Some(snapshot) {
             return self.commit(snapshot, &new);
@@ -127,7 +127,7 @@ impl Rules<'_> {
             "PVCs from an earlier time are in the way, and cannot be reused;".to_owned()
         } else {
             format!(
-                "there is no final Snapshot of the present data; remove the annotation {REINITIALIZE} to keep it, or"
+                "there is no final Snapshot of the present data in these PVCs; remove the annotation {REINITIALIZE} to keep it, or"
             )
         };
         let names: Vec<_> = claims.iter().map(|claim| &*claim.name).collect();

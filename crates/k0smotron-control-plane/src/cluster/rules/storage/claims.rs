@@ -46,6 +46,25 @@ fn are_reused(seen: &Observed) -> bool {
     seen.origin.annotations.get("k0smotron.io/reuse-volumes").is_some_and(|value| value == "true")
 }
 
+/// Whether a cluster that has not run would start on existing data. Other PVCs with its labels are copies, which it does
+/// not mount, or keep it from starting.
+pub fn bring_a_database(seen: &Observed) -> bool {
+    let set = if seen.storage().runs_etcd() { seen.names().etcd() } else { seen.names().control_plane() };
+    let mut with_data = seen.claims.iter().filter(|it| it.stem().ends_with(&set) && !is_unused(it));
+    with_data.any(|it| are_reused(seen) || restore::is_restored(seen, it))
+}
+
+/// The PVCs that must go before a restore: the cluster's own, and any that a restored replica would mount.
+pub fn replaced_by_restore<'a>(
+    seen: &'a Observed,
+    wanted: &Wanted<'_>,
+) -> impl Iterator<Item = &'a Seen<ClaimFact>> + use<'a> {
+    let replicas = if wanted.runs_etcd() { wanted.spec.etcd_replicas() } else { 1 };
+    with_data(seen, wanted).filter(move |it| {
+        ordinal(&it.name) < Some(replicas) || seen.origin.has_labelled(it) || restore::is_restored(seen, it)
+    })
+}
+
 /// Whether only its name ties a PVC to this StatefulSet: no replica mounts it, and neither a uid nor the user says that its
 /// data is this cluster's (H-36).
 pub fn is_stranger(seen: &Observed, set: &Seen<SetFact>, claim: &Seen<ClaimFact>) -> bool {

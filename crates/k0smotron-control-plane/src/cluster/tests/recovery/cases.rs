@@ -193,6 +193,29 @@ fn a_new_cluster_gets_keys_prefix_and_version_from_its_snapshot_and_a_copy_needs
 }
 
 #[test]
+fn a_copy_of_a_former_volume_does_not_let_a_new_cluster_start_empty() {
+    for (name, reuse) in [("etcd-data-kmc-two-etcd-0-copy", true), ("copy-of-kmc-two-etcd-0", false)] {
+        let mut world = World::anew("replicas: 1");
+        let copy = world.new_claim(name);
+        world.seen.claims.push(copy);
+        world.seen.origin.annotations.insert("k0smotron.io/reuse-volumes".into(), reuse.to_string());
+        world.rounds(16);
+        world.says("Restoring", "Restored", "");
+    }
+}
+
+#[test]
+fn h91_a_restore_asks_for_no_pvc_that_it_would_not_use() {
+    let mut world = World::new(ETCD);
+    let stranger = world.new_claim("etcd-data-kmc-one-etcd-4");
+    world.seen.claims.push(stranger.clone());
+    world.restore("old");
+    world.rounds(20);
+    world.says("Restoring", "Restored", "");
+    assert!(world.seen.claims.contains(&stranger));
+}
+
+#[test]
 fn a_new_cluster_that_cannot_be_restored_does_not_start_empty() {
     for (spec, reason) in [(SQLITE, "Refused"), (ETCD, "WaitingForSnapshot")] {
         let mut world = World::anew(spec);
