@@ -156,6 +156,22 @@ spec:
                 x-kubernetes-validations:
                 - message: k0sInstallDir must be an absolute path without a line break
                   rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+              nodeAddress:
+                description: "The address of the Node. Default: that of the default route. Linux only."
+                properties:
+                  ipv4:
+                    description: >-
+                      Up to 256 interface names, IPv4 subnets or IPv4 addresses. Each host uses the
+                      first that it has.
+                    items:
+                      type: string
+                    type: array
+                  ipv6:
+                    description: The same for IPv6.
+                    items:
+                      type: string
+                    type: array
+                type: object
               postK0sCommands:
                 description: >-
                   Commands that run after k0s has been started, in the same way as
@@ -564,6 +580,22 @@ spec:
                 x-kubernetes-validations:
                 - message: k0sInstallDir must be an absolute path without a line break
                   rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+              nodeAddress:
+                description: "The address of the Node. Default: that of the default route. Linux only."
+                properties:
+                  ipv4:
+                    description: >-
+                      Up to 256 interface names, IPv4 subnets or IPv4 addresses. Each host uses the
+                      first that it has.
+                    items:
+                      type: string
+                    type: array
+                  ipv6:
+                    description: The same for IPv6.
+                    items:
+                      type: string
+                    type: array
+                type: object
               postStartCommands:
                 description: >-
                   Commands that run after k0s has been started, in the same way as

@@ -186,6 +186,22 @@ spec:
                 x-kubernetes-validations:
                 - message: k0sInstallDir must be an absolute path without a line break
                   rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+              nodeAddress:
+                description: "The address of the API server, etcd and the Node. Default: k0s takes the first interface, whatever the routes are."
+                properties:
+                  ipv4:
+                    description: >-
+                      Up to 256 interface names, IPv4 subnets or IPv4 addresses. Each host uses the
+                      first that it has.
+                    items:
+                      type: string
+                    type: array
+                  ipv6:
+                    description: The same for IPv6.
+                    items:
+                      type: string
+                    type: array
+                type: object
               postK0sCommands:
                 description: >-
                   Commands that run after k0s has been started, in the same way as
@@ -659,6 +675,22 @@ spec:
                 x-kubernetes-validations:
                 - message: k0sInstallDir must be an absolute path without a line break
                   rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+              nodeAddress:
+                description: "The address of the API server, etcd and the Node. Default: k0s takes the first interface, whatever the routes are."
+                properties:
+                  ipv4:
+                    description: >-
+                      Up to 256 interface names, IPv4 subnets or IPv4 addresses. Each host uses the
+                      first that it has.
+                    items:
+                      type: string
+                    type: array
+                  ipv6:
+                    description: The same for IPv6.
+                    items:
+                      type: string
+                    type: array
+                type: object
               postStartCommands:
                 description: >-
                   Commands that run after k0s has been started, in the same way as
@@ -1042,6 +1074,22 @@ spec:
                 x-kubernetes-validations:
                 - message: k0sInstallDir must be an absolute path without a line break
                   rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+              nodeAddress:
+                description: "The address of the Node. Default: that of the default route. Linux only."
+                properties:
+                  ipv4:
+                    description: >-
+                      Up to 256 interface names, IPv4 subnets or IPv4 addresses. Each host uses the
+                      first that it has.
+                    items:
+                      type: string
+                    type: array
+                  ipv6:
+                    description: The same for IPv6.
+                    items:
+                      type: string
+                    type: array
+                type: object
               postK0sCommands:
                 description: >-
                   Commands that run after k0s has been started, in the same way as
@@ -1450,6 +1498,22 @@ spec:
                 x-kubernetes-validations:
                 - message: k0sInstallDir must be an absolute path without a line break
                   rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+              nodeAddress:
+                description: "The address of the Node. Default: that of the default route. Linux only."
+                properties:
+                  ipv4:
+                    description: >-
+                      Up to 256 interface names, IPv4 subnets or IPv4 addresses. Each host uses the
+                      first that it has.
+                    items:
+                      type: string
+                    type: array
+                  ipv6:
+                    description: The same for IPv6.
+                    items:
+                      type: string
+                    type: array
+                type: object
               postStartCommands:
                 description: >-
                   Commands that run after k0s has been started, in the same way as
@@ -1794,6 +1858,22 @@ spec:
                         x-kubernetes-validations:
                         - message: k0sInstallDir must be an absolute path without a line break
                           rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+                      nodeAddress:
+                        description: "The address of the Node. Default: that of the default route. Linux only."
+                        properties:
+                          ipv4:
+                            description: >-
+                              Up to 256 interface names, IPv4 subnets or IPv4 addresses. Each host uses the
+                              first that it has.
+                            items:
+                              type: string
+                            type: array
+                          ipv6:
+                            description: The same for IPv6.
+                            items:
+                              type: string
+                            type: array
+                        type: object
                       postK0sCommands:
                         description: >-
                           Commands that run after k0s has been started, in the same way as
@@ -2155,6 +2235,22 @@ spec:
                         x-kubernetes-validations:
                         - message: k0sInstallDir must be an absolute path without a line break
                           rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+                      nodeAddress:
+                        description: "The address of the Node. Default: that of the default route. Linux only."
+                        properties:
+                          ipv4:
+                            description: >-
+                              Up to 256 interface names, IPv4 subnets or IPv4 addresses. Each host uses the
+                              first that it has.
+                            items:
+                              type: string
+                            type: array
+                          ipv6:
+                            description: The same for IPv6.
+                            items:
+                              type: string
+                            type: array
+                        type: object
                       postStartCommands:
                         description: >-
                           Commands that run after k0s has been started, in the same way as
@@ -2495,6 +2591,22 @@ spec:
                     x-kubernetes-validations:
                     - message: k0sInstallDir must be an absolute path without a line break
                       rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+                  nodeAddress:
+                    description: "The address of the API server, etcd and the Node. Default: k0s takes the first interface, whatever the routes are."
+                    properties:
+                      ipv4:
+                        description: >-
+                          Up to 256 interface names, IPv4 subnets or IPv4 addresses. Each host uses the
+                          first that it has.
+                        items:
+                          type: string
+                        type: array
+                      ipv6:
+                        description: The same for IPv6.
+                        items:
+                          type: string
+                        type: array
+                    type: object
                   postK0sCommands:
                     description: >-
                       Commands that run after k0s has been started, in the same way as
@@ -3501,6 +3613,22 @@ spec:
                     x-kubernetes-validations:
                     - message: k0sInstallDir must be an absolute path without a line break
                       rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+                  nodeAddress:
+                    description: "The address of the API server, etcd and the Node. Default: k0s takes the first interface, whatever the routes are."
+                    properties:
+                      ipv4:
+                        description: >-
+                          Up to 256 interface names, IPv4 subnets or IPv4 addresses. Each host uses the
+                          first that it has.
+                        items:
+                          type: string
+                        type: array
+                      ipv6:
+                        description: The same for IPv6.
+                        items:
+                          type: string
+                        type: array
+                    type: object
                   postStartCommands:
                     description: >-
                       Commands that run after k0s has been started, in the same way as
@@ -4436,6 +4564,22 @@ spec:
                             x-kubernetes-validations:
                             - message: k0sInstallDir must be an absolute path without a line break
                               rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+                          nodeAddress:
+                            description: "The address of the API server, etcd and the Node. Default: k0s takes the first interface, whatever the routes are."
+                            properties:
+                              ipv4:
+                                description: >-
+                                  Up to 256 interface names, IPv4 subnets or IPv4 addresses. Each host uses the
+                                  first that it has.
+                                items:
+                                  type: string
+                                type: array
+                              ipv6:
+                                description: The same for IPv6.
+                                items:
+                                  type: string
+                                type: array
+                            type: object
                           postK0sCommands:
                             description: >-
                               Commands that run after k0s has been started, in the same way as
@@ -5148,6 +5292,22 @@ spec:
                             x-kubernetes-validations:
                             - message: k0sInstallDir must be an absolute path without a line break
                               rule: self == '' || self.matches('^(/|[A-Za-z]:[\\\\/])[^\\n\\x00]*$')
+                          nodeAddress:
+                            description: "The address of the API server, etcd and the Node. Default: k0s takes the first interface, whatever the routes are."
+                            properties:
+                              ipv4:
+                                description: >-
+                                  Up to 256 interface names, IPv4 subnets or IPv4 addresses. Each host uses the
+                                  first that it has.
+                                items:
+                                  type: string
+                                type: array
+                              ipv6:
+                                description: The same for IPv6.
+                                items:
+                                  type: string
+                                type: array
+                            type: object
                           postStartCommands:
                             description: >-
                               Commands that run after k0s has been started, in the same way as

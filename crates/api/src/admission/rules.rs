@@ -205,6 +205,11 @@ impl Admitted for crate::K0sWorkerConfigTemplate {
         let spec = self.spec.template.iter().flat_map(|template| &template.spec);
         let path = "spec.template.spec";
         let experimental = spec.clone().filter_map(|spec| Some(spec.host().experimental(path)?.to_string()));
-        spec.flat_map(|spec| spec.host().unexpanded(path)).chain(experimental).collect()
+        let addresses =
+            spec.clone().flat_map(|spec| crate::validation::node_address::errors(path, spec.host()));
+        spec.flat_map(|spec| spec.host().unexpanded(path))
+            .chain(experimental)
+            .chain(addresses.map(|it| it.to_string()))
+            .collect()
     }
 }

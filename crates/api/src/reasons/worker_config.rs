@@ -136,7 +136,7 @@ reasons! {
         }
         NODE_ADDRESS_MISSING "NodeAddressMissing" {
             meaning: "The Cluster has two address families, and nothing gives the kubelet an address of each.",
-            next: "k0s looks the name of the Machine up in DNS, and does not start without both addresses.",
+            next: "Unless DNS has both addresses for the name of the Machine, k0s does not start.",
             remedy: "Set nodeAddress.ipv4 and nodeAddress.ipv6, for example to the name of the interface.",
         }
         JOIN_TOKEN_REMOVED "JoinTokenRemoved" {

@@ -9,7 +9,7 @@ mod host;
 mod hosted;
 mod ignition;
 pub(crate) mod k0s_config;
-mod node_address;
+pub(crate) mod node_address;
 pub(crate) mod patches;
 mod pooled_remote_machine;
 mod provision_job;

@@ -10,7 +10,7 @@ use crate::worker_config::Platform;
 /// All of them are in the user data of each host.
 const MOST: usize = 256;
 
-pub(super) fn errors(spec: &str, host: HostSpec<'_>) -> Vec<ValidationError> {
+pub(crate) fn errors(spec: &str, host: HostSpec<'_>) -> Vec<ValidationError> {
     let Some(choice) = host.node_address else { return Vec::new() };
     let field = format!("{spec}.nodeAddress");
     if host.platform() == Platform::Windows {
