@@ -152,8 +152,10 @@ fn k38_a_ca_that_was_kept_for_a_new_cluster_outlives_that_one_too() {
     facts.0.get_mut("c-ca").unwrap().0.owner_references = None;
     for (in_use, patched) in [(true, "ownerReferences"), (false, "annotations")] {
         wanted.in_use = in_use;
-        let [reconcile::Effect::Patch { patch, .. }] = &take_back_cas::<()>(&wanted, &facts)[..] else { panic!() };
-        assert_eq!(Vec::from_iter(patch["metadata"].as_object().unwrap().keys()), [patched]);
+        let [reconcile::Effect::Patch { patch, .. }] = &take_back_cas::<()>(&wanted, &facts)[..] else {
+            panic!()
+        };
+        assert_eq!(patch["metadata"].as_object().unwrap().keys().collect::<Vec<_>>(), [patched]);
     }
 }
 

@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use anyhow::{Result, bail, ensure};
 use e2e::demo::condition;
-use jiff::Timestamp;
 use serde_json::{Value, json};
 
 use super::cluster::Cluster;
@@ -28,7 +27,7 @@ pub async fn answers_while_its_cluster_changes(run: &TestRun) -> Result<()> {
     first.until_whole(NODES).await?;
     pods_reach_each_other(&first).await?;
 
-    let began = Timestamp::now().as_second();
+    let began = reconcile::clock::now().as_second();
     run.patch(CONTROL_PLANE, first.name, json!({"spec": {"version": next.version}})).await?;
     until_hosts_run(site, CONTROLLERS, &next.version).await?;
     let is_updated = |seen: &Value| seen["status"]["upToDateReplicas"] == CONTROLLERS;
@@ -42,7 +41,8 @@ pub async fn answers_while_its_cluster_changes(run: &TestRun) -> Result<()> {
     until_replaced(&first, &old, CONTROLLERS).await?;
     run.patch(TEMPLATE, "shop-workers", json!({"spec": {"template": {"spec": {"version": next.version}}}}))
         .await?;
-    run.patch(DEPLOYMENT, "shop-workers", json!({"spec": {"rollout": {"after": Timestamp::now()}}})).await?;
+    run.patch(DEPLOYMENT, "shop-workers", json!({"spec": {"rollout": {"after": reconcile::clock::now()}}}))
+        .await?;
     until_replaced(&first, &old, NODES).await?;
     until_hosts_run(site, NODES, &next.version).await?;
     first.until_whole(NODES).await?;
@@ -109,7 +109,7 @@ async fn until_replaced(cluster: &Cluster<'_>, old: &[Value], machines: usize) -
 
 /// No client went without an answer for long, and there always was a client.
 async fn clients_were_answered(cluster: &Cluster<'_>, began: i64, during: &str) -> Result<()> {
-    let mut answers = vec![began, Timestamp::now().as_second()];
+    let mut answers = vec![began, reconcile::clock::now().as_second()];
     let mut log = String::new();
     for host in &cluster.site.hosts {
         log += &host.exec("[ ! -e /srv/requests/log ] || cat /srv/requests/log").await?;

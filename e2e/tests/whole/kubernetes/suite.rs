@@ -31,7 +31,7 @@ pub async fn passes(cluster: &Cluster<'_>, focus: &str, hosts: &str) -> Result<(
     if !resumes && folder.exists() {
         fs::remove_dir_all(&folder)?;
     }
-    let attempt = folder.join(jiff::Timestamp::now().strftime("%Y%m%d-%H%M%S").to_string());
+    let attempt = folder.join(reconcile::clock::now().strftime("%Y%m%d-%H%M%S").to_string());
     fs::create_dir_all(&attempt)?;
     fs::write(attempt.join("hosts"), format!("127.0.0.1 localhost\n{hosts}\n"))?;
     let passed = results(&folder)?.into_iter().filter(|(_, outcomes)| last(outcomes) == "passed");

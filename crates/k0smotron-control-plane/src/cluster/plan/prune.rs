@@ -28,8 +28,8 @@ pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
             situation.config_secret.as_deref() == Some(name)
                 || seen.pods.iter().any(|pod| pod.fact.config.as_deref() == Some(name))
         };
-        let ours = |secret: &&Seen<SecretFact>| {
-            seen.origin.ownership(secret).is_own() && inventory::is_config_revision(*secret)
+        let ours = |&secret: &&Seen<SecretFact>| {
+            seen.origin.ownership(secret).is_own() && inventory::is_config_revision(secret)
         };
         let unused =
             seen.secrets.iter().filter(ours).filter(|secret| !secret.deleting && !in_use(&secret.name));

@@ -84,6 +84,11 @@ fn a_copy_of_the_configuration_is_neither_deleted_nor_given_an_owner() {
     let mut seen = settled(ETCD);
     let before = effects(&plan(&seen));
     let used = seen.secret(seen.pods[0].fact.config.as_deref().unwrap()).unwrap().clone();
-    seen.secrets.push(Seen { name: format!("{}-copy", used.name), controller: None, owners: Vec::new(), ..used });
+    seen.secrets.push(Seen {
+        name: format!("{}-copy", used.name),
+        controller: None,
+        owners: Vec::new(),
+        ..used
+    });
     assert_eq!(effects(&plan(&seen)), before);
 }
