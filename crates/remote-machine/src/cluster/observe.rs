@@ -95,7 +95,7 @@ fn overlaps(controller: &RemoteClusters, cluster: &Entry<Cluster>) -> Vec<String
     let own =
         own.iter().filter_map(|it| Some(["RemoteMachine", it.name(), it.fact.spec.address.as_deref()?]));
     let pooled = controller.hosts.list(cluster.namespace(), &[]);
-    let free = pooled.iter().filter(|it| it.fact.status.as_ref().is_none_or(|it| it.machine_ref.is_none()));
+    let free = pooled.iter().filter(|it| !crate::pool::inventory::is_reserved(&it.fact));
     let free = free.map(|it| ["PooledRemoteMachine", it.name(), &it.fact.spec.machine.address]);
     ranges::overlaps(&cluster.fact, own.chain(free))
 }
