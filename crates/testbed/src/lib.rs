@@ -10,7 +10,7 @@
 //! * [`Reusable`]: the same, passed on from test to test.
 //! * [`dice`]: random objects for a schema.
 //! * [`faults`]: a client whose requests a test can make fail.
-//! * [`Cluster`]: a management cluster whose only node is this computer; only one can run at a time; needs root.
+//! * [`Cluster`]: a management cluster on this computer, optionally with further nodes; only one can run at a time; needs root.
 //! * [`machine`]: hosts with systemd in network namespaces, reached over SSH; needs root.
 //! * [`sshd`]: light hosts that run nothing but OpenSSH, also behind a jump host; needs root.
 //! * [`dev_provider`]: an infrastructure provider that creates such hosts for Machines.

@@ -2,10 +2,11 @@
 
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use anyhow::Result;
 use clap::{Parser, Subcommand};
+use testbed::cluster::nodes::ZONES;
 use testbed::cluster::{Cluster, ClusterOptions, default_state, down};
 use testbed::machine::{MachineOptions, fleet};
 use testbed::tools::pages::Behaviour;
@@ -13,7 +14,7 @@ use testbed::tools::{self, Tool};
 use testbed::{agent, cluster_api, debian};
 
 #[derive(Parser)]
-#[command(about = "Runs a management cluster with one node, and hosts, for tests")]
+#[command(about = "Runs a management cluster and hosts for tests")]
 struct Args {
     #[command(subcommand)]
     command: Command,
@@ -32,6 +33,9 @@ enum Command {
         /// Install the providers of this project, too, with an image that is built from this manager program
         #[arg(long, value_name = "PROGRAM")]
         with_providers: Option<PathBuf>,
+        /// Run pods on this many machines in three zones, and none on this computer
+        #[arg(long, value_parser = clap::value_parser!(u8).range(1..=9))]
+        nodes: Option<u8>,
     },
     /// Remove the machines and the cluster, also after an interrupted run
     Down,
@@ -43,6 +47,11 @@ enum Command {
     Machines {
         #[command(subcommand)]
         command: Machines,
+    },
+    /// Break and replace the nodes of `up --nodes`
+    Nodes {
+        #[command(subcommand)]
+        command: Nodes,
     },
     /// Build all tools that are missing, and print their paths
     Tools,
@@ -76,6 +85,25 @@ enum Machines {
     List,
 }
 
+#[derive(Subcommand)]
+enum Nodes {
+    /// Print all nodes
+    List,
+    /// Turn a node off without a shutdown
+    CutPower { node: String },
+    /// Disconnect a node, whose pods keep running
+    Unplug { node: String },
+    /// Boot a node or connect it again
+    BringBack { node: String },
+    /// Add a node with a new name and address in the same zone, and delete this one with its volumes
+    Replace {
+        node: String,
+        /// Evict its pods first, and give up after 15 minutes
+        #[arg(long)]
+        drain: bool,
+    },
+}
+
 #[tokio::main]
 async fn main() -> ExitCode {
     match Box::pin(run(Args::parse())).await {
@@ -91,11 +119,14 @@ async fn main() -> ExitCode {
 async fn run(args: Args) -> Result<()> {
     let state = args.state.unwrap_or_else(default_state);
     match args.command {
-        Command::Up { with_cluster_api, with_providers } => {
+        Command::Up { with_cluster_api, with_providers, nodes } => {
             debian::require_root()?;
             let began = Instant::now();
             let cluster =
                 Cluster::start(ClusterOptions { state, keep: Some(std::env::current_exe()?) }).await?;
+            if let Some(count) = nodes {
+                cluster.add_nodes(&ZONES.into_iter().cycle().take(count.into()).collect::<Vec<_>>()).await?;
+            }
             match with_providers {
                 Some(manager) => cluster_api::install_ours(&cluster, &manager).await?,
                 None if with_cluster_api => cluster_api::install(&cluster, &[]).await?,
@@ -121,6 +152,10 @@ async fn run(args: Args) -> Result<()> {
         Command::Machines { command } => {
             debian::require_root()?;
             machines(command, &state).await?;
+        }
+        Command::Nodes { command } => {
+            debian::require_root()?;
+            nodes(command, &Cluster::attach(&state)?).await?;
         }
         Command::Tools => {
             let paths = tools::ensure(&Tool::ALL)?;
@@ -152,6 +187,23 @@ async fn machines(command: Machines, state: &Path) -> Result<()> {
         println!("{:16} {:16} {state}", machine.name, machine.address.to_string());
     }
     println!("ssh -i {} root@<address>", fleet::ssh_key(state).display());
+    Ok(())
+}
+
+async fn nodes(command: Nodes, cluster: &Cluster) -> Result<()> {
+    match command {
+        Nodes::List => {}
+        Nodes::CutPower { node } => cluster.node(&node)?.cut_power().await?,
+        Nodes::Unplug { node } => cluster.node(&node)?.machine.unplug().await?,
+        Nodes::BringBack { node } => cluster.node(&node)?.bring_back().await?,
+        Nodes::Replace { node, drain } => {
+            cluster.replace_node(cluster.node(&node)?, drain.then_some(Duration::from_mins(15))).await?;
+        }
+    }
+    for node in cluster.nodes()? {
+        let state = if node.machine.is_running()? { "running" } else { "stopped" };
+        println!("{:16} {:16} {state}", node.name(), node.machine.address().to_string());
+    }
     Ok(())
 }
 

@@ -35,9 +35,14 @@ impl Registry {
 
     /// The same, but only for [`USER`].
     pub async fn with_password(dir: &Path) -> Result<Self> {
+        Self::with_password_at(Ipv4Addr::LOCALHOST, dir).await
+    }
+
+    /// The same at another address of this computer.
+    pub async fn with_password_at(host: Ipv4Addr, dir: &Path) -> Result<Self> {
         let users = dir.join("htpasswd");
         std::fs::write(&users, format!("{USER}:{HASHED}\n"))?;
-        Self::with(Ipv4Addr::LOCALHOST, dir, &json!({"htpasswd": {"realm": "testbed", "path": users}})).await
+        Self::with(host, dir, &json!({"htpasswd": {"realm": "testbed", "path": users}})).await
     }
 
     /// Listens at another address of this computer, such as the gateway of hosts.

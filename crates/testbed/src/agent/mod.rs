@@ -1,6 +1,7 @@
 //! The agent does for a [`Cluster`](crate::Cluster) what a cloud and cert-manager would do: it provides directories
 //! for PVCs, addresses for load balancers and certificates for webhooks.
 
+mod disks;
 mod load_balancers;
 mod react;
 mod resize;

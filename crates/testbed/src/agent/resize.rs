@@ -1,4 +1,6 @@
-//! Grows volumes as a storage driver and the kubelet would. Their directories have no size, so only the objects change.
+//! Grows volumes as a storage driver and the kubelet would. A directory has no size, so only its objects change.
+
+use std::path::Path;
 
 use anyhow::{Context, Result};
 use jiff::{SignedDuration, Timestamp};
@@ -7,6 +9,7 @@ use kube::api::{Patch, PatchParams};
 use kube::{Api, Client, ResourceExt as _};
 use serde_json::{Value, json};
 
+use super::disks::Disk;
 use super::react::each;
 use super::{PROVISIONER, StorageClass};
 
@@ -15,15 +18,15 @@ const PENDING: &str = "FileSystemResizePending";
 /// really is, so that tests need not wait.
 const BACKDATED: SignedDuration = SignedDuration::from_mins(3);
 
-pub async fn grow(client: Client) -> Result<()> {
+pub async fn grow(client: Client, volumes: &Path) -> Result<()> {
     tokio::try_join!(
-        each(Api::all(client.clone()), async |pvc| grow_volume(&client, &pvc).await),
+        each(Api::all(client.clone()), async |pvc| grow_volume(&client, volumes, &pvc).await),
         each(Api::all(client.clone()), async |pod| mount(&client, &pod).await),
     )?;
     Ok(())
 }
 
-async fn grow_volume(client: &Client, pvc: &PersistentVolumeClaim) -> Result<()> {
+async fn grow_volume(client: &Client, volumes: &Path, pvc: &PersistentVolumeClaim) -> Result<()> {
     let body = json!(pvc);
     let (size, status) = (&body["spec"]["resources"]["requests"]["storage"], &body["status"]);
     let ours = pvc.annotations().values().any(|value| value == PROVISIONER);
@@ -34,7 +37,9 @@ async fn grow_volume(client: &Client, pvc: &PersistentVolumeClaim) -> Result<()>
     let volume = body["spec"]["volumeName"].as_str().context("a bound PVC without a volume")?;
     let larger = Patch::Merge(json!({"spec": {"capacity": {"storage": size}}}));
     Api::<PersistentVolume>::all(client.clone()).patch(volume, &PatchParams::default(), &larger).await?;
-    if body["spec"]["storageClassName"] != StorageClass::GrowsWhenMounted.name() {
+    if let Some(disk) = Disk::of(volumes, pvc) {
+        disk.provide()?;
+    } else if body["spec"]["storageClassName"] != StorageClass::GrowsWhenMounted.name() {
         return grow_file_system(client, pvc).await;
     }
     #[allow(clippy::disallowed_methods)] // it is compared with times that the API server writes

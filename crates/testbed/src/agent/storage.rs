@@ -1,4 +1,4 @@
-//! Provides a directory of this computer for each PVC.
+//! Provides a directory of this computer for each PVC, or a disk on a further node.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
@@ -11,6 +11,7 @@ use kube::{Api, Client, ResourceExt as _};
 use serde_json::{Value, json};
 
 use super::PROVISIONER;
+use super::disks::{self, Disk};
 use super::react::each;
 
 /// Annotation that the controller manager sets on a PVC that waits for a provisioner.
@@ -20,7 +21,7 @@ const PROVISIONED: &str = "pv.kubernetes.io/provisioned-by";
 /// The storage classes of this provisioner.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum StorageClass {
-    /// Its volumes grow while their pods run.
+    /// Its volumes grow while their pods run, except on [further nodes](crate::cluster::nodes).
     GrowsInUse,
     /// Its file systems grow only when a new pod mounts them.
     GrowsWhenMounted,
@@ -59,7 +60,7 @@ pub async fn provide_volumes(client: Client, volumes: PathBuf) -> Result<()> {
     tokio::try_join!(
         each(pvcs, async |pvc| create(&all, &volumes, &pvc).await),
         each(all.clone(), async |volume| remove(&all, &volumes, &volume).await),
-        super::resize::grow(client),
+        super::resize::grow(client, &volumes),
     )?;
     Ok(())
 }
@@ -72,12 +73,8 @@ async fn create(all: &Api<PersistentVolume>, volumes: &Path, pvc: &PersistentVol
     }
     let uid = pvc.uid().context("a PVC without uid")?;
     let name = format!("pvc-{uid}");
-    let path = volumes.join(&name);
-    fs::create_dir_all(&path)?;
-    // The kubelet does not change the owner of such directories, and pods run as any user.
-    fs::set_permissions(&path, fs::Permissions::from_mode(0o777))?;
     let requests = spec.resources.as_ref().and_then(|resources| resources.requests.as_ref());
-    let volume: PersistentVolume = serde_json::from_value(json!({
+    let mut volume = json!({
         "apiVersion": "v1", "kind": "PersistentVolume",
         "metadata": {"name": name, "annotations": {PROVISIONED: PROVISIONER}},
         "spec": {
@@ -85,14 +82,23 @@ async fn create(all: &Api<PersistentVolume>, volumes: &Path, pvc: &PersistentVol
             "capacity": {"storage": requests.and_then(|requests| requests.get("storage"))},
             "storageClassName": spec.storage_class_name,
             "persistentVolumeReclaimPolicy": "Delete",
-            "hostPath": {"path": path, "type": "Directory"},
             "claimRef": {
                 "apiVersion": "v1", "kind": "PersistentVolumeClaim",
                 "namespace": pvc.namespace(), "name": pvc.name_any(), "uid": uid,
             },
         },
-    }))?;
-    match all.create(&PostParams::default(), &volume).await {
+    });
+    if let Some(disk) = Disk::of(volumes, pvc) {
+        disk.provide()?;
+        disk.describe(&mut volume["spec"]);
+    } else {
+        let path = volumes.join(&name);
+        fs::create_dir_all(&path)?;
+        // The kubelet does not change the owner of such directories, and pods run as any user.
+        fs::set_permissions(&path, fs::Permissions::from_mode(0o777))?;
+        volume["spec"]["hostPath"] = json!({"path": path, "type": "Directory"});
+    }
+    match all.create(&PostParams::default(), &serde_json::from_value(volume)?).await {
         Err(kube::Error::Api(status)) if status.code == 409 => Ok(()),
         result => Ok(result.map(drop)?),
     }
@@ -107,6 +113,7 @@ async fn remove(all: &Api<PersistentVolume>, volumes: &Path, volume: &Persistent
         return Ok(());
     }
     let name = volume.name_any();
+    disks::remove(volumes, &name)?;
     match fs::remove_dir_all(volumes.join(&name)) {
         Err(error) if error.kind() != std::io::ErrorKind::NotFound => return Err(error.into()),
         _ => {}

@@ -53,6 +53,8 @@ pub fn clean(state: &Path) -> Result<()> {
         process.stop(Duration::ZERO);
     }
     end_unrecorded(&dir);
+    // Only now, because the API server's calls to their pods would otherwise take this computer's default route.
+    attempt(super::nodes::remove(&dir));
     network::down();
     attempt(host::unmount_below(&dir));
     attempt(host::restore(&dir));

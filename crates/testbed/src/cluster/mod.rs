@@ -1,5 +1,6 @@
-//! A management cluster whose only node is this computer, with the real etcd, kube-apiserver, controller manager,
+//! A management cluster on this computer, with the real etcd, kube-apiserver, controller manager,
 //! scheduler, containerd, kubelet, kube-proxy and CoreDNS. It needs neither a virtual machine nor Docker.
+//! The computer is its only node, unless [`nodes`] are added.
 //!
 //! Only one can run on a computer. Everything that it creates is in its own folder or has its own name: a bridge, an
 //! nftables table, a cgroup, and the addresses in [`network`]. [`Cluster::down`] removes all of it, also after an
@@ -11,6 +12,7 @@ mod control_plane;
 mod host;
 pub mod network;
 mod node;
+pub mod nodes;
 mod start;
 
 use std::fs::File;
@@ -25,7 +27,7 @@ use crate::certificates::{Ca, Pair};
 use crate::control_plane::{AuditEntry, read_audit_log, run_kubectl};
 use crate::process::Process;
 
-/// The name of the only node.
+/// The name of this computer as a node.
 pub const NODE: &str = "testbed";
 
 /// The default state folder: `$K0SMOTRON_TESTBED` or `/var/lib/k0smotron-testbed`.
@@ -155,12 +157,14 @@ impl Cluster {
         self.dir().join("audit.log")
     }
 
-    /// Imports an image file into the node's containerd.
+    /// Imports an image file into the containerd of each node.
     pub fn import(&self, image: &Path) -> Result<()> {
-        node::import(&self.dir(), image)
+        node::import(&self.dir(), image)?;
+        let name = image.file_name().unwrap_or_default().to_string_lossy();
+        self.share_image(&name, |copy| Ok(std::fs::copy(image, copy).map(drop)?))
     }
 
-    /// From now on the node pulls the images of a registry from this URL.
+    /// From now on all nodes pull the images of a registry from this URL.
     pub fn redirect(&self, registry: &str, url: &str) -> Result<()> {
         let folder = node::registries(&self.dir()).join(registry);
         std::fs::create_dir_all(&folder)?;
@@ -184,7 +188,10 @@ impl Cluster {
 
     /// Adds another name to an image of the node.
     pub fn tag(&self, image: &str, name: &str) -> Result<()> {
-        node::ctr(&self.dir(), &["images", "tag", "--force", image, name]).map(drop)
+        node::ctr(&self.dir(), &["images", "tag", "--force", image, name])?;
+        self.share_image(name, |file| {
+            node::ctr(&self.dir(), &["images", "export", &file_name(file)?, name]).map(drop)
+        })
     }
 
     /// Names and process IDs of the running programs.

@@ -75,8 +75,7 @@ pub fn up() -> Result<()> {
     // Managers go on calling machines that have been removed. That must not leave this computer by its default route.
     run("ip", &["route", "replace", "unreachable", LOAD_BALANCERS_AND_MACHINES])?;
     firewall::admit(BRIDGE)?;
-    // Pods reach other networks with the address of this computer. Within the networks of the test bed (10.210.0.0 to
-    // 10.213.255.255) addresses are not translated.
+    // Pods reach other networks with the address of this computer. That includes those of machines.
     // A neighbour in the LAN could route to the cluster, so only this computer and its containers get in.
     nft(&format!(
         r#"table ip {TABLE} {{

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, bail};
-use serde_json::json;
+use serde_json::{Value, json};
 
 use super::network::{BRIDGE, NODE_IP, NODE_IPV6, POD_SUBNET, POD_SUBNET_V6, per_family};
 use super::{NODE, cgroups};
@@ -113,8 +113,8 @@ pub fn import(dir: &Path, image: &Path) -> Result<()> {
     ctr(dir, &["images", "import", image]).map(drop)
 }
 
-pub fn kubelet(dir: &Path, tools: &ToolPaths) -> Result<Process> {
-    let config = json!({
+pub fn kubelet_config(dir: &Path) -> Value {
+    json!({
         "apiVersion": "kubelet.config.k8s.io/v1beta1", "kind": "KubeletConfiguration",
         "address": NODE_IP, "healthzPort": 0, "readOnlyPort": 0,
         "failCgroupV1": false, "cgroupDriver": "cgroupfs", "cgroupRoot": format!("/{}", cgroups::GROUP),
@@ -143,9 +143,12 @@ pub fn kubelet(dir: &Path, tools: &ToolPaths) -> Result<Process> {
         "registryPullQPS": 0, "eventRecordQPS": 0,
         "kubeAPIQPS": 100, "kubeAPIBurst": 200,
         "syncFrequency": "10s", "nodeStatusUpdateFrequency": "5s",
-    });
+    })
+}
+
+pub fn kubelet(dir: &Path, tools: &ToolPaths) -> Result<Process> {
     let path = dir.join("kubelet.json");
-    fs::write(&path, config.to_string())?;
+    fs::write(&path, kubelet_config(dir).to_string())?;
     Program::new("kubelet", tools.get(Tool::Kubelet)?, Lifetime::Independent)
         .args([
             format!("--config={}", path.display()),
@@ -158,17 +161,21 @@ pub fn kubelet(dir: &Path, tools: &ToolPaths) -> Result<Process> {
         .start(dir)
 }
 
-pub fn kube_proxy(dir: &Path, tools: &ToolPaths) -> Result<Process> {
-    let config = json!({
+pub fn kube_proxy_config(dir: &Path, node: &str, address: &str, pods: &str) -> Value {
+    json!({
         "apiVersion": "kubeproxy.config.k8s.io/v1alpha1", "kind": "KubeProxyConfiguration",
-        "mode": "nftables", "clusterCIDR": per_family(POD_SUBNET, POD_SUBNET_V6).join(","), "hostnameOverride": NODE,
-        "bindAddress": NODE_IP, "nodePortAddresses": per_family(format!("{NODE_IP}/32"), format!("{NODE_IPV6}/128")),
+        "mode": "nftables", "clusterCIDR": per_family(pods, POD_SUBNET_V6).join(","), "hostnameOverride": node,
+        "bindAddress": address, "nodePortAddresses": per_family(format!("{address}/32"), format!("{NODE_IPV6}/128")),
         "clientConnection": {"kubeconfig": dir.join("kube-proxy.kubeconfig")},
-        "healthzBindAddress": format!("{NODE_IP}:10256"), "metricsBindAddress": format!("{NODE_IP}:10249"),
+        "healthzBindAddress": format!("{address}:10256"), "metricsBindAddress": format!("{address}:10249"),
         // The settings of this computer stay unchanged.
         "conntrack": {"maxPerCore": 0, "min": 0, "tcpEstablishedTimeout": "0s", "tcpCloseWaitTimeout": "0s"},
         "nftables": {"syncPeriod": "30s", "minSyncPeriod": "100ms"},
-    });
+    })
+}
+
+pub fn kube_proxy(dir: &Path, tools: &ToolPaths) -> Result<Process> {
+    let config = kube_proxy_config(dir, NODE, NODE_IP, POD_SUBNET);
     let path = dir.join("kube-proxy.json");
     fs::write(&path, config.to_string())?;
     // At its start it cleans up after its other modes. With modprobe in PATH, that would flush the user's IPVS table.

@@ -72,7 +72,7 @@ pub async fn start(options: ClusterOptions) -> Result<Cluster> {
         Some(program) => programs.push(control_plane::agent(&dir, program, &state)?),
         None => cluster.agent = Some(InProcessAgent::start(agent::Options::of(&dir))?),
     }
-    node_ready(&client, || programs.iter().try_for_each(crate::process::Process::check)).await?;
+    node_ready(&client, NODE, || programs.iter().try_for_each(crate::process::Process::check)).await?;
     let for_services =
         programs.iter().filter(|it| ["kube-controller-manager", "kube-proxy"].contains(&it.name()));
     cgroups::prefer(for_services.chain([&etcd, &apiserver]))?;
@@ -108,13 +108,13 @@ fn objects() -> Vec<serde_json::Value> {
     ]
 }
 
-async fn node_ready(client: &Client, check: impl Fn() -> Result<()>) -> Result<()> {
+pub async fn node_ready(client: &Client, name: &str, check: impl Fn() -> Result<()>) -> Result<()> {
     let nodes: Api<Node> = Api::all(client.clone());
     let accounts: Api<ServiceAccount> = Api::default_namespaced(client.clone());
     let start = Instant::now();
     loop {
         check()?;
-        let node = nodes.get_opt(NODE).await?;
+        let node = nodes.get_opt(name).await?;
         let conditions = node.and_then(|node| node.status?.conditions).unwrap_or_default();
         let ready =
             conditions.iter().any(|condition| condition.type_ == "Ready" && condition.status == "True");

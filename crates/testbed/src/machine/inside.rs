@@ -60,6 +60,11 @@ impl Machine {
         })
     }
 
+    /// Runs a program, and blocks until it has ended.
+    pub(crate) fn run(&self, program: &str) -> Result<()> {
+        super::record::runc(&["exec", &self.id(), program]).map(drop)
+    }
+
     /// Reads a file of the running machine.
     pub async fn read_file(&self, path: &str) -> Result<String> {
         let path = path.replace('\'', r"'\''");

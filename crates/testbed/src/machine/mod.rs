@@ -36,6 +36,7 @@ pub use balancer::{Balancer, haproxy};
 pub use disk::{conflist, containerd};
 pub use host::Machine;
 pub use inside::Output;
+pub(crate) use network::pod_subnet;
 pub use network::{Network, NetworkOptions};
 pub use options::{MachineFile, MachineOptions};
 pub use record::Mount;

@@ -75,6 +75,11 @@ impl Network {
         .await?
     }
 
+    /// The same for a detached network, without a runtime.
+    pub(crate) fn remove_blocking(&self) -> Result<()> {
+        sweep::remove_network(&self.record)
+    }
+
     /// Its name.
     pub fn name(&self) -> &str {
         &self.record.name
@@ -210,7 +215,7 @@ fn free(known: &[NetworkRecord]) -> Result<(Ipv4Addr, u8)> {
 /// The subnet for the pods of a machine, with 62 addresses. This computer has a route to each of them, so they must
 /// be different. They are taken from 100.64.0.0/10, which is neither public nor used in private networks, and which
 /// has room for one subnet for each address of a machine.
-pub(super) fn pod_subnet(machine: Ipv4Addr) -> String {
+pub(crate) fn pod_subnet(machine: Ipv4Addr) -> String {
     let [_, _, network, host] = machine.octets();
     let base = Ipv4Addr::from(
         u32::from(Ipv4Addr::new(100, 64, 0, 0)) | u32::from(network) << 14 | u32::from(host) << 6,
