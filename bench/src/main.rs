@@ -15,6 +15,7 @@ mod machines;
 mod manager;
 mod peer;
 mod ready;
+mod recovery;
 mod requests;
 mod scale;
 mod simulated;
@@ -42,6 +43,8 @@ enum Command {
     Scale(scale::Args),
     /// Compares a hosted control plane with the same pods applied by hand, on real pods
     Ready(ready::Args),
+    /// Measures how hosted control planes on three nodes get over dead nodes, full volumes and a mistyped flag
+    Recovery(recovery::Args),
     /// Measures clusters of `kubectl k0smotron up`: their start alone and ten at once, idling, and their time to live
     Ci(ci::Args),
     /// Measures memory, writes, CPU and start time of the pods of hosted clusters, with real k0s in both images
@@ -70,6 +73,7 @@ async fn main() -> Result<()> {
         Command::Scale(args) => scale::run(args).await,
         Command::Convert(args) => Box::pin(convert::run(args)).await,
         Command::Ready(args) => ready::run(args).await,
+        Command::Recovery(args) => Box::pin(recovery::run(args)).await,
         Command::Snapshot(args) => Box::pin(snapshot::run(args)).await,
         Command::Ci(args) => Box::pin(ci::run(args)).await,
         Command::Density(args) => Box::pin(density::run(args)).await,

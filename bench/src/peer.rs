@@ -9,9 +9,12 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, Result};
 pub use certificates::SERVING_CERTIFICATES;
+use e2e::images;
+use e2e::k0s::K0s;
 use serde_json::Value;
 use testbed::certificates::Pair;
 use testbed::control_plane::AuditEntry;
+use testbed::image::ImageBuilder;
 
 use crate::requests::Requests;
 use crate::table::{Table, as_f64};
@@ -34,8 +37,7 @@ pub struct Implementation {
 impl Implementation {
     /// This project's.
     pub fn ours(program: &Path) -> Result<Self> {
-        let bundle =
-            release::install::Manager { program, image: e2e::images::MANAGER }.bundle("standalone")?;
+        let bundle = release::install::Manager { program, image: images::MANAGER }.bundle("standalone")?;
         Ok(Self {
             name: "Rust",
             program: program.to_owned(),
@@ -64,6 +66,24 @@ impl Implementation {
         let container = self.objects.iter().find_map(|it| it.pointer("/spec/template/spec/containers/0"));
         container.with_context(|| format!("the manifest of the {} manager has no Deployment", self.name))
     }
+}
+
+/// The images for a test bed with our manager, and for one with Go's. Some are built in `folder`, because the cache keeps one
+/// image of each name, which other runs need without these additions.
+pub fn images(ours: &Path, go: &Implementation, k0s: &K0s, folder: &Path) -> Result<[Vec<PathBuf>; 2]> {
+    let build = |name: &str, image: ImageBuilder| {
+        let file = folder.join(name);
+        image.build(&file).map(|()| file)
+    };
+    // Go's pods use getent and bash, which the official images have.
+    let common = [
+        build("k0s", images::with_k0s(k0s)?.program(Path::new("/usr/bin/getent"), "/usr/bin/getent"))?,
+        build("etcd", images::with_etcd()?.program(Path::new("/bin/bash"), "/bin/bash"))?,
+        testbed::image::busybox()?,
+    ];
+    let image = go.container()?["image"].as_str().context("the Go manager's container has no image")?;
+    let image = build("go", ImageBuilder::new(image).program(&go.program, "/manager").user("65532:65532"))?;
+    Ok([images::manager(ours)?, image].map(|manager| [&common[..], &[manager]].concat()))
 }
 
 /// Counts requests, except those for the leader's Lease, whose number only tells how long a run took.

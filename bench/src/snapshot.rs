@@ -10,12 +10,13 @@ use anyhow::{Result, anyhow, ensure};
 use testbed::s3::S3;
 
 use self::subject::Subject;
+pub use self::subject::{backup_to, with_etcdctl};
 use crate::bed_args::BedArgs;
 use crate::ready::bed::Bed;
 use crate::table::{Table, median, percentile};
 use crate::usage::Usage;
 
-const BUCKET: &str = "bench";
+pub const BUCKET: &str = "bench";
 
 /// Options of `bench snapshot`.
 #[derive(clap::Args)]

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::{Result, anyhow, bail, ensure};
 use testbed::machine::fleet::{self, FleetMachine};
-use testbed::machine::{Machine, MachineOptions, Mount};
+use testbed::machine::{Machine, MachineOptions, Mount, Network};
 
 use crate::host_images::HostImages;
 use crate::k0s::{K0s, VERSION, downloaded};
@@ -59,6 +59,18 @@ pub async fn up(count: usize, state: &Path, k0s: &K0s) -> Result<Vec<FleetMachin
         import_images(&Machine::attach(&member.network, &member.name)?, k0s).await?;
     }
     Ok(fleet)
+}
+
+/// Starts a host that joins a cluster with this token. It has no images for pods, and becomes Ready without them.
+pub async fn join_worker(network: &Network, name: &str, k0s: &K0s, token: &str) -> Result<Machine> {
+    let options = MachineOptions { name: name.into(), ..options(k0s, &HostImages::Substitutes) };
+    let host = Machine::start(network, options).await?;
+    host.wait_for_ssh().await?;
+    host.import_image(&testbed::image::pause()?).await?;
+    host.write_file("/etc/k0s.token", token).await?;
+    let arguments = crate::demo::WORKER_ARGS.join(" ");
+    host.exec(&format!("k0s install worker --token-file /etc/k0s.token {arguments} && k0s start")).await?;
+    Ok(host)
 }
 
 /// Imports what a host needs to run pods.

@@ -82,7 +82,8 @@ async fn write(api: Api<ConfigMap>, shared: Arc<Shared>, pause: Duration) -> BTr
     static WRITES: AtomicU64 = AtomicU64::new(0);
     let (mut acknowledged, mut last) = (BTreeSet::new(), Instant::now());
     let mut pending = JoinSet::new();
-    while !shared.stop.load(Ordering::Relaxed) {
+    // A failed test drops its writer.
+    while !shared.stop.load(Ordering::Relaxed) && Arc::strong_count(&shared) > 1 {
         let name = format!("write-{}-{}", std::process::id(), WRITES.fetch_add(1, Ordering::Relaxed));
         let metadata = ObjectMeta { name: Some(name.clone()), ..Default::default() };
         let object = ConfigMap { metadata, ..Default::default() };

@@ -1,13 +1,11 @@
 //! `bench ready --peer`: each implementation starts the same control planes on a test bed of its own.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::{Context as _, Result};
-use e2e::images;
 use e2e::k0s::K0s;
 use testbed::control_plane::AuditEntry;
-use testbed::image::ImageBuilder;
 
 use super::bed::Bed;
 use super::moments::Moments;
@@ -29,24 +27,10 @@ struct Measured {
 /// Runs both and prints the tables.
 pub async fn compare(args: &Args) -> Result<()> {
     let (go, (program, k0s)) = (Implementation::go()?, args.bed.programs()?);
-    // The cache keeps one image of each name, which other runs need without these additions.
     let folder = tempfile::TempDir::new()?;
-    let build = |name: &str, image: ImageBuilder| {
-        let file = folder.path().join(name);
-        image.build(&file).map(|()| file)
-    };
-    // Go's pods use getent and bash, which the official images have.
-    let common = [
-        build("k0s", images::with_k0s(&k0s)?.program(Path::new("/usr/bin/getent"), "/usr/bin/getent"))?,
-        build("etcd", images::with_etcd()?.program(Path::new("/bin/bash"), "/bin/bash"))?,
-        testbed::image::busybox()?,
-    ];
-    let with = |manager| [&common[..], &[manager]].concat();
-    let image = go.container()?["image"].as_str().context("the Go manager's container has no image")?;
-    let image = build("go", ImageBuilder::new(image).program(&go.program, "/manager").user("65532:65532"))?;
-    let ours =
-        measure(args, &Implementation::ours(&program)?, &with(images::manager(&program)?), &k0s).await?;
-    let go = measure(args, &go, &with(image), &k0s).await?;
+    let [our_images, go_images] = peer::images(&program, &go, &k0s, folder.path())?;
+    let ours = measure(args, &Implementation::ours(&program)?, &our_images, &k0s).await?;
+    let go = measure(args, &go, &go_images, &k0s).await?;
 
     let title = format!("median s of {} runs, {}, {}", args.runs(), args.storage.name(), k0s.describe());
     let mut table = Comparison::new(&title, &ours, &go);

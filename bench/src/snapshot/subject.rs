@@ -20,21 +20,13 @@ pub struct Subject<'a> {
 impl<'a> Subject<'a> {
     pub fn create(bed: &'a Bed, store: &S3) -> Result<Self> {
         let this = Self { bed, mebibytes: 0 };
-        let data = json!({
-            "AWS_ACCESS_KEY_ID": s3::ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": s3::SECRET_KEY,
-            "ca.crt": store.ca(), "identity": s3::age_identity()?,
-        });
-        this.add(
-            &json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "store"}, "stringData": data}),
-        )?;
+        let (secret, backup) = backup_to(store, NAMESPACE)?;
+        this.add(&secret)?;
         this.add(&json!({"apiVersion": "k0smotron.io/v1beta2", "kind": "Cluster", "metadata": {"name": NAME}, "spec": {
             "version": bed.version,
             "service": {"type": "ClusterIP"},
             "storage": {"type": "etcd", "etcd": {"persistence": {"size": "8Gi"}}},
-            "backup": {
-                "encryptionSecretName": "store",
-                "s3": {"bucket": BUCKET, "endpoint": store.tls_endpoint(), "secretName": "store"},
-            },
+            "backup": backup,
         }}))?;
         bed.kubectl(&["wait", "--for=condition=Available", "--timeout=10m", "clusters.k0smotron.io", NAME])?;
         Ok(this)
@@ -64,11 +56,7 @@ impl<'a> Subject<'a> {
     }
 
     fn in_etcd(&self, script: &str) -> Result<String> {
-        let script = format!(
-            "cd /var/lib/k0s/pki/etcd; export ETCDCTL_ENDPOINTS=https://127.0.0.1:2379 ETCDCTL_COMMAND_TIMEOUT=1m \
-             ETCDCTL_DIAL_TIMEOUT=1m ETCDCTL_CACERT=ca.crt ETCDCTL_CERT=server.crt ETCDCTL_KEY=server.key; {script}"
-        );
-        self.bed.kubectl(&["exec", &format!("kmc-{NAME}-etcd-0"), "--", "sh", "-ec", &script])
+        self.bed.kubectl(&["exec", &format!("kmc-{NAME}-etcd-0"), "--", "sh", "-ec", &with_etcdctl(script)])
     }
 
     /// Runs a command of the plugin, which lies beside the manager.
@@ -88,4 +76,26 @@ impl Drop for Subject<'_> {
             eprintln!("snapshot: {error:#}");
         }
     }
+}
+
+/// The Secret for a store, and the `spec.backup` that uses it.
+pub fn backup_to(store: &S3, namespace: &str) -> Result<(Value, Value)> {
+    let data = json!({
+        "AWS_ACCESS_KEY_ID": s3::ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": s3::SECRET_KEY,
+        "ca.crt": store.ca(), "identity": s3::age_identity()?,
+    });
+    let metadata = json!({"name": "store", "namespace": namespace});
+    let s3 = json!({"bucket": BUCKET, "endpoint": store.tls_endpoint(), "secretName": "store"});
+    Ok((
+        json!({"apiVersion": "v1", "kind": "Secret", "metadata": metadata, "stringData": data}),
+        json!({"encryptionSecretName": "store", "s3": s3}),
+    ))
+}
+
+/// A script for an etcd pod, in which etcdctl talks to that member.
+pub fn with_etcdctl(script: &str) -> String {
+    format!(
+        "cd /var/lib/k0s/pki/etcd; export ETCDCTL_ENDPOINTS=https://127.0.0.1:2379 ETCDCTL_COMMAND_TIMEOUT=1m \
+         ETCDCTL_DIAL_TIMEOUT=1m ETCDCTL_CACERT=ca.crt ETCDCTL_CERT=server.crt ETCDCTL_KEY=server.key; {script}"
+    )
 }

@@ -1,146 +1,26 @@
-//! A cluster with something in it, and the census that shows whether all of it is still there. It needs real k0s.
+//! The census of a scenario's cluster.
 
-use std::collections::BTreeMap;
+use anyhow::Result;
+use e2e::lived_in;
+pub use e2e::lived_in::furnish_machines;
+use serde_json::Value;
 
-use anyhow::{Result, ensure};
-use kube::api::{DynamicObject, ListParams};
-use kube::{Api, Client, Discovery};
-use serde_json::{Value, json};
-use testbed::control_plane::apply;
+use super::{TestRun, workload_client};
 
-use super::{TestRun, answer, differences, name, workload_client};
-
-/// The beginnings of `kind/namespace/name` for all that may differ. Of the rest, status and write counters may.
-const MAY_DIFFER: &[&str] = &[
-    // They record what processes do.
-    "Event/",
-    "Lease/",
-    "CertificateSigningRequest/",
-    // They stand for controllers, which are replaced, or have their addresses.
-    "Node/",
-    "CSINode/",
-    "ControlNode/",
-    "EtcdMember/",
-    "Pod/kube-system/",
-    "Endpoints/",
-    "EndpointSlice/",
-    // They exist only during a join.
-    "Secret/kube-system/bootstrap-token-",
-    // k0s gives the agents the number of controllers.
-    "DaemonSet/kube-system/konnectivity-agent",
-    "ControllerRevision/kube-system/konnectivity-agent",
-    // k0s writes its empty default when the configuration is applied again.
-    "ClusterConfig/kube-system/k0s (k0s.k0sproject.io/v1beta1).spec.konnectivity.externalAddress",
-    // k0s rolls CoreDNS out again while a rollout adds a Node.
-    "ReplicaSet/kube-system/coredns",
-    "Deployment/kube-system/coredns (apps/v1).metadata.annotations.deployment.kubernetes.io/revision",
-    // k0s 1.35 writes the arguments in random order, which makes a new revision. They are compared sorted.
-    "ControllerRevision/kube-system/kube-proxy",
-    "DaemonSet/kube-system/kube-proxy (apps/v1).metadata.annotations",
-    // See `set_canaries`.
-    "ConfigMap/default/canary-",
-];
-const STACKS: [&str; 5] = ["calico", "calico_init", "coredns", "kubeproxy", "shelf"];
-
-const CHART: &str = "{apiVersion: v2, name: books, version: 1.0.0}";
-const CLAIM: &str = "kind: PersistentVolumeClaim\napiVersion: v1\nmetadata: {name: books}\n\
-    spec: {accessModes: [ReadWriteOnce], resources: {requests: {storage: 1Gi}}}\n";
-const SHELF: &str =
-    "kind: ConfigMap\napiVersion: v1\nmetadata: {name: shelf, namespace: default}\ndata: {rows: '3'}\n";
-
-fn configure(config: &mut Value) {
-    let chart =
-        json!({"name": "books", "chartname": "/opt/chart", "version": "1.0.0", "namespace": "default"});
-    let more = json!({"spec": {
-        "network": {"provider": "calico"},
-        // Hosts have no images of Calico, and must not ask a registry.
-        "images": {"default_pull_policy": "Never"},
-        "extensions": {"helm": {"charts": [chart]}},
-    }});
-    k0s::merge(config, more);
-}
-
-/// Gives a hosted control plane Calico, a Helm release and a stack. Returns the ConfigMap with their files.
 pub fn furnish_pods(run: &TestRun, spec: &mut Value) -> Value {
-    configure(&mut spec["k0sConfig"]);
-    let files = |all: &[[&str; 2]]| json!({"name": "furniture", "items": all.iter().map(|[key, path]| json!({"key": key, "path": path})).collect::<Value>()});
-    spec["mounts"] = json!([{"path": "/opt/chart", "configMap": files(&[["chart", "Chart.yaml"], ["claim", "templates/claim.yaml"]])}]);
-    spec["manifests"] = json!([{"name": "shelf", "configMap": files(&[["shelf", "shelf.yaml"]])}]);
-    spec["controlPlaneFlags"] = json!(["--disable-components=metrics-server"]);
-    json!({
-        "apiVersion": "v1", "kind": "ConfigMap", "data": {"chart": CHART, "claim": CLAIM, "shelf": SHELF},
-        "metadata": {"name": "furniture", "namespace": run.namespace, "labels": {"clusterctl.cluster.x-k8s.io/move": ""}},
-    })
+    lived_in::furnish_pods(&run.namespace, spec)
 }
 
-/// The same for a K0sControlPlane.
-pub fn furnish_machines(spec: &mut Value) {
-    configure(&mut spec["k0sConfigSpec"]["k0s"]);
-    spec["k0sConfigSpec"]["files"] = json!([
-        {"path": "/opt/chart/Chart.yaml", "content": CHART},
-        {"path": "/opt/chart/templates/claim.yaml", "content": CLAIM},
-        {"path": "/var/lib/k0s/manifests/shelf/shelf.yaml", "content": SHELF},
-    ]);
-}
-
-/// Every object of a cluster.
 pub struct Census<'a> {
     run: &'a TestRun,
     cluster: &'a str,
-    objects: BTreeMap<String, Value>,
+    objects: lived_in::Census,
 }
 
 impl<'a> Census<'a> {
-    /// Adds a user's objects to a furnished cluster, and waits until it is at rest.
     pub async fn after_moving_in(run: &'a TestRun, cluster: &'a str) -> Result<Self> {
-        ensure!(run.bed.k0s.genuine(), "the stand-in has neither Calico nor Helm; set K0S_BINARY");
         let client = workload_client(run, cluster).await?;
-        let own = serde_saphyr::from_multiple::<Value>(include_str!("lived_in.yaml"))?;
-        for object in &own {
-            answer("the user's objects are accepted", || apply(&client, std::slice::from_ref(object)))
-                .await?;
-        }
-        let objects = answer("the cluster is furnished and at rest", || async {
-            let first = count(&client).await?;
-            for wanted in [
-                "PersistentVolumeClaim/default/books",
-                "ConfigMap/default/shelf",
-                "DaemonSet/kube-system/calico-node",
-                "DaemonSet/kube-system/kube-proxy",
-                "ReplicaSet/kube-system/coredns",
-            ] {
-                ensure!(first.keys().any(|it| it.starts_with(wanted)), "there is no {wanted}");
-            }
-            for object in &own {
-                let kind = format!("{}/", object["kind"].as_str().unwrap_or_default());
-                let is_counted =
-                    first.iter().any(|(key, it)| key.starts_with(&kind) && name(it) == name(object));
-                ensure!(is_counted, "no list has {kind}{}", name(object));
-            }
-            // k0s would begin an unfinished installation again.
-            ensure!(
-                first.values().any(|it| it["metadata"]["labels"]["status"] == "deployed"),
-                "Helm is not done"
-            );
-            // k0s adapts CoreDNS every ten seconds.
-            tokio::time::sleep(std::time::Duration::from_secs(12)).await;
-            ensure_same(&first, &count(&client).await?, &[]).map(|()| first)
-        });
-        let this = Self { run, cluster, objects: objects.await? };
-        this.set_canaries(&client).await.map(|()| this)
-    }
-
-    /// k0s prunes each when it next applies that stack, which it does only at a start or after a change.
-    async fn set_canaries(&self, client: &Client) -> Result<()> {
-        let has_files = !k0s::Feature::ChartsWithoutFiles.in_version(&self.run.version().parse()?);
-        let canary = |stack: &str| {
-            let name = format!("canary-{}", stack.replace('_', "-"));
-            let metadata =
-                json!({"name": name, "namespace": "default", "labels": {"k0s.k0sproject.io/stack": stack}});
-            json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata})
-        };
-        apply(client, &STACKS.into_iter().chain(has_files.then_some("helm")).map(canary).collect::<Vec<_>>())
-            .await
+        Ok(Self { run, cluster, objects: lived_in::Census::after_moving_in(client, &run.bed.k0s).await? })
     }
 
     /// Compares the objects once k0s has applied all its stacks again.
@@ -150,65 +30,9 @@ impl<'a> Census<'a> {
 
     /// The same after a change that is meant to alter what begins like one of `changed`.
     pub async fn is_the_same_except(&self, changed: &[&str], after: &str) -> Result<()> {
-        let client = answer("k0s has applied all stacks again", || async {
-            let client = workload_client(self.run, self.cluster).await?;
-            let maps = Api::<k8s_openapi::api::core::v1::ConfigMap>::namespaced(client.clone(), "default");
-            let left = maps.list(&ListParams::default()).await?.into_iter().filter_map(|it| it.metadata.name);
-            let left: Vec<_> = left.filter(|it| it.starts_with("canary-")).collect();
-            ensure!(left.is_empty(), "{left:?} are left");
-            Ok(client)
-        })
-        .await?;
-        // Objects without a namespace are pruned after the canaries.
-        tokio::time::sleep(std::time::Duration::from_secs(5)).await;
-        ensure_same(&self.objects, &answer("all kinds are listed", || count(&client)).await?, changed)?;
-        let compared = self.objects.keys().filter(|it| !may_differ(it, changed)).count();
+        let compared =
+            self.objects.compare_after_restart(|| workload_client(self.run, self.cluster), changed).await?;
         self.run.log(&format!("{}: all {compared} objects are the same after {after}", self.run.namespace));
-        self.set_canaries(&client).await
+        Ok(())
     }
-}
-
-fn may_differ(what: &str, changed: &[&str]) -> bool {
-    MAY_DIFFER.iter().chain(changed).any(|it| what.starts_with(it))
-}
-
-fn ensure_same(
-    before: &BTreeMap<String, Value>,
-    after: &BTreeMap<String, Value>,
-    changed: &[&str],
-) -> Result<()> {
-    let found = differences(before, after).into_iter().filter(|it| !may_differ(it, changed));
-    let found: Vec<_> = found.map(|it| format!("{it:.300}")).collect();
-    ensure!(found.is_empty(), "the census differs:\n{}", found.join("\n"));
-    Ok(())
-}
-
-async fn count(client: &Client) -> Result<BTreeMap<String, Value>> {
-    let (discovery, mut all) = (Discovery::new(client.clone()).run().await?, BTreeMap::new());
-    for (kind, can) in discovery.groups().flat_map(kube::discovery::ApiGroup::resources_by_stability) {
-        // What cannot be watched is not stored.
-        if !can.supports_operation("watch") {
-            continue;
-        }
-        for mut object in
-            Api::<DynamicObject>::all_with(client.clone(), &kind).list(&ListParams::default()).await?
-        {
-            let meta = &mut object.metadata;
-            (meta.resource_version, meta.managed_fields, meta.generation) = (None, None, None);
-            let (namespace, mut object) = (meta.namespace.clone().unwrap_or_default(), json!(object));
-            object["status"] = Value::Null;
-            if name(&object) == "kube-proxy"
-                && let Some(Value::Array(args)) = object.pointer_mut("/spec/template/spec/containers/0/args")
-            {
-                args.sort_by_key(Value::to_string);
-            }
-            all.insert(format!("{}/{namespace}/{} ({})", kind.kind, name(&object), kind.api_version), object);
-        }
-    }
-    for (_, crd) in all.iter().filter(|(key, _)| key.starts_with("CustomResourceDefinition/")) {
-        let mut kinds = discovery.groups().flat_map(kube::discovery::ApiGroup::resources_by_stability);
-        let is_listed = kinds.any(|(kind, _)| format!("{}.{}", kind.plural, kind.group) == name(crd));
-        ensure!(is_listed, "discovery lacks {}", name(crd));
-    }
-    Ok(all)
 }

@@ -12,9 +12,8 @@ mod traffic;
 mod workload;
 
 use std::path::{Path, PathBuf};
-use std::time::{Duration, Instant};
 
-use anyhow::{Result, bail};
+use anyhow::Result;
 use e2e::bed::{Bed, BedOptions};
 use e2e::k0s::{self, K0s};
 use e2e::progress::Progress;
@@ -22,6 +21,7 @@ use kube::Client;
 use serde_json::{Value, json};
 use testbed::Cluster;
 
+pub use e2e::wait::{INTERVAL, TIMEOUT, answer, eventually};
 pub use extension::Extension;
 pub use faulty_manager::FaultyManager;
 pub use fleet::Fleet;
@@ -36,13 +36,6 @@ pub use objects::{
 pub use plug_in::PlugIn;
 pub use traffic::{Traffic, settle};
 pub use workload::{workload_client, workload_config};
-
-/// Much longer than any step takes, so a test that waits longer has failed.
-pub const TIMEOUT: Duration = Duration::from_mins(5);
-/// The interval between checks.
-const INTERVAL: Duration = Duration::from_millis(300);
-/// A check that takes long, such as a run of kubectl, waits as long again, up to this time.
-const LONGEST_INTERVAL: Duration = Duration::from_secs(2);
 
 /// The flag of k0s for a control plane that never gets a Node. These components would only use CPU there.
 pub const WITHOUT_NODES: &str = "--disable-components=kube-controller-manager,kube-scheduler,metrics-server";
@@ -129,27 +122,6 @@ impl TestRun {
 
     pub fn kubeconfig(&self) -> PathBuf {
         self.kubeconfig.clone()
-    }
-}
-
-/// Waits until a condition is true.
-pub async fn eventually<F: Future<Output = Result<bool>>>(what: &str, holds: impl Fn() -> F) -> Result<()> {
-    let check = || async { if holds().await? { Ok(()) } else { bail!("this is not the case") } };
-    answer(what, check).await
-}
-
-/// Repeats a request until it succeeds, and returns its result.
-pub async fn answer<T, F: Future<Output = Result<T>>>(what: &str, ask: impl Fn() -> F) -> Result<T> {
-    let began = Instant::now();
-    loop {
-        let asked = Instant::now();
-        match ask().await {
-            Ok(answer) => return Ok(answer),
-            Err(error) if began.elapsed() > TIMEOUT => {
-                bail!("timed out after {TIMEOUT:?}: {what}: {error:#}")
-            }
-            Err(_) => tokio::time::sleep(asked.elapsed().clamp(INTERVAL, LONGEST_INTERVAL)).await,
-        }
     }
 }
 

@@ -1,9 +1,10 @@
 //! Helpers for objects of the management cluster: apply, read, wait, delete.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Instant;
 
 use anyhow::{Context, Result, ensure};
+pub use e2e::objects::{condition, differences, name};
 use k8s_openapi::api::core::v1::Event;
 use kube::api::{Api, DeleteParams, DynamicObject, ListParams, Patch, PatchParams};
 use kube::core::GroupVersionKind;
@@ -169,18 +170,6 @@ impl TestRun {
     }
 }
 
-pub fn name(object: &Value) -> &str {
-    object["metadata"]["name"].as_str().unwrap_or_default()
-}
-
-/// Status, reason and message of a condition.
-pub fn condition<'a>(object: &'a Value, type_: &str) -> Option<(&'a str, &'a str, &'a str)> {
-    let mut conditions = object["status"]["conditions"].as_array()?.iter();
-    let found = conditions.find(|condition| condition["type"] == type_)?;
-    let text = |key: &str| found[key].as_str().unwrap_or_default();
-    Some((text("status"), text("reason"), text("message")))
-}
-
 /// All objects that the managers can write, by kind and name.
 pub async fn written(run: &TestRun) -> Result<BTreeMap<String, Value>> {
     let kinds = "kmc,k0smotroncontrolplane,k0scontrolplane,k0scontrollerconfig,pooledremotemachine,k0sworkerconfig,remotemachine,remotecluster,statefulset,service,configmap,secret,jointokenrequest";
@@ -194,32 +183,4 @@ pub async fn objects_of(run: &TestRun, kinds: &str) -> Result<BTreeMap<String, V
     let items = all["items"].as_array().context("no list")?;
     let name = |item: &Value| format!("{} {} {}", item["apiVersion"], item["kind"], item["metadata"]["name"]);
     Ok(items.iter().map(|item| (name(item), item.clone())).collect())
-}
-
-/// Describes the fields in which objects differ.
-pub fn differences(before: &BTreeMap<String, Value>, after: &BTreeMap<String, Value>) -> Vec<String> {
-    let mut all = Vec::new();
-    let names: BTreeSet<_> = before.keys().chain(after.keys()).collect();
-    for name in names {
-        let side = |objects: &BTreeMap<String, Value>| objects.get(name).cloned().unwrap_or_default();
-        compare(name, &side(before), &side(after), &mut all);
-    }
-    all
-}
-
-fn compare(path: &str, before: &Value, after: &Value, all: &mut Vec<String>) {
-    match (before, after) {
-        (Value::Object(one), Value::Object(other)) => {
-            for key in one.keys().chain(other.keys().filter(|key| !one.contains_key(*key))) {
-                compare(&format!("{path}.{key}"), &before[key], &after[key], all);
-            }
-        }
-        (Value::Array(one), Value::Array(other)) if one.len() == other.len() => {
-            for (index, (one, other)) in one.iter().zip(other).enumerate() {
-                compare(&format!("{path}[{index}]"), one, other, all);
-            }
-        }
-        _ if before != after => all.push(format!("{path}: {before} -> {after}")),
-        _ => {}
-    }
 }
