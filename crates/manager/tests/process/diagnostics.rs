@@ -163,7 +163,17 @@ async fn p_18_readyz_waits_for_the_caches_and_healthz_does_not_depend_on_the_api
     );
     bed.server.start_apiserver().await?;
     manager.until_ready().await?;
-    assert_eq!(manager.health("/readyz?verbose").await, Some((200, "[+]ping ok\n[+]caches ok\n".to_owned())));
+    // The controllers for backups begin once Snapshots are served, and readiness does not wait for them.
+    eventually("all controllers have begun", || async {
+        let (code, text) = manager.health("/readyz?verbose").await.context("no answer")?;
+        assert!(code == 200 && text.starts_with("[+]ping ok\n[+]caches ok\n"), "{text}");
+        assert!(
+            text.lines().skip(2).all(|line| line.contains("snapshot") || line.contains("backup")),
+            "{text}"
+        );
+        Ok(text.lines().count() == 2)
+    })
+    .await?;
 
     bed.server.stop_apiserver();
     // Longer than the interval after which a missing heartbeat would count as a failure.
