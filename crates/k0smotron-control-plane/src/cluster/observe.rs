@@ -15,6 +15,7 @@ mod recovery;
 mod refused_pods;
 mod routes;
 mod secrets;
+mod spec;
 pub(super) mod trial;
 mod workload_cluster;
 
@@ -35,6 +36,7 @@ use super::model::names::Names;
 use super::objects::inventory;
 use super::rules::address::exposure;
 use super::rules::adoption::former;
+use super::rules::extent::Extent;
 use super::rules::from_go::recognition;
 use super::rules::recovery::request;
 use super::rules::spec::validation;
@@ -61,60 +63,67 @@ pub(super) async fn observe(
         hosted.read_hosting(reconcile, &mut seen).await?;
     }
     let takes_over = recognition::is_due(&seen);
-    if takes_over {
-        if recognition::obstacle(&seen).is_some() {
-            return Ok(seen);
-        }
-        hosted.read_shared_ca(&mut seen).await?;
-        // Its StatefulSets would be set aside as those of a deleted cluster.
-        if hosted.remote.is_some() && seen.origin.root_owner.is_none() {
-            return Ok(seen);
-        }
-        hosted.read_go_config(&mut seen).await?;
-        recognition::forget(&mut seen);
+    if takes_over && !hosted.read_for_take_over(&mut seen).await? {
+        return Ok(seen);
     }
     former::set_aside(&mut seen);
-    if seen.deleting {
-        // A StatefulSet of somebody else must not be deleted.
-        seen.control_plane.take_if(|set| !seen.origin.ownership(set).is_own());
-        seen.etcd.take_if(|set| !seen.origin.ownership(set).is_own());
-        return Ok(seen);
+    match Extent::of(&seen) {
+        Extent::Obstructed(_) => {}
+        Extent::Deletion => {
+            // A StatefulSet of somebody else must not be deleted.
+            seen.control_plane.take_if(|set| !seen.origin.ownership(set).is_own());
+            seen.etcd.take_if(|set| !seen.origin.ownership(set).is_own());
+        }
+        Extent::WithoutRootOwner | Extent::FormerCluster => {
+            hosted.read_recovery(reconcile, &mut seen).await?;
+        }
+        Extent::TakeOver | Extent::Whole => {
+            read_inputs(hosted, reconcile, &mut seen).await?;
+            if !takes_over {
+                read_what_runs(hosted, reconcile, &mut seen).await?;
+            }
+        }
     }
-    if !seen.former.is_empty() || (hosted.remote.is_some() && seen.origin.root_owner.is_none()) {
-        hosted.read_recovery(reconcile, &mut seen).await?;
-        return Ok(seen);
-    }
-    let names = seen.names();
-    hosted.read_replaced_sets(&mut seen, &names).await?;
-    if seen.sets().any(|set| set.fact.recorded) {
-        hosted.read_by_go_labels(reconcile, &mut seen).await?;
-    }
-    recognition::read_spec(&mut seen);
-    hosted.read_routes(reconcile, &mut seen).await?;
-    hosted.check_prefix(&reconcile.object, &mut seen);
-    hosted.choose_spec(&mut seen, reconcile).await?;
-    read_nodes(hosted, &mut seen).await;
-    foreign_objects::set_aside(&mut seen);
-    hosted.read_recovery(reconcile, &mut seen).await?;
-    let parts: Vec<_> = validation::wanted(&seen).iter().flat_map(inventory::needed).collect();
-    hosted.read_secrets(reconcile, &mut seen, &parts).await?;
-    hosted.read_foreign_objects(reconcile, &mut seen, &parts).await?;
-    if takes_over {
-        return Ok(seen);
-    }
-    read_unwatched_claim(hosted, &mut seen).await?;
-    hosted.try_growths(&mut seen, reconcile).await?;
-    seen.missing_pods = hosted.try_missing_pods(&seen, reconcile).await;
-    hosted.read_members(&mut seen, &reconcile.key).await?;
-    hosted.read_databases(&mut seen, &reconcile.key).await?;
-    seen.budgets = read_budgets(&hosted.budgets, &seen);
-    hosted.read_workload_cluster(&mut seen, &reconcile.key).await?;
-    hosted.keep_address_of_held_back_pods(&mut seen, reconcile).await?;
-    hosted.try_routes(reconcile, &mut seen).await?;
-    hosted.find_forbidden_hosts(&reconcile.object, &mut seen);
-    // The type of the Service may be another one now.
-    read_nodes(hosted, &mut seen).await;
     Ok(seen)
+}
+
+/// The spec to follow, and what it refers to.
+async fn read_inputs(
+    hosted: &Hosted,
+    reconcile: &Reconcile<HostedCluster>,
+    seen: &mut Observed,
+) -> anyhow::Result<()> {
+    hosted.read_replaced_sets(seen, &seen.names()).await?;
+    if seen.sets().any(|set| set.fact.recorded) {
+        hosted.read_by_go_labels(reconcile, seen).await?;
+    }
+    hosted.choose_spec(seen, reconcile).await?;
+    read_nodes(hosted, seen).await;
+    foreign_objects::set_aside(seen);
+    hosted.read_recovery(reconcile, seen).await?;
+    let parts: Vec<_> = validation::wanted(seen).iter().flat_map(inventory::needed).collect();
+    hosted.read_secrets(reconcile, seen, &parts).await?;
+    hosted.read_foreign_objects(reconcile, seen, &parts).await
+}
+
+async fn read_what_runs(
+    hosted: &Hosted,
+    reconcile: &Reconcile<HostedCluster>,
+    seen: &mut Observed,
+) -> anyhow::Result<()> {
+    read_unwatched_claim(hosted, seen).await?;
+    hosted.try_growths(seen, reconcile).await?;
+    seen.missing_pods = hosted.try_missing_pods(seen, reconcile).await;
+    hosted.read_members(seen, &reconcile.key).await?;
+    hosted.read_databases(seen, &reconcile.key).await?;
+    seen.budgets = read_budgets(&hosted.budgets, seen);
+    hosted.read_workload_cluster(seen, &reconcile.key).await?;
+    hosted.keep_address_of_held_back_pods(seen, reconcile).await?;
+    hosted.try_routes(reconcile, seen).await?;
+    hosted.find_forbidden_hosts(&reconcile.object, seen);
+    // The type of the Service may be another one now.
+    read_nodes(hosted, seen).await;
+    Ok(())
 }
 
 /// What is known of a cluster without a look at its generated objects.

@@ -16,6 +16,7 @@ use crate::cluster::model::facts::Seen;
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::rules::adoption::root_owner::{TAKE_OVER, root_owner};
+use crate::cluster::rules::extent::Extent;
 use crate::cluster::rules::from_go::{kept, recognition};
 
 impl Hosted {
@@ -64,8 +65,23 @@ impl Hosted {
         Ok(())
     }
 
+    /// Reads what a take-over needs besides; `false` if the observation ends here.
+    pub(super) async fn read_for_take_over(&self, seen: &mut Observed) -> anyhow::Result<bool> {
+        if matches!(Extent::of(seen), Extent::Obstructed(_)) {
+            return Ok(false);
+        }
+        self.read_shared_ca(seen).await?;
+        // Its StatefulSets would be set aside as those of a deleted cluster.
+        if matches!(Extent::of(seen), Extent::WithoutRootOwner) {
+            return Ok(false);
+        }
+        self.read_go_config(seen).await?;
+        recognition::forget(seen);
+        Ok(true)
+    }
+
     /// The cache keeps no content of the ConfigMap from which Go's pods start.
-    pub(super) async fn read_go_config(&self, seen: &mut Observed) -> anyhow::Result<()> {
+    async fn read_go_config(&self, seen: &mut Observed) -> anyhow::Result<()> {
         if kept::has_go_pods(seen) {
             let (api, name) = (
                 Api::<ConfigMap>::namespaced(self.context.client().clone(), &seen.origin.namespace),
@@ -82,7 +98,7 @@ impl Hosted {
     }
 
     /// Go's root owner does not say whose it is. It is this cluster's if its own kubeconfig has the CA there (T-10).
-    pub(super) async fn read_shared_ca(&self, seen: &mut Observed) -> anyhow::Result<()> {
+    async fn read_shared_ca(&self, seen: &mut Observed) -> anyhow::Result<()> {
         let Some(root) = root_owner(seen).filter(|_| self.remote.is_some()).cloned() else { return Ok(()) };
         let (namespace, name) = (&seen.origin.namespace, &seen.origin.name);
         let value = |secret: Option<Secret>, key: &str| Some(secret?.data?.remove(key)?.0);

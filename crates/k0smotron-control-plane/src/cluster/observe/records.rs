@@ -1,11 +1,10 @@
-//! What earlier reconciles have recorded: the last valid spec, replaced StatefulSets, and the root owner.
+//! What earlier reconciles have recorded: replaced StatefulSets and the root owner.
 
-use api::{HostedCluster, HostedControlPlaneSpec};
+use api::HostedCluster;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::Api;
 use reconcile::{Key, Reconcile};
 
-use super::database::read_source;
 use crate::cluster::clients::hosted::Hosted;
 use crate::cluster::model::facts::{Seen, SetFact};
 use crate::cluster::model::hosting::Hosting;
@@ -13,75 +12,9 @@ use crate::cluster::model::names::Names;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::rules::adoption::handover;
 use crate::cluster::rules::adoption::root_owner::{own_root_owner, root_owner};
-use crate::cluster::rules::from_go::recognition;
-use crate::cluster::rules::spec::{accepted, validation};
 use crate::cluster::rules::storage::replacement;
-use crate::cluster::situation::Situation;
 
 impl Hosted {
-    /// Reads what the choice of the spec depends on: its data source, a dry run, and the record.
-    pub(super) async fn choose_spec(
-        &self,
-        seen: &mut Observed,
-        reconcile: &Reconcile<HostedCluster>,
-    ) -> anyhow::Result<()> {
-        let client = self.management.context.client();
-        // The name of a Secret becomes a part of a URL.
-        let is_readable = seen.errors.is_empty();
-        if is_readable {
-            seen.source = read_source(client, &reconcile.key.namespace, &seen.spec).await?;
-        }
-        if accepted::record_of(seen).is_none() || recognition::is_due(seen) {
-            return Ok(());
-        }
-        let mut errors = validation::errors(seen);
-        let mut retry = None;
-        if errors.is_empty()
-            && !accepted::is_recorded(seen)
-            && let Some(trial) = self.try_spec(seen, reconcile).await?
-        {
-            retry = Some(trial.until);
-            errors.extend(trial.refusal);
-        }
-        if !errors.is_empty()
-            && let Some(accepted) = self.recorded_spec(reconcile).await?
-        {
-            let is_read = is_readable && accepted.storage == seen.spec.storage;
-            accepted::fall_back(seen, accepted, errors, retry);
-            if !is_read {
-                seen.source = read_source(client, &reconcile.key.namespace, &seen.spec).await?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Takes the address and the ports of the API from the recorded spec while pods get no new template. These pods
-    /// keep their ports and certificates, so the Service must still lead to them.
-    pub(super) async fn keep_address_of_held_back_pods(
-        &self,
-        seen: &mut Observed,
-        reconcile: &Reconcile<HostedCluster>,
-    ) -> anyhow::Result<()> {
-        let held_back = accepted::is_changing(seen)
-            && Situation::of(seen).is_ok_and(|situation| situation.templates_held_back);
-        if held_back && let Some(accepted) = self.recorded_spec(reconcile).await? {
-            let asked = inputs_of_address(&seen.spec);
-            accepted::keep_address(&mut seen.spec, accepted);
-            seen.holds_address = asked != inputs_of_address(&seen.spec);
-        }
-        Ok(())
-    }
-
-    pub(super) async fn recorded_spec(
-        &self,
-        reconcile: &Reconcile<HostedCluster>,
-    ) -> anyhow::Result<Option<HostedControlPlaneSpec>> {
-        let name = Names::new(&reconcile.key.name).accepted_spec();
-        let record =
-            reconcile::read_secret(self.management.context.client(), &reconcile.key.namespace, &name).await?;
-        Ok(record.as_ref().and_then(accepted::read))
-    }
-
     /// Puts its record in the place of a StatefulSet that has been deleted and not been created again.
     pub(super) async fn read_replaced_sets(&self, seen: &mut Observed, names: &Names) -> anyhow::Result<()> {
         if seen.control_plane.is_none() {
@@ -125,15 +58,4 @@ impl Hosted {
         }
         Ok(())
     }
-}
-
-fn inputs_of_address(spec: &HostedControlPlaneSpec) -> serde_json::Value {
-    let routes = spec.routing().map(|it| (it.api_host, it.konnectivity_host, it.port));
-    serde_json::json!([
-        spec.pinned_address(),
-        routes,
-        spec.service_type(),
-        spec.api_port(),
-        spec.konnectivity_port()
-    ])
 }

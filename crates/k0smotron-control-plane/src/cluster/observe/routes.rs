@@ -1,8 +1,8 @@
 //! The routes of a cluster behind an Ingress or a Gateway, and the handshake through them.
 
 use anyhow::bail;
+use api::HostedCluster;
 use api::hosted::CertificateType;
-use api::{HostedCluster, HostedControlPlaneSpec};
 use cluster_api::ValidationError;
 use jiff::SignedDuration;
 use reconcile::{Key, Reconcile, Served};
@@ -14,7 +14,6 @@ use crate::cluster::model::names::Names;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::routes::{Obstacle, Port};
 use crate::cluster::rules::address::routing;
-use crate::cluster::rules::spec::accepted;
 
 /// A host name may be held by the route of a deleted cluster, whose removal triggers no other cluster.
 const ROUTE_MAY_BE_GONE: SignedDuration = SignedDuration::from_secs(10);
@@ -102,32 +101,8 @@ impl Hosted {
         seen.routes.forbidden = hosts;
     }
 
-    /// Tries the routes. A running cluster keeps its recorded address until new ones work.
-    pub(super) async fn try_routes(
-        &self,
-        reconcile: &Reconcile<HostedCluster>,
-        seen: &mut Observed,
-    ) -> anyhow::Result<()> {
-        if seen.spec.routing().is_none() {
-            self.remember(&reconcile.key, |memory| memory.attempt = None);
-            return Ok(());
-        }
-        let may_move = accepted::is_changing(seen);
-        let recorded = if may_move { self.recorded_spec(reconcile).await? } else { None };
-        let former = recorded.filter(|recorded| address(recorded) != address(&seen.spec));
-        seen.routes.attempt = self.shake_hands(&reconcile.key, seen, former.is_some()).await?;
-        if let Some(former) = former {
-            seen.routes.next = Some(Box::new(seen.spec.clone()));
-            match routing::why_not_move(seen) {
-                Some(_) => accepted::keep_address(&mut seen.spec, former),
-                None => seen.routes.next = None,
-            }
-        }
-        Ok(())
-    }
-
     /// The last handshake with these settings, which is made now if one is due. `awaited`: the cluster waits for it.
-    async fn shake_hands(
+    pub(super) async fn shake_hands(
         &self,
         key: &Key,
         seen: &Observed,
@@ -154,9 +129,4 @@ impl Hosted {
         self.remember(key, |memory| memory.attempt = Some(attempt.clone()));
         Ok(Some(attempt))
     }
-}
-
-/// What workers know of the routes, and the kind of these.
-fn address(spec: &HostedControlPlaneSpec) -> Option<(&str, &str, &str, u16)> {
-    spec.routing().map(|routing| (routing.path, routing.api_host, routing.konnectivity_host, routing.port))
 }

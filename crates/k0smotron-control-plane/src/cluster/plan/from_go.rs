@@ -25,6 +25,7 @@ use crate::cluster::objects::template::{
 };
 use crate::cluster::objects::{customise, service};
 use crate::cluster::rules::adoption::root_owner::{TAKE_OVER, root_owner};
+use crate::cluster::rules::extent::Extent;
 use crate::cluster::rules::from_go::{conversion, kept, keys, recognition};
 use crate::cluster::rules::pods::hibernation;
 use crate::cluster::rules::spec::validation;
@@ -61,21 +62,20 @@ pub fn plan(seen: &Observed) -> Option<ClusterPlan> {
 
 /// Everything that stands in the way is found before the first write (T-2).
 fn check(seen: &Observed) -> Result<Situation<'_>, String> {
-    if let Some(obstacle) = recognition::obstacle(seen) {
-        return Err(obstacle.to_string());
-    }
-    if let Hosting::Unusable(_, why) = &seen.hosting {
-        return Err(why.clone());
-    }
-    if seen.hosting != Hosting::Here && seen.origin.root_owner.is_none() {
-        let name = seen.names().root_owner();
-        let root =
-            root_owner(seen).ok_or(format!("the hosting cluster has no ConfigMap {name}; restore it"))?;
-        return Err(format!(
-            "the control plane of ConfigMap {name} in the hosting cluster may be that of another Cluster, such as the \
-             original of a restored one; check the kubeconfig, or take it with the annotation {TAKE_OVER}: {}",
-            root.labels.get(CLUSTER_UID).unwrap_or(&root.uid)
-        ));
+    match (Extent::of(seen), &seen.hosting) {
+        (Extent::Obstructed(obstacle), _) => return Err(obstacle.to_string()),
+        (_, Hosting::Unusable(_, why)) => return Err(why.clone()),
+        (Extent::WithoutRootOwner, _) => {
+            let name = seen.names().root_owner();
+            let root =
+                root_owner(seen).ok_or(format!("the hosting cluster has no ConfigMap {name}; restore it"))?;
+            return Err(format!(
+                "the control plane of ConfigMap {name} in the hosting cluster may be that of another Cluster, such as the \
+                 original of a restored one; check the kubeconfig, or take it with the annotation {TAKE_OVER}: {}",
+                root.labels.get(CLUSTER_UID).unwrap_or(&root.uid)
+            ));
+        }
+        (Extent::Deletion | Extent::FormerCluster | Extent::TakeOver | Extent::Whole, _) => {}
     }
     if let Some(object) = seen.former.first().or(seen.foreign.first().map(|it| &it.object)) {
         return Err(format!("{object} has a name that it needs, but another owner; delete or rename that"));

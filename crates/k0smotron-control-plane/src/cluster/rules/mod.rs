@@ -1,6 +1,7 @@
 //! Layer 3: the answer to each question about a cluster.
 
 pub mod certificates;
+pub mod extent;
 
 /// Where the API is reached.
 pub mod address {
@@ -57,6 +58,7 @@ pub mod recovery {
 /// Whether a spec is valid, and which one is followed.
 pub mod spec {
     pub mod accepted;
+    pub mod followed;
     pub mod preview;
     pub mod validation;
 }

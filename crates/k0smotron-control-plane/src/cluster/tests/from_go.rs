@@ -169,7 +169,7 @@ fn t9_a_shell_expands_the_flags_after_the_conversion() {
     let mut seen = taken_over(of_go(ETCD, 1));
     seen.spec.control_plane_flags =
         ["--a", "\"$WHO x\" --b=$(echo c)", "'--d=e f'", "--g='$WHO'"].map(Into::into).into();
-    recognition::read_spec(&mut seen);
+    seen.spec = crate::cluster::rules::spec::followed::without_go_additions(&seen).unwrap().0;
     let set = applied(&seen, ("StatefulSet", "kmc-one"));
     let args: Vec<String> =
         serde_json::from_value(set["spec"]["template"]["spec"]["containers"][0]["args"].clone()).unwrap();

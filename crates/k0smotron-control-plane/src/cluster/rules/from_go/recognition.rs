@@ -1,7 +1,5 @@
-//! Which clusters are still to be taken over, and how the spec of one from Go is read (T-1 to T-4).
+//! Which clusters are still to be taken over (T-1 to T-4).
 
-use api::defaults::{Backend, MOST_MEMBERS};
-use cluster_api::ValidationError;
 use takeover::hosted::{self, Obstacle, Record, Set, TAKEN_OVER};
 
 use super::kept;
@@ -82,33 +80,6 @@ pub fn forget(seen: &mut Observed) {
     seen.status.external_address = None;
     if let Some(go) = &mut seen.origin.go {
         go.authorities = None;
-    }
-}
-
-/// Takes Go's additions out of the observed spec. A spec with Go's manifests has never been valid for us, so a copy of
-/// one gets the same treatment, and no digest of our own clusters changes.
-pub fn read_spec(seen: &mut Observed) {
-    let origin = &seen.origin;
-    if origin.go.is_none()
-        && !seen.spec.manifests.iter().any(|it| hosted::is_added_manifest(it, &origin.name))
-    {
-        return;
-    }
-    let cluster_ips = || seen.services.iter().flat_map(|service| &service.fact.cluster_ips);
-    hosted::remove_sans(&mut seen.spec, |san| cluster_ips().any(|ip| ip == san));
-    seen.spec = hosted::without_additions(&seen.spec, &origin.namespace, &origin.name);
-    seen.errors.retain(|error| !error.path.starts_with("spec."));
-    seen.errors = ValidationError::merge(hosted::errors(&seen.spec), std::mem::take(&mut seen.errors));
-
-    let members = (members(seen) | 1).min(MOST_MEMBERS);
-    if seen.spec.backend() == Backend::Members && members > seen.spec.etcd_replicas() {
-        seen.spec
-            .storage
-            .get_or_insert_default()
-            .etcd
-            .get_or_insert_default()
-            .replicas
-            .get_or_insert(members);
     }
 }
 

@@ -8,8 +8,7 @@
 use std::collections::BTreeMap;
 
 use api::HostedControlPlaneSpec;
-use api::defaults::{Backend, MOST_MEMBERS};
-use cluster_api::{Validate as _, ValidationError};
+use cluster_api::ValidationError;
 use jiff::Timestamp;
 use k0s::sorted;
 use k8s_openapi::ByteString;
@@ -17,10 +16,10 @@ use k8s_openapi::api::core::v1::Secret;
 use kube::api::DynamicObject;
 use serde_json::json;
 
-use super::validation;
-use crate::cluster::model::facts::{SecretFact, Seen, SetFact, data_digest};
+use super::followed;
+use crate::cluster::model::facts::{SecretFact, Seen, data_digest};
 use crate::cluster::model::labels::Component;
-use crate::cluster::model::observed::{FollowedSpec, Observed};
+use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
 
 const KEY: &str = "spec.json";
@@ -37,45 +36,12 @@ pub fn fall_back(
     errors: Vec<ValidationError>,
     retry: Option<Timestamp>,
 ) {
-    let live = |set: &Option<Seen<SetFact>>| set.as_ref().map_or(0, |set| set.fact.replicas);
-    let (replicas, members) = (live(&seen.control_plane), live(&seen.etcd));
-    let has_other_source = seen.spec.kine_source() != accepted.kine_source();
-    // An error in the spec by itself neither wakes a cluster nor keeps it asleep.
-    seen.spec = HostedControlPlaneSpec { hibernate: seen.spec.hibernate, ..accepted };
-    seen.followed = FollowedSpec::LastValid { errors, retry, has_other_source };
-    // The record may be older than the last change of the size, and an error in the spec must not remove replicas.
-    let recorded = seen.spec.clone();
-    let wanted = recorded.etcd_replicas();
-    if replicas > recorded.effective_replicas() + i32::from(recorded.surges()) {
-        seen.spec.replicas = Some(replicas);
-    }
-    if recorded.backend() == Backend::Members && (members > wanted || seen.spec.etcd_replicas() != wanted) {
-        let etcd = seen.spec.storage.get_or_insert_default().etcd.get_or_insert_default();
-        // While etcd grows, the number of its pods may be even, which a spec must not ask for.
-        etcd.replicas = Some((members.max(wanted) | 1).min(MOST_MEMBERS));
-    }
-    // No user has written this spec, so it has not been validated yet.
-    if !seen.spec.errors().is_empty() || validation::wanted(seen).is_err() {
-        seen.spec = recorded;
-    }
+    (seen.spec, seen.followed) = followed::last_valid(seen, accepted, errors, retry);
 }
 
-/// Sets the address and the ports of the API to those of the recorded spec. The rest of `service` does not matter to
-/// pods.
+/// Sets the address and the ports of the API to those of the recorded spec.
 pub fn keep_address(spec: &mut HostedControlPlaneSpec, recorded: HostedControlPlaneSpec) {
-    let same_type = spec.service_type() == recorded.service_type();
-    spec.external_address = recorded.external_address;
-    (spec.ingress, spec.gateway) = (recorded.ingress, recorded.gateway);
-    let Some(service) = spec.service.as_mut().filter(|_| same_type) else {
-        spec.service = recorded.service;
-        return;
-    };
-    let recorded = recorded.service.unwrap_or_default();
-    service.api_port = recorded.api_port;
-    service.konnectivity_port = recorded.konnectivity_port;
-    service.port_allocation = recorded.port_allocation;
-    service.ip_families = recorded.ip_families;
-    service.ip_family_policy = recorded.ip_family_policy;
+    *spec = followed::with_address_of(spec, recorded);
 }
 
 /// The Secret with the record.

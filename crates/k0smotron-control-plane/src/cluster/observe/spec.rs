@@ -1,0 +1,123 @@
+//! Which spec is followed. Only this module replaces the observed one, by the functions in `rules/spec/followed.rs`.
+
+use api::{HostedCluster, HostedControlPlaneSpec};
+use reconcile::Reconcile;
+
+use super::database::read_source;
+use crate::cluster::clients::hosted::Hosted;
+use crate::cluster::model::names::Names;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::rules::address::routing;
+use crate::cluster::rules::from_go::recognition;
+use crate::cluster::rules::spec::{accepted, followed, validation};
+use crate::cluster::situation::Situation;
+
+impl Hosted {
+    /// Reads what the choice of the spec depends on: its routes, its data source, a dry run, and the record.
+    pub(super) async fn choose_spec(
+        &self,
+        seen: &mut Observed,
+        reconcile: &Reconcile<HostedCluster>,
+    ) -> anyhow::Result<()> {
+        if let Some(own) = followed::without_go_additions(seen) {
+            (seen.spec, seen.errors) = own;
+        }
+        self.read_routes(reconcile, seen).await?;
+        self.check_prefix(&reconcile.object, seen);
+        let client = self.management.context.client();
+        // The name of a Secret becomes a part of a URL.
+        let is_readable = seen.errors.is_empty();
+        if is_readable {
+            seen.source = read_source(client, &reconcile.key.namespace, &seen.spec).await?;
+        }
+        if accepted::record_of(seen).is_none() || recognition::is_due(seen) {
+            return Ok(());
+        }
+        let mut errors = validation::errors(seen);
+        let mut retry = None;
+        if errors.is_empty()
+            && !accepted::is_recorded(seen)
+            && let Some(trial) = self.try_spec(seen, reconcile).await?
+        {
+            retry = Some(trial.until);
+            errors.extend(trial.refusal);
+        }
+        if !errors.is_empty()
+            && let Some(accepted) = self.recorded_spec(reconcile).await?
+        {
+            let is_read = is_readable && accepted.storage == seen.spec.storage;
+            (seen.spec, seen.followed) = followed::last_valid(seen, accepted, errors, retry);
+            if !is_read {
+                seen.source = read_source(client, &reconcile.key.namespace, &seen.spec).await?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Takes the address and the ports of the API from the recorded spec while pods get no new template. These pods
+    /// keep their ports and certificates, so the Service must still lead to them.
+    pub(super) async fn keep_address_of_held_back_pods(
+        &self,
+        seen: &mut Observed,
+        reconcile: &Reconcile<HostedCluster>,
+    ) -> anyhow::Result<()> {
+        let held_back = accepted::is_changing(seen)
+            && Situation::of(seen).is_ok_and(|situation| situation.templates_held_back);
+        if held_back && let Some(accepted) = self.recorded_spec(reconcile).await? {
+            let asked = inputs_of_address(&seen.spec);
+            seen.spec = followed::with_address_of(&seen.spec, accepted);
+            seen.holds_address = asked != inputs_of_address(&seen.spec);
+        }
+        Ok(())
+    }
+
+    pub(super) async fn recorded_spec(
+        &self,
+        reconcile: &Reconcile<HostedCluster>,
+    ) -> anyhow::Result<Option<HostedControlPlaneSpec>> {
+        let name = Names::new(&reconcile.key.name).accepted_spec();
+        let record =
+            reconcile::read_secret(self.management.context.client(), &reconcile.key.namespace, &name).await?;
+        Ok(record.as_ref().and_then(accepted::read))
+    }
+
+    /// Tries the routes. A running cluster keeps its recorded address until new ones work.
+    pub(super) async fn try_routes(
+        &self,
+        reconcile: &Reconcile<HostedCluster>,
+        seen: &mut Observed,
+    ) -> anyhow::Result<()> {
+        if seen.spec.routing().is_none() {
+            self.remember(&reconcile.key, |memory| memory.attempt = None);
+            return Ok(());
+        }
+        let may_move = accepted::is_changing(seen);
+        let recorded = if may_move { self.recorded_spec(reconcile).await? } else { None };
+        let former = recorded.filter(|recorded| address(recorded) != address(&seen.spec));
+        seen.routes.attempt = self.shake_hands(&reconcile.key, seen, former.is_some()).await?;
+        if let Some(former) = former {
+            seen.routes.next = Some(Box::new(seen.spec.clone()));
+            match routing::why_not_move(seen) {
+                Some(_) => seen.spec = followed::with_address_of(&seen.spec, former),
+                None => seen.routes.next = None,
+            }
+        }
+        Ok(())
+    }
+}
+
+fn inputs_of_address(spec: &HostedControlPlaneSpec) -> serde_json::Value {
+    let routes = spec.routing().map(|it| (it.api_host, it.konnectivity_host, it.port));
+    serde_json::json!([
+        spec.pinned_address(),
+        routes,
+        spec.service_type(),
+        spec.api_port(),
+        spec.konnectivity_port()
+    ])
+}
+
+/// What workers know of the routes, and the kind of these.
+fn address(spec: &HostedControlPlaneSpec) -> Option<(&str, &str, &str, u16)> {
+    spec.routing().map(|routing| (routing.path, routing.api_host, routing.konnectivity_host, routing.port))
+}

@@ -1,0 +1,43 @@
+//! How far the observation of a cluster goes. `observe` stops by this answer and `plan` branches on it, so that no rule
+//! takes what was not read for absent.
+
+use takeover::hosted::Obstacle;
+
+use super::from_go::recognition;
+use crate::cluster::model::hosting::Hosting;
+use crate::cluster::model::observed::Observed;
+
+/// In the order in which an observation can end. The first four have only the generated objects from the caches.
+pub enum Extent {
+    /// Something keeps a cluster of the Go implementation from being taken over.
+    Obstructed(Obstacle),
+    /// The cluster is being deleted.
+    Deletion,
+    /// Its objects in a hosting cluster may be those of another Cluster.
+    WithoutRootOwner,
+    /// Objects of a deleted cluster of this name still exist.
+    FormerCluster,
+    /// The spec and the Secrets are known too, but neither etcd nor the workload cluster is asked.
+    TakeOver,
+    /// Everything.
+    Whole,
+}
+
+impl Extent {
+    pub fn of(seen: &Observed) -> Self {
+        let takes_over = recognition::is_due(seen);
+        if takes_over && let Some(obstacle) = recognition::obstacle(seen) {
+            Self::Obstructed(obstacle)
+        } else if seen.deleting {
+            Self::Deletion
+        } else if seen.hosting != Hosting::Here && seen.origin.root_owner.is_none() {
+            Self::WithoutRootOwner
+        } else if !seen.former.is_empty() {
+            Self::FormerCluster
+        } else if takes_over {
+            Self::TakeOver
+        } else {
+            Self::Whole
+        }
+    }
+}

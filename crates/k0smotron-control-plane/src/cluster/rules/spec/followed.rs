@@ -1,0 +1,84 @@
+//! The three ways in which the followed spec can differ from the user's, in the order in which they apply.
+
+use api::HostedControlPlaneSpec;
+use api::defaults::{Backend, MOST_MEMBERS};
+use cluster_api::{Validate as _, ValidationError};
+use jiff::Timestamp;
+use takeover::hosted;
+
+use super::validation;
+use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::observed::{FollowedSpec, Observed};
+use crate::cluster::rules::from_go::recognition;
+
+/// The spec without what Go has added, and its errors then. A spec with Go's manifests has never been valid for us, so a
+/// copy of one gets the same treatment, and no digest of our own clusters changes.
+pub fn without_go_additions(seen: &Observed) -> Option<(HostedControlPlaneSpec, Vec<ValidationError>)> {
+    let origin = &seen.origin;
+    if origin.go.is_none()
+        && !seen.spec.manifests.iter().any(|it| hosted::is_added_manifest(it, &origin.name))
+    {
+        return None;
+    }
+    let cluster_ips = || seen.services.iter().flat_map(|service| &service.fact.cluster_ips);
+    let mut spec = seen.spec.clone();
+    hosted::remove_sans(&mut spec, |san| cluster_ips().any(|ip| ip == san));
+    let mut spec = hosted::without_additions(&spec, &origin.namespace, &origin.name);
+    let outside_spec = seen.errors.iter().filter(|error| !error.path.starts_with("spec.")).cloned().collect();
+    let errors = ValidationError::merge(hosted::errors(&spec), outside_spec);
+    let members = (recognition::members(seen) | 1).min(MOST_MEMBERS);
+    if spec.backend() == Backend::Members && members > spec.etcd_replicas() {
+        spec.storage.get_or_insert_default().etcd.get_or_insert_default().replicas.get_or_insert(members);
+    }
+    Some((spec, errors))
+}
+
+/// The recorded spec, in place of the one with these errors.
+pub fn last_valid(
+    seen: &Observed,
+    recorded: HostedControlPlaneSpec,
+    errors: Vec<ValidationError>,
+    retry: Option<Timestamp>,
+) -> (HostedControlPlaneSpec, FollowedSpec) {
+    let live = |set: &Option<Seen<SetFact>>| set.as_ref().map_or(0, |set| set.fact.replicas);
+    let (replicas, members) = (live(&seen.control_plane), live(&seen.etcd));
+    let has_other_source = seen.spec.kine_source() != recorded.kine_source();
+    let followed = FollowedSpec::LastValid { errors, retry, has_other_source };
+    // An error in the spec by itself neither wakes a cluster nor keeps it asleep.
+    let recorded = HostedControlPlaneSpec { hibernate: seen.spec.hibernate, ..recorded };
+    // The record may be older than the last change of the size, and an error in the spec must not remove replicas.
+    let (mut spec, wanted) = (recorded.clone(), recorded.etcd_replicas());
+    if replicas > recorded.effective_replicas() + i32::from(recorded.surges()) {
+        spec.replicas = Some(replicas);
+    }
+    if recorded.backend() == Backend::Members && (members > wanted || spec.etcd_replicas() != wanted) {
+        let etcd = spec.storage.get_or_insert_default().etcd.get_or_insert_default();
+        // While etcd grows, the number of its pods may be even, which a spec must not ask for.
+        etcd.replicas = Some((members.max(wanted) | 1).min(MOST_MEMBERS));
+    }
+    // No user has written this spec, so it has not been validated yet.
+    let resized = Observed { spec, followed, ..seen.clone() };
+    let is_valid = resized.spec.errors().is_empty() && validation::wanted(&resized).is_ok();
+    (if is_valid { resized.spec } else { recorded }, resized.followed)
+}
+
+/// A spec with the address and the ports of the recorded one. The rest of `service` does not matter to pods.
+pub fn with_address_of(
+    spec: &HostedControlPlaneSpec,
+    recorded: HostedControlPlaneSpec,
+) -> HostedControlPlaneSpec {
+    let same_type = spec.service_type() == recorded.service_type();
+    let mut spec = spec.clone();
+    spec.external_address = recorded.external_address;
+    (spec.ingress, spec.gateway) = (recorded.ingress, recorded.gateway);
+    let Some(service) = spec.service.as_mut().filter(|_| same_type) else {
+        return HostedControlPlaneSpec { service: recorded.service, ..spec };
+    };
+    let recorded = recorded.service.unwrap_or_default();
+    service.api_port = recorded.api_port;
+    service.konnectivity_port = recorded.konnectivity_port;
+    service.port_allocation = recorded.port_allocation;
+    service.ip_families = recorded.ip_families;
+    service.ip_family_policy = recorded.ip_family_policy;
+    spec
+}
