@@ -13,7 +13,7 @@ use super::bed::Bed;
 use super::subject::{NAME, Subject};
 
 /// The condition that warns.
-const WARNING: &str = "StorageHasRoom=False";
+const WARNING: &str = "StorageAvailable=False AlmostFull";
 /// Two such writes per second are fast for a cluster, and leave a manager that polls a minute to warn.
 const BYTES: usize = 1_000_000;
 const PACE: Duration = Duration::from_millis(500);
