@@ -26,6 +26,12 @@ pub enum Step {
         /// Its provider ID.
         found: String,
     },
+    /// Delete the Node of a former Machine on the same host. Cluster API gives that up after ten seconds without an
+    /// answer, and then links the Node to the next Machine with that provider ID.
+    DeleteLeftover {
+        /// The Node of the former Machine.
+        node: NodeFact,
+    },
     /// Remove `status.nodeRef`, which Cluster API never changes. It has taken the deleted Node of a former Machine on
     /// the same host from a cache that was behind, and would not drain the right one.
     ForgetNode {
@@ -91,7 +97,8 @@ fn is_loopback(address: &str) -> bool {
 /// The rules, in order:
 ///
 /// 1. The Machine is not ours, is paused or is being deleted, or is a k0s controller without a kubelet: do nothing.
-/// 2. Cluster API has found its Node, and does not report it as deleted: linked.
+/// 2. Cluster API has found its Node, and does not report it as deleted: linked. But if that Node is silent, and the
+///    kubelet of the Machine is Ready under another name, delete the silent one.
 /// 3. It has no provider ID yet: wait.
 /// 4. The workload cluster does not answer: wait.
 /// 5. No Node fits, not counting those that are being deleted: wait.
@@ -121,15 +128,29 @@ pub fn before_reads(observed: &Observed) -> Option<Step> {
     if machine.deleting {
         return Some(Step::Leave("the Machine is being deleted"));
     }
-    if machine.node.is_some() && !machine.node_deleted {
-        return Some(Step::Linked);
+    if machine.has_node() {
+        let is_in_doubt = machine.node_silent && machine.node.as_ref() != Some(&machine.name);
+        return (!is_in_doubt).then_some(Step::Linked);
     }
     machine.provider_id.is_none().then_some(Step::Wait(Wait::ProviderId))
 }
 
-/// Rules 4 to 9.
+/// The linked Node, if another one has taken its place. Rule 7 may have given both the label, and then the name decides.
+fn leftover(observed: &Observed) -> Option<&NodeFact> {
+    let (machine, nodes) = (&observed.machine, observed.nodes.as_ref()?.yes()?);
+    let is_labelled = |node: &NodeFact| node.labels.get(MACHINE_NAME_LABEL) == Some(&machine.name);
+    let linked =
+        nodes.iter().find(|it| machine.node.as_ref() == Some(&it.name) && !it.ready && !it.deleting)?;
+    let own = nodes.iter().find(|it| is_labelled(it) && it.ready && it.provider_id.is_none())?;
+    (own.name == machine.name || !is_labelled(linked)).then_some(linked)
+}
+
+/// The rest of rule 2, and rules 4 to 9.
 fn after_reads(observed: &Observed) -> Step {
     let machine = &observed.machine;
+    if machine.has_node() {
+        return leftover(observed).map_or(Step::Linked, |node| Step::DeleteLeftover { node: node.clone() });
+    }
     let nodes = match &observed.nodes {
         None => return Step::Wait(Wait::WorkloadCluster("its Nodes are not known yet".to_owned())),
         Some(Reach::No(why)) => return Step::Wait(Wait::WorkloadCluster(why.clone())),

@@ -4,9 +4,9 @@
 //! Cluster API finds the Node of a Machine by the provider ID. Where no cloud provider sets it, we do.
 //!
 //! The controller watches Machines and what triggers them: their Cluster, the Secret with its kubeconfig, and the Nodes
-//! of the workload cluster. These are watched only while a Machine has no Node, so a settled cluster gets no requests
-//! (H-22). Both the bootstrap and the infrastructure provider run this controller. That does no harm, because the same
-//! patch twice changes nothing.
+//! of the workload cluster. These are watched only while the Node of a Machine is missing or in doubt, so a settled cluster
+//! gets no requests (H-22). Both the bootstrap and the infrastructure provider run this controller. That does no harm,
+//! because the same patch twice changes nothing.
 
 mod act;
 mod decide;

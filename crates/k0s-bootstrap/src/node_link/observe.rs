@@ -22,7 +22,7 @@ pub struct Observed {
     pub now: Timestamp,
     /// The Machine.
     pub machine: MachineFacts,
-    /// The Nodes of its workload cluster that may be the Node of the Machine. Read only while the Machine has none.
+    /// The Nodes of its workload cluster that may be the Node of the Machine. Read only while that is open.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub nodes: Option<Reach<Vec<NodeFact>>>,
 }
@@ -62,6 +62,8 @@ pub struct MachineFacts {
     pub node: Option<String>,
     /// Cluster API reports that this Node has been deleted.
     pub node_deleted: bool,
+    /// Cluster API reports that the kubelet of this Node has stopped posting its status.
+    pub node_silent: bool,
     /// Our condition, if it exists.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub condition: Option<Condition>,
@@ -83,6 +85,7 @@ impl MachineFacts {
         // A Node's provider ID cannot be changed again, so a host that is yet to be adopted keeps its Node as it is.
         let provisioned = status.and_then(|it| it.initialization.as_ref()?.infrastructure_provisioned);
         let awaits_adoption = config.is_none() && provisioned != Some(true);
+        let condition = |kind| cluster_api::conditions::find(&status?.conditions, kind);
         let labels = meta.labels.clone().unwrap_or_default();
         Self {
             name: meta.name.clone().unwrap_or_default(),
@@ -101,13 +104,14 @@ impl MachineFacts {
             provider_id: spec.provider_id.clone().filter(|id| !id.is_empty() && !awaits_adoption),
             addresses: status.map(addresses).unwrap_or_default(),
             node: machine.node_name().map(str::to_owned),
-            node_deleted: status
-                .and_then(|status| cluster_api::conditions::find(&status.conditions, "NodeHealthy"))
-                .is_some_and(|condition| condition.reason == "NodeDeleted"),
-            condition: status
-                .and_then(|status| cluster_api::conditions::find(&status.conditions, node_linked::TYPE))
-                .cloned(),
+            node_deleted: condition("NodeHealthy").is_some_and(|it| it.reason == "NodeDeleted"),
+            node_silent: condition("NodeReady").is_some_and(|it| it.reason == "NodeReadyUnknown"),
+            condition: condition(node_linked::TYPE).cloned(),
         }
+    }
+
+    pub(super) fn has_node(&self) -> bool {
+        self.node.is_some() && !self.node_deleted
     }
 
     pub(super) fn cluster_key(&self) -> Key {
@@ -124,9 +128,12 @@ pub(super) async fn observe(
     controller: &NodeLink,
     reconcile: &Reconcile<Machine>,
 ) -> anyhow::Result<Observed> {
-    let cluster = reconcile.get_here(&controller.clusters, &reconcile.object.spec.cluster_name).await?;
+    // Not every provider that runs this controller may get these objects one by one.
+    let mut cached = reconcile.clone();
+    cached.reads = Reads::Cached;
+    let cluster = cached.get_here(&controller.clusters, &reconcile.object.spec.cluster_name).await?;
     let pool = match (&controller.pools, machine_pool_owner(&reconcile.object.metadata)) {
-        (Some(pools), Some(owner)) => reconcile.get_here(pools, owner.name).await?,
+        (Some(pools), Some(owner)) => cached.get_here(pools, owner.name).await?,
         _ => None,
     };
     let machine = MachineFacts::new(

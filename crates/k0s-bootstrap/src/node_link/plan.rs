@@ -48,6 +48,15 @@ pub fn plan(observed: &Observed) -> LinkPlan {
             );
             warn(observed, node_linked::PROVIDER_ID_MISMATCH, message)
         }
+        Step::DeleteLeftover { node } => {
+            let message =
+                format!("deleting Node {}, which a former Machine on this host has left behind", node.name);
+            Plan {
+                effects: vec![Effect::Act(Action::Delete(Box::new(node)))],
+                disruptive: true,
+                ..Plan::nothing("DeleteLeftover", message)
+            }
+        }
         Step::ForgetNode { fitting } => {
             let forget = Effect::PatchStatus {
                 what: ObjectId::of::<Machine>(&machine.namespace, &machine.name),

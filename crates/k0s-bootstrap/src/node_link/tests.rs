@@ -57,6 +57,35 @@ fn rule_2_the_workload_cluster_is_not_asked_for_a_machine_with_a_node() {
 }
 
 #[test]
+fn c51_rule_2_a_silent_node_is_deleted_only_if_the_machine_runs_another() {
+    let ready = |mut node: Value| {
+        node["ready"] = json!(true);
+        node
+    };
+    let deletes = |nodes: &[Value]| {
+        let mut observed = observed(nodes);
+        (observed.machine.node, observed.machine.node_silent) = (Some("m0".to_owned()), true);
+        let plan = plan(&observed);
+        match &plan.effects[..] {
+            [] => false,
+            [Effect::Act(Action::Delete(node))] if node.name == "m0" && plan.disruptive => true,
+            other => panic!("{other:?}"),
+        }
+    };
+    let old = |label| node("m0", Some(ID), Some(label), "10.0.0.1");
+    let new = |name| node(name, None, Some("m1"), "10.0.0.1");
+    assert!(deletes(&[old("m0"), ready(new("m1"))]));
+    assert!(deletes(&[old("m0"), ready(new("host"))]));
+    assert!(deletes(&[old("m1"), ready(new("m1"))]));
+    assert!(!deletes(&[old("m1"), ready(new("host"))]));
+    assert!(!deletes(&[old("m0")]));
+    assert!(!deletes(&[old("m0"), new("m1")]));
+    assert!(!deletes(&[ready(old("m0")), ready(new("m1"))]));
+    assert!(!deletes(&[old("m0"), ready(node("m1", None, None, "10.0.0.1"))]));
+    assert!(!deletes(&[old("m0"), ready(node("m1", Some("aws:///i-1"), Some("m1"), "10.0.0.1"))]));
+}
+
+#[test]
 fn rule_9_a_machine_that_got_the_deleted_node_of_a_former_one_is_linked_to_its_own() {
     let mut observed = observed(&[node("m1", None, Some("m1"), "10.0.0.1")]);
     observed.machine.node = Some("m0".to_owned());
