@@ -7,7 +7,7 @@ use crate::controller::{Controller, Role};
 use crate::facts::{Facts, MachineFact, Mark};
 use crate::leave::is_dispensable;
 use crate::quorum::Members;
-use crate::scale::may_delete;
+use crate::scale::{keeps_endpoint, may_delete};
 use crate::step::{Cause, Step};
 
 /// An infrastructure machine must be missing for this long. `kubectl replace --force` removes it for a moment.
@@ -103,6 +103,7 @@ pub fn may_remediate(facts: &Facts, members: Option<&Members>, machine: &Machine
 
 /// A controller that works goes only if the cluster is otherwise complete, so that its replacement can join.
 fn may_go(members: &Members, one: &Controller, replicas: usize) -> Result<(), Cause> {
+    let is_asked_for = one.machine.mark == Some(Mark::Forced) || one.machine.host_gone;
     match one.role {
         Role::Former if members.has_live_voter() => Ok(()),
         Role::Former => Err(Cause::OnlyController(one.name())),
@@ -110,6 +111,7 @@ fn may_go(members: &Members, one: &Controller, replicas: usize) -> Result<(), Ca
         Role::Joiner => Err(one.machine.joining(members.facts.now)),
         Role::Voter if one.machine.skip_leave => Err(Cause::SkipsLeave(one.name())),
         Role::Voter if members.voters() == 1 => Err(Cause::OnlyController(one.name())),
+        Role::Voter if keeps_endpoint(one) && !is_asked_for => Err(Cause::IsEndpoint(one.name())),
         Role::Voter if one.is_dead() => members.may_leave(one),
         Role::Voter => {
             members.may_add()?;

@@ -104,7 +104,7 @@ fn down(members: &Members, replicas: usize) -> Result<String, Cause> {
 }
 
 /// The host that is the endpoint goes only if a user asks for that (I-23).
-fn keeps_endpoint(one: &Controller) -> bool {
+pub(crate) fn keeps_endpoint(one: &Controller) -> bool {
     one.machine.is_endpoint && !one.machine.delete_first
 }
 

@@ -174,8 +174,8 @@ pub fn held_by(observed: &Observed, machine: &OwnMachine) -> Option<String> {
 pub fn why_held(observed: &Observed, name: &str) -> String {
     let host = observed.machine(name).and_then(|it| held_by(observed, it)).unwrap_or_default();
     let why = if present(observed).is_some_and(|it| host_of(&it.host) == host) {
-        "is the endpoint; undo the change, or first move spec.controlPlaneEndpoint of the Cluster to a load balancer \
-         or a virtual address"
+        "is the endpoint; undo the change or repair the host, or first move spec.controlPlaneEndpoint of the Cluster \
+         to a load balancer or a virtual address"
     } else {
         "was the endpoint; first replace the workers and kubeconfigs from that time"
     };

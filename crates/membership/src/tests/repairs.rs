@@ -158,3 +158,18 @@ fn i12_a_remediation_is_remembered_as_long_as_a_replacement_is_to_come() {
     facts.machines[0].outdated = true;
     assert_eq!(decide(&facts), Step::Wait(Cause::Deleting("m4".into())));
 }
+
+#[test]
+fn i23_a_repair_takes_the_host_of_the_endpoint_only_if_a_user_asks() {
+    for fails in [mark, kill] {
+        let mut facts = healthy(L3, 3, 3);
+        (facts.machines[0].is_endpoint, facts.limits.lost_after) = (true, Some(MINUTE));
+        fails(&mut facts, 0);
+        facts.now += MINUTE;
+        assert_eq!(decide(&facts), Step::Wait(Cause::IsEndpoint("m1".into())));
+        facts.machines[0].delete_first = true;
+        assert_eq!(decide(&facts), Step::Remediate("m1".into(), 0));
+        (facts.machines[0].delete_first, facts.machines[0].mark) = (false, Some(Mark::Forced));
+        assert_eq!(decide(&facts), Step::Remediate("m1".into(), 0));
+    }
+}

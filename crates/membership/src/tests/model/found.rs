@@ -4,7 +4,9 @@ use k0s::LeaveLevel::{self, L1, L3};
 
 use super::history::{End, History};
 use super::incidents::Incident::{self, *};
+use super::manager::Manager;
 use super::world::Host::*;
+use super::world::{Node, TICK, World};
 
 fn settles(level: LeaveLevel, replicas: usize, settled: usize, incidents: &[Incident]) {
     assert_eq!(
@@ -45,4 +47,23 @@ fn a_failed_health_check_does_not_interrupt_a_slow_join() {
     let slow_join =
         [Scale(3), Tick(2), Tick(128), Tick(32), Tick(156), Tick(8), HealthCheck(4, false), Tick(11)];
     settles(L3, 1, 5, &[lost_host, slow_join].concat());
+}
+
+#[test]
+fn i12_a_site_that_was_shut_down_in_turn_keeps_a_controller_that_boots_late() {
+    let keeps_all = |late| {
+        let (mut world, mut manager) = (World::new(L3, 3, 3), Manager::default());
+        let shutdown = [(ReplaceLostHosts, 0), (Fail(0, Off), 90), (Fail(1, Off), 0), (Fail(2, Off), 3600)];
+        let boot = [(Restart(1), 0), (Restart(2), late), (Restart(0), 600)];
+        let mut incidents = shutdown.into_iter().chain(boot).flat_map(|(incident, seconds)| {
+            std::iter::once(incident).chain((0..seconds / TICK).map(|_| Tick(0)))
+        });
+        incidents.all(|incident| {
+            incident.happens(&mut world, &mut manager);
+            manager.reconcile(&mut world).unwrap();
+            world.nodes.iter().all(Node::is_active)
+        })
+    };
+    assert!(keeps_all(90));
+    assert!(!keeps_all(180), "the timeout runs again once the cluster answers");
 }

@@ -71,8 +71,8 @@ impl World {
             remediation: self.remediation,
             former_names: self.nodes.iter().filter(is_orphan).map(|node| node.name.clone()).collect(),
             machines: self.nodes.iter().filter_map(|node| self.machine(node)).collect(),
-            lasting_outage: false,
-            workload: (self.works() && !self.partitioned).then(|| self.controllers()),
+            lasting_outage: !self.answers() && self.now - self.answered >= 60,
+            workload: self.answers().then(|| self.controllers()),
         }
     }
 

@@ -159,6 +159,8 @@ pub struct World {
     pub dangling: Vec<String>,
     pub retry_join: bool,
     pub partitioned: bool,
+    /// When the manager could last reach the cluster.
+    pub answered: i64,
     pub deleting: bool,
     pub gone: bool,
     names: u32,
@@ -190,6 +192,7 @@ impl World {
             dangling: Vec::new(),
             retry_join: false,
             partitioned: false,
+            answered: 1000,
             deleting: false,
             gone: false,
             names: 0,
@@ -271,9 +274,16 @@ impl World {
             && self.count(|node| node.serves() && node.host == Host::Running) > 0
     }
 
+    pub fn answers(&self) -> bool {
+        self.works() && !self.partitioned
+    }
+
     /// Everybody takes one step, except the nodes whose bit is set in `slow`.
     pub fn tick(&mut self, slow: u8) {
         self.now += TICK;
+        if self.answers() {
+            self.answered = self.now;
+        }
         self.carry_out_plan();
         for at in (0..self.nodes.len()).filter(|at| slow >> (at % 8) & 1 == 0) {
             self.join(at);
