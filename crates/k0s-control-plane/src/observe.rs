@@ -90,6 +90,8 @@ pub async fn observe(
     observed.tunnel.clients = tunnel::clients(controller, &observed, &step).await?;
     if step.needs_new_machine() || observed.recovery.record.run_in(Phase::Checked).is_some() {
         observed.missing = creation::missing_reference(controller, &observed).await?;
+        observed.adoption.lacks_cluster_config =
+            Box::pin(adoption::lacks_cluster_config(controller, &observed, &key)).await?;
     }
     Ok(observed)
 }

@@ -105,6 +105,8 @@ pub const KUBECONFIG: &str = "kubeconfig";
 
 #[derive(Clone, Default)]
 pub struct Facts {
+    /// The cluster has no ClusterConfig. It is asked only before a controller joins hosts that were not inspected.
+    pub lacks_cluster_config: bool,
     /// The Secrets with keys and the kubeconfig, by their suffix.
     pub secrets: BTreeMap<&'static str, UsersSecret>,
     /// The digest of the CA that the API server trusts. It is read only if no host has shown its own.

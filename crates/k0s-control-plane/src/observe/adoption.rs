@@ -1,14 +1,14 @@
 //! What only an adoption reads.
 
 use k8s_openapi::api::core::v1::ConfigMap;
-use kube::Api;
+use kube::api::{Api, ApiResource, DynamicObject, GroupVersionKind};
 use reconcile::Key;
 use workload::KUBE_SYSTEM;
 use workload::keys::Purpose;
 
 use crate::ControlPlanes;
 use crate::model::Observed;
-use crate::model::adoption::{KUBECONFIG, UsersSecret};
+use crate::model::adoption::{ADOPTED, KUBECONFIG, UsersSecret};
 
 /// The ConfigMap in which the API server publishes the CAs that it trusts.
 const TRUSTED: &str = "extension-apiserver-authentication";
@@ -34,6 +34,28 @@ pub async fn observe(
         observed.adoption.trusted = Some(found.await.map(|it| digest(&it)));
     }
     Ok(())
+}
+
+/// Without an inspection of the hosts, only this shows that their configuration is static (C-82).
+pub async fn lacks_cluster_config(
+    controller: &ControlPlanes,
+    observed: &Observed,
+    cluster: &Key,
+) -> anyhow::Result<bool> {
+    let is_unknown = observed.joined().any(|it| it.has(ADOPTED) && it.installation().is_none());
+    if !is_unknown || observed.controllers().is_none() {
+        return Ok(false);
+    }
+    let kind = ApiResource::from_gvk(&GroupVersionKind::gvk("k0s.k0sproject.io", "v1beta1", "ClusterConfig"));
+    let workload = controller.workloads.of(cluster, false).await?.required()?;
+    let lacks = workload.ask("read the k0s configuration", |client| async move {
+        match Api::<DynamicObject>::namespaced_with(client, KUBE_SYSTEM, &kind).get("k0s").await {
+            // Without the CRD the answer is plain text, which has no reason.
+            Err(kube::Error::Api(status)) if status.code == 404 => Ok(true),
+            answer => answer.map(|_| false),
+        }
+    });
+    lacks.await.required()
 }
 
 fn digest(trusted: &ConfigMap) -> Option<String> {

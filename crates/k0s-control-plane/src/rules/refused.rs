@@ -41,7 +41,9 @@ pub fn impossible_for_new_machine(observed: &Observed) -> Option<String> {
 pub fn needs_static_config(observed: &Observed) -> Option<String> {
     let is_static = |machine: &&OwnMachine| match &machine.config {
         Some(config) => !config.fact.is_dynamic,
-        None => machine.installation().is_some_and(|it| !it.has("--enable-dynamic-config")),
+        None => machine
+            .installation()
+            .map_or(observed.adoption.lacks_cluster_config, |it| !it.has("--enable-dynamic-config")),
     };
     let machine = observed.joined().find(is_static)?;
     (up_to_date::is_dynamic(observed) && observed.push.applied.is_none()).then(|| {

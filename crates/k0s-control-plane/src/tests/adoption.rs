@@ -205,3 +205,18 @@ fn c82_dynamic_configuration_returns_only_to_a_cluster_that_has_had_it() {
     observed.push.applied = Some("earlier".into());
     assert!(plan(&observed).message.starts_with("creating Machine"));
 }
+
+#[test]
+fn c82_hosts_that_were_not_inspected_are_static_if_their_cluster_has_no_cluster_config() {
+    let mut observed = adopted();
+    for host in observed.machines.iter_mut().filter_map(|it| it.infrastructure.as_mut()) {
+        *host = entry(&ObjectMeta::default(), host.fact.clone());
+    }
+    edit(
+        &mut observed,
+        json!({"replicas": 5, "k0sConfigSpec": {"k0s": {"spec": {"network": {"provider": "calico"}}}}}),
+    );
+    assert!(plan(&observed).message.starts_with("creating Machine"));
+    observed.adoption.lacks_cluster_config = true;
+    assert!(plan(&observed).message.contains("add --enable-dynamic-config=false"));
+}

@@ -5,7 +5,7 @@ use serde_json::json;
 
 use super::super::state::JOINED_AT;
 use super::{NAME, OnMachines, guide, machine, remove_objects};
-use crate::support::{CAPI_CLUSTER, CONTROL_PLANE, Kind, MACHINE, TestRun, WITHOUT_NODES};
+use crate::support::{CAPI_CLUSTER, CONTROL_PLANE, Kind, MACHINE, REMOTE_MACHINE, TestRun, WITHOUT_NODES};
 
 const REMOTE_CLUSTER: Kind =
     ("infrastructure.cluster.x-k8s.io", "v1beta2", "RemoteCluster", "remoteclusters");
@@ -56,6 +56,12 @@ impl OnMachines<'_> {
         let (run, mut known) = (self.run, vec![machine(0)]);
         let mut next_joins = async || self.backdate(&self.next_machine(&mut known).await?, JOINED_AT).await;
         self.add_spare(1).await?;
+        self.edit(json!({"replicas": 2})).await?;
+        self.reconciled_says("ChangeRefused", &[STATIC]).await?;
+        self.edit(json!({"replicas": 1})).await?;
+        self.reconciled_says("Reconciled", &[]).await?;
+        // The same if the host was not inspected.
+        run.annotate(REMOTE_MACHINE, &machine(0), "k0smotron.io/found-installation", "null").await?;
         self.edit(json!({"replicas": 2})).await?;
         self.reconciled_says("ChangeRefused", &[STATIC]).await?;
         ensure!(self.controllers().await?.len() == 1, "a controller was created");
