@@ -242,7 +242,7 @@ pub(super) fn before_login(observed: &Observed) -> Option<Step> {
     let digest = observed.input_digest();
     if let Some(Task { state: State::Failed { failure, at }, failures, input, .. }) = &observed.task
         && *input == digest
-        && let Some(again) = remaining(observed, *failures, *at)
+        && let Some(again) = retry::remaining(observed.now, *failures, *at)
     {
         return Some(Step::Failed { failure: failure.clone(), again: again.min(longest_wait(failure)) });
     }
@@ -267,12 +267,6 @@ pub(super) fn missing_access(observed: &Observed) -> Option<Failure> {
     }
     let input = observed.input.as_ref()?;
     input.key.clone().err().or_else(|| input.host_keys.clone().err())
-}
-
-/// The time until the next attempt; `None`: it is due.
-pub(super) fn remaining(observed: &Observed, failures: u32, at: jiff::Timestamp) -> Option<Duration> {
-    let passed = Duration::try_from(observed.now.duration_since(at)).unwrap_or_default();
-    retry::wait(failures).checked_sub(passed).filter(|left| !left.is_zero())
 }
 
 /// Some failures are repaired in a Secret, which is not watched. After them the Secret is read more often, and if it

@@ -4,7 +4,7 @@ use api::PooledRemoteMachine;
 use api::remote_machine::CleanUpPolicy;
 use cluster_api::names::ANNOTATION_DELETE_FOR_MOVE;
 
-use super::decide::{Step, longest_wait, missing_access, remaining};
+use super::decide::{Step, longest_wait, missing_access};
 use super::observe::{MachineFacts, Observed};
 use super::{host_keys, pooled, retry};
 use crate::failure::{Failure, Reason};
@@ -141,7 +141,7 @@ fn clean_up(observed: &Observed) -> Step {
         if host_keys::withdrawn(observed).is_some() {
             return Step::ForgetHostKey;
         }
-        match at.and_then(|at| remaining(observed, attempts, at)) {
+        match at.and_then(|at| retry::remaining(observed.now, attempts, at)) {
             Some(again) => {
                 Step::CleanUpFailed { again: again.min(longest_wait(&failure)), failure, attempts }
             }
@@ -165,7 +165,7 @@ fn next_clean_up(observed: &Observed) -> Step {
         }
         Some(Task { work: Work::Learn, state: State::Failed { failure, at }, failures, .. }) => {
             let best_effort = may_give_up(observed);
-            match remaining(observed, *failures, *at) {
+            match retry::remaining(observed.now, *failures, *at) {
                 _ if best_effort && *failures >= retry::BEST_EFFORT_ATTEMPTS => give_up(failure),
                 Some(again) => Step::CleanUpFailed { failure: failure.clone(), attempts: *failures, again },
                 None => Step::LearnHostKey,

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use jiff::Timestamp;
+
 /// The wait after the first failure. It doubles with each further one, up to [`LAST`].
 const FIRST: Duration = Duration::from_secs(5);
 const LAST: Duration = Duration::from_mins(5);
@@ -15,8 +17,14 @@ pub(super) const BEST_EFFORT_ATTEMPTS: u32 = 3;
 pub(super) const BEST_EFFORT_ATTEMPTS_WHILE_BUSY: u32 = 12;
 
 /// How long to wait after this many failures in a row.
-pub(crate) fn wait(failures: u32) -> Duration {
+fn wait(failures: u32) -> Duration {
     FIRST.saturating_mul(1 << failures.saturating_sub(1).min(10)).min(LAST)
+}
+
+/// The time until the next attempt; `None`: it is due.
+pub(crate) fn remaining(now: Timestamp, failures: u32, last: Timestamp) -> Option<Duration> {
+    let passed = Duration::try_from(now.duration_since(last)).unwrap_or_default();
+    wait(failures).checked_sub(passed).filter(|left| !left.is_zero())
 }
 
 /// Whether the failure of a clean-up gets another event: the tenth, and then every twelfth, which is about one an hour,

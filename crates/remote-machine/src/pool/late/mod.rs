@@ -5,8 +5,6 @@ mod act;
 #[cfg(test)]
 mod tests;
 
-use std::time::Duration;
-
 use api::reasons::pooled_remote_machine::{clean, events};
 use api::remote_machine::CleanUpPolicy;
 use api::{PooledRemoteMachine, PooledRemoteMachineStatus};
@@ -114,9 +112,8 @@ pub(super) fn plan(seen: &Seen) -> Plan<PooledRemoteMachineStatus, Action> {
             return only("MarkDirty", why, writes::mark_dirty(host, clean::UNVERIFIED, why, None));
         }
         Some((State::Failed { at, .. }, failures)) => {
-            let passed = Duration::try_from(seen.now.duration_since(*at)).unwrap_or_default();
             let has_logged_in = task.is_some_and(|it| it.work == Work::CleanUp);
-            match retry::wait(failures).checked_sub(passed).filter(|left| !left.is_zero()) {
+            match retry::remaining(seen.now, failures, *at) {
                 Some(left) => plan.next = Next::In(left),
                 None if has_logged_in => {
                     return only("CleanUp", "another attempt", Effect::Act(Action::CleanUp));
