@@ -1,6 +1,7 @@
 //! An application answers by its DNS name during an update and a rollout, and its hosts then serve another cluster.
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 
 use anyhow::{Result, bail, ensure};
 use e2e::demo::condition;
@@ -58,21 +59,24 @@ pub async fn answers_while_its_cluster_changes(run: &TestRun) -> Result<()> {
     second.delete().await
 }
 
-/// Deploys the application, and calls each server from each client. Servers are on different Nodes.
-async fn pods_reach_each_other(cluster: &Cluster<'_>) -> Result<()> {
+/// Deploys the application, and calls each address of each server from each client. Servers are on different Nodes.
+pub async fn pods_reach_each_other(cluster: &Cluster<'_>) -> Result<()> {
     let manifest = e2e::repo::root().join("e2e/tests/whole/kubernetes/application.yaml");
     cluster.kubectl(&["apply", "-f", &manifest.to_string_lossy()]).await?;
     cluster.kubectl(&["rollout", "status", "deployments", "--timeout=5m"]).await?;
-    let columns = "-ocustom-columns=:metadata.name,:status.podIP";
+    let columns = "-ocustom-columns=:metadata.name,:status.podIPs[*].ip";
     let pods = cluster.kubectl(&["get", "pods", "--no-headers", columns]).await?;
     let (servers, clients): (Vec<_>, Vec<_>) =
         pods.lines().filter_map(|line| line.split_once(' ')).partition(|(pod, _)| pod.starts_with("web"));
     ensure!(servers.len() == 2 && clients.len() == 2, "{pods}");
     for (client, _) in clients {
-        for (server, address) in &servers {
-            let call = ["exec", client, "--", "curl", "-sSf", "-m5", address.trim()];
-            let answered = answer("a pod reaches another", || cluster.kubectl(&call)).await?;
-            ensure!(answered.trim() == *server, "{answered} has answered for {server}");
+        for (server, addresses) in &servers {
+            for address in addresses.trim().split(',') {
+                let url = format!("http://{}", SocketAddr::new(address.parse()?, 80));
+                let call = ["exec", client, "--", "curl", "-sSf", "-m5", &url];
+                let answered = answer("a pod reaches another", || cluster.kubectl(&call)).await?;
+                ensure!(answered.trim() == *server, "{answered} has answered for {server}");
+            }
         }
     }
     cluster.run.log(&format!("the pods of {} reach each other", cluster.name));

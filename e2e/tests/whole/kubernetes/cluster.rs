@@ -150,7 +150,8 @@ impl Cluster<'_> {
     }
 }
 
-fn merge(target: &mut Value, added: Value) {
+/// Merges maps, and extends lists.
+pub fn merge(target: &mut Value, added: Value) {
     match (target, added) {
         (Value::Array(items), Value::Array(more)) => items.extend(more),
         (target @ Value::Object(_), Value::Object(fields)) => {

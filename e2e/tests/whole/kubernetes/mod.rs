@@ -3,6 +3,7 @@
 mod application;
 mod cluster;
 mod images;
+mod lan;
 mod site;
 mod suite;
 
@@ -35,6 +36,7 @@ pub async fn scenario(shared: &TestRun, name: &str) -> Result<()> {
         "machines" => on_machines(run).await,
         "ingress" => behind_an_ingress(run).await,
         "application" => application::answers_while_its_cluster_changes(run).await,
+        "lan" => lan::two_hosts_with_both_families_keep_their_router(run).await,
         _ => bail!("there is no scenario {name}; see docs/conformance.md"),
     }
 }

@@ -25,9 +25,18 @@ pub struct Site {
 
 impl Site {
     pub async fn start(run: &TestRun, hosts: usize, versions: &[&K0s]) -> Result<Self> {
+        Self::in_subnet(run, None, hosts, versions).await
+    }
+
+    pub async fn in_subnet(
+        run: &TestRun,
+        subnet: Option<String>,
+        hosts: usize,
+        versions: &[&K0s],
+    ) -> Result<Self> {
         let name = run.namespace.clone();
         let (dir, files) = (run.folder(&name)?, run.folder(&format!("{name}/files"))?);
-        let network = Network::create(NetworkOptions { name, ..NetworkOptions::default() }).await?;
+        let network = Network::create(NetworkOptions { name, subnet, ..NetworkOptions::default() }).await?;
         let registry = Registry::at(network.gateway(), &dir).await?;
         for k0s in versions {
             images::of_k0s(k0s)?.iter().try_for_each(|image| registry.mirror(image))?;
