@@ -2717,6 +2717,7 @@ spec:
         k0smotron-provider: bootstrap
       annotations:
         kubectl.kubernetes.io/default-container: manager
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
     spec:
       serviceAccountName: k0smotron-controller-manager-bootstrap
       terminationGracePeriodSeconds: 10
@@ -2725,6 +2726,10 @@ spec:
       tolerations:
       - key: node-role.kubernetes.io/control-plane
         effect: NoSchedule
+      - key: node.kubernetes.io/unreachable
+        operator: Exists
+        effect: NoExecute
+        tolerationSeconds: 10
       securityContext:
         runAsNonRoot: true
         seccompProfile:

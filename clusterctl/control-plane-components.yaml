@@ -6810,8 +6810,8 @@ spec:
                     type: integer
                   surge:
                     description: |-
-                      Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not possible with sqlite, NATS in the pods or a hostPath.
+                      Whether a control plane with a single replica gets a second one while the first is restarted. By default it
+                      does for a changed pod template, if there is room. Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
                     description: |-
@@ -10288,8 +10288,8 @@ spec:
                     type: integer
                   surge:
                     description: |-
-                      Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not possible with sqlite, NATS in the pods or a hostPath.
+                      Whether a control plane with a single replica gets a second one while the first is restarted. By default it
+                      does for a changed pod template, if there is room. Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
                     description: |-
@@ -14166,8 +14166,8 @@ spec:
                             type: integer
                           surge:
                             description: |-
-                              Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                              Not possible with sqlite, NATS in the pods or a hostPath.
+                              Whether a control plane with a single replica gets a second one while the first is restarted. By default it
+                              does for a changed pod template, if there is room. Not possible with sqlite, NATS in the pods or a hostPath.
                             type: boolean
                           window:
                             description: |-
@@ -17454,8 +17454,8 @@ spec:
                             type: integer
                           surge:
                             description: |-
-                              Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                              Not possible with sqlite, NATS in the pods or a hostPath.
+                              Whether a control plane with a single replica gets a second one while the first is restarted. By default it
+                              does for a changed pod template, if there is room. Not possible with sqlite, NATS in the pods or a hostPath.
                             type: boolean
                           window:
                             description: |-
@@ -21142,8 +21142,8 @@ spec:
                     type: integer
                   surge:
                     description: |-
-                      Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not possible with sqlite, NATS in the pods or a hostPath.
+                      Whether a control plane with a single replica gets a second one while the first is restarted. By default it
+                      does for a changed pod template, if there is room. Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
                     description: |-
@@ -24743,8 +24743,8 @@ spec:
                     type: integer
                   surge:
                     description: |-
-                      Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not possible with sqlite, NATS in the pods or a hostPath.
+                      Whether a control plane with a single replica gets a second one while the first is restarted. By default it
+                      does for a changed pod template, if there is room. Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
                     description: |-
@@ -26306,6 +26306,12 @@ rules:
 - apiGroups:
   - ""
   resources:
+  - persistentvolumes
+  verbs:
+  - get
+- apiGroups:
+  - ""
+  resources:
   - pods
   verbs:
   - list
@@ -26923,6 +26929,7 @@ spec:
         k0smotron-provider: control-plane
       annotations:
         kubectl.kubernetes.io/default-container: manager
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
     spec:
       serviceAccountName: k0smotron-controller-manager-control-plane
       terminationGracePeriodSeconds: 10
@@ -26931,6 +26938,10 @@ spec:
       tolerations:
       - key: node-role.kubernetes.io/control-plane
         effect: NoSchedule
+      - key: node.kubernetes.io/unreachable
+        operator: Exists
+        effect: NoExecute
+        tolerationSeconds: 10
       securityContext:
         runAsNonRoot: true
         seccompProfile:

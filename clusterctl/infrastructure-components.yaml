@@ -22165,6 +22165,7 @@ spec:
         k0smotron-provider: infrastructure
       annotations:
         kubectl.kubernetes.io/default-container: manager
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
     spec:
       serviceAccountName: k0smotron-controller-manager-infrastructure
       terminationGracePeriodSeconds: 10
@@ -22173,6 +22174,10 @@ spec:
       tolerations:
       - key: node-role.kubernetes.io/control-plane
         effect: NoSchedule
+      - key: node.kubernetes.io/unreachable
+        operator: Exists
+        effect: NoExecute
+        tolerationSeconds: 10
       securityContext:
         runAsNonRoot: true
         seccompProfile:

@@ -237,6 +237,7 @@ spec:
         app: extension-webhook
       annotations:
         kubectl.kubernetes.io/default-container: extension-webhook-server
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
     spec:
       serviceAccountName: extension-webhook
       terminationGracePeriodSeconds: 10
@@ -245,6 +246,10 @@ spec:
       tolerations:
       - key: node-role.kubernetes.io/control-plane
         effect: NoSchedule
+      - key: node.kubernetes.io/unreachable
+        operator: Exists
+        effect: NoExecute
+        tolerationSeconds: 10
       securityContext:
         runAsNonRoot: true
         seccompProfile:

@@ -3442,8 +3442,8 @@ spec:
                     type: integer
                   surge:
                     description: |-
-                      Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not possible with sqlite, NATS in the pods or a hostPath.
+                      Whether a control plane with a single replica gets a second one while the first is restarted. By default it
+                      does for a changed pod template, if there is room. Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
                     description: |-
@@ -6920,8 +6920,8 @@ spec:
                     type: integer
                   surge:
                     description: |-
-                      Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not possible with sqlite, NATS in the pods or a hostPath.
+                      Whether a control plane with a single replica gets a second one while the first is restarted. By default it
+                      does for a changed pod template, if there is room. Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
                     description: |-

@@ -19,6 +19,8 @@
 #   POOLED_REMOTE_MACHINE_PORT   22
 #   POOLED_REMOTE_MACHINE_USER   root; other users need sudo without a password, and POOLED_REMOTE_MACHINE_SUDO=true
 #   POOLED_REMOTE_MACHINE_SUDO   false
+#   CONTROL_PLANE_EXTERNAL_ADDRESS  none; a stable DNS name or IP address that leads to the Service. Without it, workers
+#                                   must rejoin when the management node with their node port is replaced
 apiVersion: cluster.x-k8s.io/v1beta2
 kind: Cluster
 metadata:
@@ -27,6 +29,7 @@ metadata:
   annotations:
     # Not a variable, which an older copy of the class would refuse.
     k0smotron.io/size: "${CLUSTER_SIZE:=small}"
+    k0smotron.io/external-address: ${CONTROL_PLANE_EXTERNAL_ADDRESS:=""}
 spec:
   clusterNetwork:
     pods:

@@ -14,6 +14,8 @@
 #   REMOTE_MACHINE_PORT          22
 #   REMOTE_MACHINE_USER          root; other users need sudo without a password, and REMOTE_MACHINE_SUDO=true
 #   REMOTE_MACHINE_SUDO          false
+#   CONTROL_PLANE_EXTERNAL_ADDRESS  none; a stable DNS name or IP address that leads to the Service. Without it, workers
+#                                   must rejoin when the management node with their node port is replaced
 # Requests, by default those of a small cluster in docs/sizing.md:
 #   CONTROL_PLANE_CPU_REQUEST     100m
 #   CONTROL_PLANE_MEMORY_REQUEST  1Gi
@@ -24,6 +26,8 @@ kind: Cluster
 metadata:
   name: "${CLUSTER_NAME}"
   namespace: "${NAMESPACE}"
+  annotations:
+    k0smotron.io/external-address: ${CONTROL_PLANE_EXTERNAL_ADDRESS:=""}
 spec:
   clusterNetwork:
     pods:

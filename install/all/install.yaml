@@ -9157,8 +9157,8 @@ spec:
                     type: integer
                   surge:
                     description: |-
-                      Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not possible with sqlite, NATS in the pods or a hostPath.
+                      Whether a control plane with a single replica gets a second one while the first is restarted. By default it
+                      does for a changed pod template, if there is room. Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
                     description: |-
@@ -12635,8 +12635,8 @@ spec:
                     type: integer
                   surge:
                     description: |-
-                      Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not possible with sqlite, NATS in the pods or a hostPath.
+                      Whether a control plane with a single replica gets a second one while the first is restarted. By default it
+                      does for a changed pod template, if there is room. Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
                     description: |-
@@ -16516,8 +16516,8 @@ spec:
                             type: integer
                           surge:
                             description: |-
-                              Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                              Not possible with sqlite, NATS in the pods or a hostPath.
+                              Whether a control plane with a single replica gets a second one while the first is restarted. By default it
+                              does for a changed pod template, if there is room. Not possible with sqlite, NATS in the pods or a hostPath.
                             type: boolean
                           window:
                             description: |-
@@ -19804,8 +19804,8 @@ spec:
                             type: integer
                           surge:
                             description: |-
-                              Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                              Not possible with sqlite, NATS in the pods or a hostPath.
+                              Whether a control plane with a single replica gets a second one while the first is restarted. By default it
+                              does for a changed pod template, if there is room. Not possible with sqlite, NATS in the pods or a hostPath.
                             type: boolean
                           window:
                             description: |-
@@ -45212,8 +45212,8 @@ spec:
                     type: integer
                   surge:
                     description: |-
-                      Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not possible with sqlite, NATS in the pods or a hostPath.
+                      Whether a control plane with a single replica gets a second one while the first is restarted. By default it
+                      does for a changed pod template, if there is room. Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
                     description: |-
@@ -48813,8 +48813,8 @@ spec:
                     type: integer
                   surge:
                     description: |-
-                      Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not possible with sqlite, NATS in the pods or a hostPath.
+                      Whether a control plane with a single replica gets a second one while the first is restarted. By default it
+                      does for a changed pod template, if there is room. Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
                     description: |-
@@ -50448,6 +50448,12 @@ rules:
 - apiGroups:
   - ""
   resources:
+  - persistentvolumes
+  verbs:
+  - get
+- apiGroups:
+  - ""
+  resources:
   - pods
   verbs:
   - list
@@ -51224,6 +51230,7 @@ spec:
         cluster.x-k8s.io/provider: k0sproject-k0smotron
       annotations:
         kubectl.kubernetes.io/default-container: manager
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
     spec:
       serviceAccountName: k0smotron-controller-manager
       terminationGracePeriodSeconds: 10
@@ -51232,6 +51239,10 @@ spec:
       tolerations:
       - key: node-role.kubernetes.io/control-plane
         effect: NoSchedule
+      - key: node.kubernetes.io/unreachable
+        operator: Exists
+        effect: NoExecute
+        tolerationSeconds: 10
       securityContext:
         runAsNonRoot: true
         seccompProfile:

@@ -3457,8 +3457,8 @@ spec:
                     type: integer
                   surge:
                     description: |-
-                      Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not possible with sqlite, NATS in the pods or a hostPath.
+                      Whether a control plane with a single replica gets a second one while the first is restarted. By default it
+                      does for a changed pod template, if there is room. Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
                     description: |-
@@ -7058,8 +7058,8 @@ spec:
                     type: integer
                   surge:
                     description: |-
-                      Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-                      Not possible with sqlite, NATS in the pods or a hostPath.
+                      Whether a control plane with a single replica gets a second one while the first is restarted. By default it
+                      does for a changed pod template, if there is room. Not possible with sqlite, NATS in the pods or a hostPath.
                     type: boolean
                   window:
                     description: |-
@@ -8621,6 +8621,12 @@ rules:
 - apiGroups:
   - ""
   resources:
+  - persistentvolumes
+  verbs:
+  - get
+- apiGroups:
+  - ""
+  resources:
   - pods
   verbs:
   - list
@@ -9085,6 +9091,7 @@ spec:
         control-plane: controller-manager
       annotations:
         kubectl.kubernetes.io/default-container: manager
+        cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes: tmp
     spec:
       serviceAccountName: k0smotron-controller-manager
       terminationGracePeriodSeconds: 10
@@ -9093,6 +9100,10 @@ spec:
       tolerations:
       - key: node-role.kubernetes.io/control-plane
         effect: NoSchedule
+      - key: node.kubernetes.io/unreachable
+        operator: Exists
+        effect: NoExecute
+        tolerationSeconds: 10
       securityContext:
         runAsNonRoot: true
         seccompProfile:

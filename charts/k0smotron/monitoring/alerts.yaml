@@ -88,6 +88,14 @@ groups:
       summary: The etcd of {{ $labels.namespace }}/{{ $labels.cluster }} cannot lose another member.
       runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronetcdquorumatrisk
 
+  - alert: K0smotronDatabaseAlmostFull
+    expr: max by (namespace, cluster) (k0smotron_database_size_bytes / k0smotron_database_limit_bytes) > 0.7
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: The database of {{ $labels.namespace }}/{{ $labels.cluster }} has used over 70% of its space.
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotrondatabasealmostfull
+
   - alert: K0smotronCertificateExpiring
     expr: |
       min by (namespace, cluster) (k0smotron_certificate_expiry_timestamp_seconds) - time() < 14 * 86400

@@ -13,6 +13,10 @@ sections:
     place: Annotation on a Cluster API Cluster of the class `k0smotron-remote` or `k0smotron-docker`
     value: "`small`, `medium` or `large`"
     effect: Gives the control plane and etcd pods the [requests](../sizing.md#requests) of that size. A change restarts them.
+  - name: k0smotron.io/external-address
+    place: Annotation on a Cluster API Cluster with a K0smotronControlPlane
+    value: a DNS name or an IP address
+    effect: Serves as `spec.externalAddress` if that is empty. A change restarts the control plane.
   - name: k0smotron.io/allow-downgrade
     place: Annotation on a K0sControlPlane or a `k0smotron.io` Cluster
     value: the target k0s version
@@ -256,6 +260,7 @@ records:
 - k0smotron.io/dynamic-part
 - k0smotron.io/endpoint-settings-for
 - k0smotron.io/etcd-upgrade-from
+- k0smotron.io/failed-template
 - k0smotron.io/finalizer
 - k0smotron.io/former-endpoint
 - k0smotron.io/former-not-after
@@ -275,6 +280,7 @@ records:
 - k0smotron.io/kept-ranges
 - k0smotron.io/key-in-use
 - k0smotron.io/last-failure
+- k0smotron.io/last-good-template
 - k0smotron.io/leave
 - k0smotron.io/leaves-at-shutdown
 - k0smotron.io/machine-template
@@ -302,6 +308,7 @@ records:
 - k0smotron.io/stored-form
 - k0smotron.io/taken-over
 - k0smotron.io/taken-with
+- k0smotron.io/template-checked-by-surge
 - k0smotron.io/template-data-source
 - k0smotron.io/template-endpoint
 - k0smotron.io/template-for-new-address

@@ -212,6 +212,11 @@ impl<K> Reconcile<K> {
         self.writer.delete(what, uid, None).await
     }
 
+    /// The same for a pod, without waiting for its kubelet to confirm that it has stopped.
+    pub async fn force_delete(&self, what: &crate::ObjectId, uid: &str) -> anyhow::Result<bool> {
+        self.writer.delete_with(kube::api::DeleteParams::background().grace_period(0), what, uid, None).await
+    }
+
     /// One object of a watched kind in any namespace. One that cannot be decoded is an error, because it is not absent.
     pub async fn get<F: Clone + Send + Sync + 'static>(
         &self,

@@ -345,7 +345,7 @@ impl Writer {
         self.delete_with(DeleteParams::orphan(), what, uid, Some(version)).await
     }
 
-    async fn delete_with(
+    pub(crate) async fn delete_with(
         &self,
         how: DeleteParams,
         what: &ObjectId,

@@ -23,7 +23,7 @@ pub async fn are_named_on_the_cluster(run: &TestRun) -> Result<()> {
         refused(run, "memory", &memory, &["limits.memory", "spec.storage.etcd.resources"]),
         refused(run, "volumes", &volumes, &["storage quota"]),
         crashes(run, "flag", flag, "--mistyped"),
-        crashes(run, "api-flag", api_flag, "APIServer health-check timed out"),
+        crashes(run, "api-flag", api_flag, "unknown flag: --mistyped"),
         crashes(run, "member-flag", etcd_flag, "-mistyped"),
     )?;
     Ok(())

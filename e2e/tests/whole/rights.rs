@@ -33,6 +33,12 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
         "clients of metrics; tested in crates/manager/tests/process",
     ),
     ("control-plane", "*", "batch/cronjobs", "used in the long run, by the scenario from-go"),
+    (
+        "control-plane",
+        "get",
+        "/persistentvolumes",
+        "a replaced node; used in the long run, by bench recovery",
+    ),
     ("control-plane", "get", "batch/jobs", SNAPSHOTS),
     ("control-plane", "create", "batch/jobs", SNAPSHOTS),
     ("control-plane", "delete", "batch/jobs", SNAPSHOTS),

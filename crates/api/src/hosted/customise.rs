@@ -111,8 +111,8 @@ pub struct Rollout {
     /// Control plane pods that are older than this time are restarted once it has passed, one at a time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<Time>,
-    /// Whether a control plane with a single replica gets a second one while the first is restarted. Default false.
-    /// Not possible with sqlite, NATS in the pods or a hostPath.
+    /// Whether a control plane with a single replica gets a second one while the first is restarted. By default it
+    /// does for a changed pod template, if there is room. Not possible with sqlite, NATS in the pods or a hostPath.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub surge: Option<bool>,
     /// Seconds that a pod of a new revision has to become Ready. After that the rollout stops. Default 600.

@@ -124,6 +124,11 @@ reasons! {
                    right IP family.",
             remedy: "Provide such a node, or set spec.externalAddress.",
         }
+        NODE_NOT_READY "NodeNotReady" {
+            meaning: "The node whose address is published is not Ready, or gone.",
+            next: "Once it is gone, or after ten minutes, the API moves to another node.",
+            remedy: "Bring the node back, or join the workers again after the move. Set spec.externalAddress to avoid this.",
+        }
         NODE_PORT_TAKEN "NodePortTaken" {
             meaning: "Another Service uses a node port that the spec asks for.",
             next: "The controller tries again until the port is free.",
@@ -245,8 +250,8 @@ reasons! {
             remedy: "To restart them now, remove the window.",
         }
         ROLLOUT_STALLED "RolloutStalled" {
-            meaning: "A restarted pod does not become Ready in time, or its image cannot be pulled.",
-            next: "The other pods go on running and are not restarted, and nothing is rolled back.",
+            meaning: "A pod with the new template crashes, is not Ready in time, or cannot pull its image.",
+            next: "The other pods keep running. If none is Ready, the last good template returns where that is safe.",
             remedy: "Correct the spec, or set it back to what worked before.",
         }
         VOLUMES_GROWING "VolumesGrowing" {
@@ -299,6 +304,56 @@ reasons! {
             next: "The controller changes nothing in etcd until it is known which data counts.",
             remedy: "Find out with `kubectl describe pod` and `kubectl logs` why the pods of etcd are not \
                      Ready. If you have restored etcd on purpose, delete the PVCs that the message names.",
+        }
+    }
+
+    condition nodes_available "NodesAvailable" {
+        tells: "Present only while a pod or its volume is on a node that is down; a K0smotronControlPlane repeats it.",
+
+        NODE_DOWN "NodeDown" {
+            meaning: "The node of a pod is not Ready.",
+            next: "A pod without data moves to another node. One with data waits for its node.",
+            remedy: "Bring the node back. If it is lost, power it off and delete the Node.",
+        }
+        MOST_NODES_DOWN "MostNodesDown" {
+            meaning: "Most nodes are not Ready, which points to the network or the API server.",
+            next: "No pod is moved until at least half of the nodes are Ready.",
+            remedy: "Repair the management cluster, or delete the Nodes that are lost.",
+        }
+        VOLUME_STRANDED "VolumeStranded" {
+            meaning: "The volume of an etcd member is tied to a node that is gone or being drained.",
+            next: "The member is replaced if the others have a quorum.",
+            remedy: "Without a quorum, bring the node back with its disk, or restore a Snapshot.",
+        }
+    }
+
+    condition storage_available "StorageAvailable" {
+        tells: "Present only while the database is short of space; a K0smotronControlPlane repeats it.",
+
+        ALMOST_FULL "AlmostFull" {
+            meaning: "The database has used more than 70% of its space.",
+            next: "Writes fail when it is full.",
+            remedy: "Enlarge the volume or the quota as the message says, or delete objects.",
+        }
+        FULL "Full" {
+            meaning: "The etcd database has reached its quota, and refuses writes.",
+            next: "The controller reclaims free space every minute, and ends the alarm when there is room.",
+            remedy: "Enlarge the volume or the quota as the message says, or delete objects.",
+        }
+    }
+
+    condition resilient "Resilient" {
+        tells: "Present only while the cluster depends on one of several nodes or zones; a K0smotronControlPlane repeats it.",
+
+        NODE_ADDRESS "NodeAddress" {
+            meaning: "Workers reach the API at the address of one node.",
+            next: "When that node is replaced, all workers must join again.",
+            remedy: "Set spec.externalAddress to a name that leads to all nodes, or use a load balancer.",
+        }
+        QUORUM_IN_ONE_PLACE "QuorumInOnePlace" {
+            meaning: "The database loses its quorum if one node or zone fails.",
+            next: "Members stay where their volumes are.",
+            remedy: "Move a member: delete its pod, or replace it if its volume cannot follow.",
         }
     }
 
@@ -585,6 +640,11 @@ reasons! {
         RESTARTING_POD "RestartingPod" {
             meaning: "The controller restarts a pod; the message tells why.",
             next: "Kubernetes creates the pod again.",
+            remedy: "",
+        }
+        POD_MOVED "PodMoved" {
+            meaning: "A pod without data was removed from a node that is down.",
+            next: "Kubernetes creates it again on another node.",
             remedy: "",
         }
         CERTIFICATE_RENEWED "CertificateRenewed" {

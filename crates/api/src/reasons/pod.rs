@@ -39,6 +39,11 @@ reasons! {
             next: "The pod becomes Ready when its API or its member of etcd answers, or when its worker has joined.",
             remedy: "",
         }
+        NODE_SILENT "NodeSilent" {
+            meaning: "The node has stopped reporting on the pod.",
+            next: "A pod without data moves to another node. One with data waits for its node.",
+            remedy: "Bring the node back. If it is lost, power it off and delete the Node.",
+        }
         NOT_CREATED "NotCreated" {
             meaning: "The API server refuses to create the pod.",
             next: "Kubernetes tries again, less and less often.",

@@ -10,10 +10,11 @@ use api::HostedCluster;
 use api::hosted::CertificateType;
 use cluster_api::ValidationError;
 use jiff::Timestamp;
+use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
 use kube::api::DynamicObject;
 use pki::{Ca, CertificateTemplate, KeyKind, PemPair};
-use reconcile::Reconcile;
+use reconcile::{ObjectId, Reconcile};
 use workload::keys::{self, Purpose};
 
 use super::clients::etcd::Connection;
@@ -67,7 +68,20 @@ pub(super) async fn act(
         Action::Defragment(pod) => {
             // One that fails is not tried again before the next scheduled time.
             hosted.remember(&reconcile.key, |memory| memory.defragmented.1.push(pod.clone()));
-            hosted.connect(&situation, pod).await?.defragment().await.map(|()| true)
+            let done = hosted.connect(&situation, pod).await?.defragment().await;
+            hosted.remember(&reconcile.key, |memory| memory.relieved = reconcile::clock::now());
+            done.map(|()| true)
+        }
+        Action::Compact(pod) => {
+            let dropped = async { hosted.connect(&situation, pod).await?.compact().await }.await;
+            hosted.remember(&reconcile.key, |memory| {
+                memory.space.compacted = Some((seen.now, matches!(dropped, Ok(true))));
+                memory.defragmented.1.clear();
+            });
+            dropped
+        }
+        Action::ForcePod(name, uid) => {
+            reconcile.force_delete(&ObjectId::of::<Pod>(&seen.origin.namespace, name), uid).await
         }
         Action::Disarm(pod) => hosted.connect(&situation, pod).await?.disarm().await,
         Action::RecordSpec => {
@@ -209,7 +223,7 @@ impl Hosted {
         situation: &Situation<'_>,
     ) -> anyhow::Result<bool> {
         let wanted = &situation.wanted;
-        let endpoint = situation.endpoint().context("the address of the API is not known")?;
+        let endpoint = situation.published().context("the address of the API is not known")?;
         let server = kubeconfig_server(wanted, endpoint);
         let days = u32::try_from(wanted.spec.kubeconfig_validity_days()).unwrap_or(365);
         let cluster = &wanted.origin.name;
@@ -234,8 +248,10 @@ impl Hosted {
     /// A connection to the member of etcd in this pod.
     async fn connect(&self, situation: &Situation<'_>, pod: &str) -> anyhow::Result<Connection> {
         let wanted = &situation.wanted;
-        let identity =
-            self.etcd_identity(wanted).await?.context("the client certificate for etcd does not exist")?;
+        let identity = self
+            .etcd_identity(situation.seen, wanted)
+            .await?
+            .context("the client certificate for etcd does not exist")?;
         let target = targets(situation.seen).into_iter().find(|target| target.pod == pod);
         Connection::to(
             &target.with_context(|| format!("pod {pod} has no address"))?,

@@ -19,14 +19,15 @@
 //! 5. The Service has no address yet: write the finalizer, the Service and the CAs, because the rest needs the address.
 //!    A StatefulSet is being deleted or replaced: declare all objects, because nobody would create a pod again.
 //!    The cluster is hibernated, or waits for etcd to wake up: declare all objects, with no pods (H-69).
-//! 6. A pod does not work and runs an outdated revision: restart it at once, etcd first (H-24).
+//! 6. A pod without data is on a node that is down: remove it without its kubelet (H-96).
+//!    A pod does not work and runs an outdated revision: restart it at once, etcd first (H-24).
 //! 7. The members of etcd must change: take the next step (H-31).
 //! 8. Pods of etcd are due for a restart: restart one, the leader last (H-31).
 //! 9. Pods of the control plane are due for a restart: restart one, if etcd is healthy (H-12, H-23). With
 //!    surge, the only one gets a second one first (H-26).
 //! 10. The dynamic configuration has changed: apply it in the workload cluster (H-16).
 //! 11. The volumes of a StatefulSet have grown, and nothing else changes in it: replace it (H-35).
-//! 12. The defragmentation of etcd is due, and no member is changing: take its next step (H-68).
+//! 12. The defragmentation of etcd is due or space is short, and no member is changing: take its next step (H-68).
 //! 13. Something is not ready yet: wait for it.
 //! 14. Otherwise there is nothing to do.
 //!
@@ -54,7 +55,8 @@ use super::rules::address::routing;
 use super::rules::adoption::restore;
 use super::rules::etcd::defragment::{self, Defragment};
 use super::rules::etcd::membership::{MemberStep, Membership};
-use super::rules::pods::rollout::{RESTART_AT_LATEST, Restart, Rollout};
+use super::rules::nodes::dead;
+use super::rules::pods::rollout::{Restart, Rollout};
 use super::rules::pods::{hibernation, surge};
 use super::rules::recovery::phases::DataStep;
 use super::rules::storage::claims::{former_claims, other_size_of_nats, stranger_in_the_way};
@@ -82,6 +84,8 @@ pub enum Step {
     Open,
     /// Change the members of etcd.
     Membership(MemberStep),
+    /// Remove a pod from a node that is down.
+    ForcePod(PodRestart),
     /// Restart a pod of etcd.
     RestartEtcd(PodRestart),
     /// Move the leadership of etcd away from this member, which restarts next.
@@ -184,11 +188,18 @@ pub fn decide(situation: &Situation<'_>) -> Step {
     if etcd_is_stopped || (hibernation::is_stopped(seen) && situation.replicas > 0) {
         return Step::Wait("Waking", "the cluster wakes up".to_owned(), None);
     }
-    let etcd_pods: Vec<_> = seen.etcd_pods.iter().collect();
-    // Pods that the StatefulSet is about to remove need no restart.
-    let pods: Vec<_> =
-        seen.pods.iter().filter(|pod| pod.deleting || pod.ordinal() < Some(situation.replicas)).collect();
     let may_restart = !situation.certificates.unusable;
+    if let Some(pod) = dead::to_force(seen, situation.record()).filter(|_| may_restart) {
+        return Step::ForcePod(PodRestart {
+            name: pod.name.clone(),
+            uid: pod.uid.clone(),
+            why: "its node is down",
+        });
+    }
+    let [mut pods, etcd_pods] = [&seen.pods, &seen.etcd_pods].map(|pods| seen.placement.reachable(pods));
+    // Pods that the StatefulSet is about to remove need no restart, and those that it would not create again get none.
+    let end = dead::blocked_from(seen).unwrap_or(i32::MAX).min(situation.replicas);
+    pods.retain(|pod| pod.deleting || pod.ordinal() < Some(end));
     let etcd = situation.etcd_rollout(&etcd_pods).filter(|_| may_restart);
     let control_plane = situation.control_plane_rollout(&pods).filter(|_| may_restart);
     let etcd_next = etcd.as_ref().map_or(Restart::Nothing, Rollout::next);
@@ -211,9 +222,7 @@ pub fn decide(situation: &Situation<'_>) -> Step {
     if let Some(step) = restart_etcd(situation, &members, &etcd_next) {
         return step;
     }
-    let urgent = control_plane
-        .as_ref()
-        .is_some_and(|rollout| pods.iter().any(|pod| rollout.due(pod, RESTART_AT_LATEST)));
+    let urgent = control_plane.as_ref().is_some_and(Rollout::is_urgent);
     if let Some(step) = restart_control_plane(situation, &members, &etcd_next, &next, urgent) {
         return step;
     }
@@ -309,8 +318,7 @@ fn restart_etcd(situation: &Situation<'_>, members: &MemberStep, next: &Restart)
     Some(Step::RestartEtcd(PodRestart { name: name.clone(), uid: uid.clone(), why }))
 }
 
-/// Rule 9. All members of etcd must be healthy. If the restart is urgent, because certificates expire within days, a
-/// quorum is enough.
+/// Rule 9. All members of etcd must be healthy. If the restart is urgent, a quorum is enough.
 fn restart_control_plane(
     situation: &Situation<'_>,
     members: &MemberStep,
@@ -319,6 +327,10 @@ fn restart_control_plane(
     urgent: bool,
 ) -> Option<Step> {
     let Restart::Pod { name, uid, why, .. } = next else { return None };
+    // The second pod goes first, or it would take the room of the first one.
+    if surge::check_ends(situation.seen, situation.template.as_ref()) {
+        return None;
+    }
     let etcd_is_healthy = match &situation.membership {
         None => true,
         Some(membership) => {

@@ -76,6 +76,7 @@ pub async fn run(context: Context, options: Options) {
         memory: Mutex::default(),
     });
     gauges::register(context.metrics(), &primary, management.secrets.clone());
+    gauges::register_space(context.metrics(), &management);
     let (wake, woken) = mpsc::unbounded_channel();
     let controller = Clusters {
         here: Arc::new(Hosted::here(&management, wake.clone())),

@@ -1,8 +1,8 @@
 //! Layer 6: every read of a reconcile.
 //!
-//! Nearly everything comes from the caches. Requests are made only for objects that the caches lack, and, while
-//! something changes there, to etcd and to the workload cluster. The objects of a new cluster are not looked for: they
-//! are written so that they can only be created, and are read if that fails.
+//! Nearly everything comes from the caches. Requests are made only for objects that the caches lack, for the size of the
+//! database, and, while something changes there, to etcd and to the workload cluster. The objects of a new cluster are not
+//! looked for: they are written so that they can only be created, and are read if that fails.
 
 pub(crate) mod database;
 mod defragmentation;
@@ -10,12 +10,14 @@ mod expansion;
 mod foreign_objects;
 mod from_go;
 mod members;
+mod placement;
 mod records;
 mod recovery;
 mod refused_pods;
 mod routes;
 mod secrets;
 mod spec;
+mod sqlite;
 pub(super) mod trial;
 mod workload_cluster;
 
@@ -114,6 +116,7 @@ async fn read_what_runs(
     read_unwatched_claim(hosted, seen).await?;
     hosted.try_growths(seen, reconcile).await?;
     seen.missing_pods = hosted.try_missing_pods(seen, reconcile).await;
+    seen.placement = hosted.read_placement(seen).await;
     hosted.read_members(seen, &reconcile.key).await?;
     hosted.read_databases(seen, &reconcile.key).await?;
     seen.budgets = read_budgets(&hosted.budgets, seen);

@@ -29,6 +29,8 @@ use super::model::observed::{FollowedSpec, Observed, Request};
 use super::objects::{customise, service};
 use super::rules::etcd::defragment::Defragment;
 use super::rules::etcd::membership::{DATA_LOST, MemberStep};
+use super::rules::nodes::dead;
+use super::rules::pods::fallback;
 use super::rules::pods::rollout::Rollout;
 use super::rules::pods::upgrade::needs_kubelets;
 use super::rules::spec::validation;
@@ -81,6 +83,11 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
         Step::TakeBack => data::take_back(&mut plan, situation),
         Step::Open => plan.effects = open(situation),
         Step::RestartControlPlane(pod) | Step::RestartEtcd(pod) => restart(&mut plan, seen, pod),
+        Step::ForcePod(pod) => {
+            plan.effects = vec![Effect::Act(Action::ForcePod(pod.name.clone(), pod.uid.clone()))];
+            plan.disruptive = true;
+            plan.events.push(Event::warning(event::POD_MOVED, message(&step)));
+        }
         Step::Membership(step) => change_members(&mut plan, situation, step),
         Step::MoveLeader(pod) => {
             plan.effects = vec![Effect::Act(Action::MoveLeader(pod.clone()))];
@@ -153,6 +160,7 @@ fn next_timer(situation: &Situation<'_>) -> Next {
         .chain(situation.timer)
         .chain(prune::former_service_timer(situation))
         .chain(former_routes::until(situation).filter(|until| *until > seen.now))
+        .chain([dead::timer(seen), fallback::timer(seen), seen.space.again].into_iter().flatten())
         .chain(retry(seen))
         .chain(seen.routes.retry)
         .chain(seen.push_failed.as_ref().map(|failure| failure.again).filter(|again| *again > seen.now));
@@ -231,6 +239,10 @@ fn defragment(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Defragme
                 size.in_use >> 20
             );
             plan.events.push(Event::normal(event::DEFRAGMENTED, message));
+        }
+        Defragment::Compact(pod) => {
+            plan.effects.push(Effect::Act(Action::Compact(pod.clone())));
+            plan.next = plan.next.or_sooner(SOON);
         }
         Defragment::Disarm(pod) => {
             plan.effects.push(Effect::Act(Action::Disarm(pod.clone())));
@@ -403,6 +415,7 @@ fn name(step: &Step) -> &'static str {
         Step::StartEmpty => "StartEmpty",
         Step::Membership(_) => "ChangeMembers",
         Step::MoveLeader(_) => "MoveLeader",
+        Step::ForcePod(_) => "ForcePod",
         Step::RestartEtcd(_) => "RestartEtcd",
         Step::RestartControlPlane(_) => "RestartControlPlane",
         Step::PushConfig(_) => "PushConfig",
@@ -424,7 +437,7 @@ fn message(step: &Step) -> String {
         Step::Open => "creating the Service and the CAs".to_owned(),
         Step::Membership(step) => step.to_string(),
         Step::MoveLeader(pod) => format!("moving the leadership of etcd away from {pod}"),
-        Step::RestartEtcd(pod) | Step::RestartControlPlane(pod) => {
+        Step::RestartEtcd(pod) | Step::RestartControlPlane(pod) | Step::ForcePod(pod) => {
             format!("{} restarts: {}", pod.name, pod.why)
         }
         Step::PushConfig(_) => "applying the dynamic configuration in the workload cluster".to_owned(),

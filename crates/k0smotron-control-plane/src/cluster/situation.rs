@@ -1,6 +1,7 @@
 //! What the observation of a cluster means: everything that the rules in [`super::decide`] speak of, derived once.
 
 pub mod former_routes;
+mod templates;
 
 use std::collections::BTreeMap;
 
@@ -12,19 +13,20 @@ use workload::keys::KubeconfigState;
 
 use super::model::data_record::DataPhase;
 use super::model::endpoint::Endpoint;
-use super::model::facts::{PodFact, Seen, ServiceFact, config_secret};
+use super::model::facts::{PodFact, Seen, ServiceFact};
 use super::model::observed::{Observed, count};
 use super::model::record::Record;
 use super::model::wanted::Wanted;
 use super::objects::config::Discovered;
-use super::objects::template::{self, Candidate, ENDPOINT, INPUTS, RENDERED, TRUSTED_CAS, Template};
-use super::objects::{self, customise, inputs, script};
+use super::objects::template::{INPUTS, TRUSTED_CAS, Template};
+use super::objects::{self, script};
 use super::rules::address::exposure::{Exposure, exposure, kubeconfig_server, other_addresses};
+use super::rules::address::published;
 use super::rules::adoption::restore;
 use super::rules::certificates::{self, Certificates};
 use super::rules::etcd::defragment;
 use super::rules::etcd::membership::Membership;
-use super::rules::from_go::conversion::{self, Conversion};
+use super::rules::from_go::conversion::Conversion;
 use super::rules::from_go::kept;
 use super::rules::from_go::keys;
 use super::rules::pods::rollout::{Expiry, Rollout};
@@ -32,9 +34,9 @@ use super::rules::pods::{correction, hibernation, surge, upgrade, window};
 use super::rules::recovery::phases::Recovery;
 use super::rules::recovery::{new_cas, request};
 use super::rules::spec::validation;
-use super::rules::storage::database_in_pod;
 use super::rules::storage::growth::{self, Growth};
 use super::rules::storage::loss::{self, Loss};
+use super::rules::storage::{database_in_pod, space};
 
 /// What the observation of a cluster means that is not being deleted.
 pub struct Situation<'a> {
@@ -46,6 +48,8 @@ pub struct Situation<'a> {
     pub service: Option<&'a Seen<ServiceFact>>,
     /// Where the API is reached.
     pub exposure: Exposure,
+    /// The address that stays published until a pod serves the new one.
+    pub(super) outgoing: Option<Endpoint>,
     /// Former external addresses.
     pub former_addresses: Vec<String>,
     /// CAs and certificates.
@@ -107,7 +111,7 @@ impl<'a> Situation<'a> {
         let blocked = upgrade::blocked(seen, &wanted, image.as_deref(), etcd_image.as_deref());
         let mut growths = growth::of(seen, &wanted);
         // A quota may have been enough for some of the volumes.
-        let remounts = growths.iter().flat_map(Growth::restarts).collect();
+        let remounts = space::restarts(seen).chain(growths.iter().flat_map(Growth::restarts)).collect();
         growths.retain(|growth| !seen.refused_expansions.iter().any(|refused| growth.is_held_up_by(refused)));
         let mut situation = Self {
             seen,
@@ -117,6 +121,7 @@ impl<'a> Situation<'a> {
             wanted,
             service,
             exposure,
+            outgoing: None,
             former_addresses,
             certificates,
             kubeconfig: None,
@@ -149,6 +154,7 @@ impl<'a> Situation<'a> {
         {
             script::add_hold(&situation.wanted, &mut template.body);
         }
+        situation.outgoing = situation.discovered().and_then(|next| published::former(seen, &next));
         situation.check_kubeconfig();
         situation.sooner(restore::quiet_at(seen));
         situation.sooner(loss::members_overdue_at(seen).filter(|at| *at > seen.now));
@@ -164,6 +170,11 @@ impl<'a> Situation<'a> {
             Exposure::Known(endpoint) => Some(endpoint),
             Exposure::Waiting(..) => None,
         }
+    }
+
+    /// The address for kubeconfigs, tokens and Cluster API.
+    pub(super) fn published(&self) -> Option<&Endpoint> {
+        self.outgoing.as_ref().or(self.endpoint())
     }
 
     /// What the k0s configuration needs to know of the Service, once it is known.
@@ -213,104 +224,12 @@ impl<'a> Situation<'a> {
         };
     }
 
-    fn choose_templates(&mut self) -> Result<(), ValidationError> {
-        let held_back = self.blocked.is_some()
-            || self.certificates.problem.is_some()
-            || self.seen.source.missing().is_some()
-            // Otherwise one version could follow another that has never run.
-            || hibernation::applies(self.seen)
-            // The pods mount the Secrets of all CAs, so none can start before those exist.
-            || self.certificates.digest.is_none();
-        if let Some(endpoint) =
-            self.discovered().filter(|_| !held_back && self.seen.origin.go.is_some()).map(|it| it.digest())
-        {
-            self.conversion = conversion::of_control_plane(self.seen, &self.wanted, &endpoint);
-        }
-        self.templates_held_back = held_back || matches!(self.conversion, Conversion::NeedsConsent(_));
-        let trusted_cas = self.certificates.digest.clone().unwrap_or_default();
-        let live = self.seen.control_plane.as_ref();
-        let chosen = match self.discovered().filter(|_| self.conversion == Conversion::Done) {
-            Some(discovered) => {
-                let name = self.config_name(&discovered)?;
-                let mut body = objects::control_plane::template(&self.wanted, &discovered, &name);
-                let inputs = inputs::control_plane(&self.wanted, self.source());
-                let endpoint = discovered.digest();
-                let staying = live.filter(|set| {
-                    set.fact.replicas > 0
-                        && set.annotation(INPUTS) == Some(&inputs)
-                        && set.annotation(ENDPOINT) == Some(&endpoint)
-                });
-                if let Some(set) = staying {
-                    objects::additions::keep_as_in(set, &mut body);
-                }
-                if staying.is_some_and(|set| !script::is_guarded(set)) {
-                    script::remove_guard(&mut body);
-                }
-                let customised = |body| customise::template(&self.wanted, customise::CONTROL_PLANE, body);
-                // With the script of the release that built it, the StatefulSet needs no write (H-28).
-                let former = staying.and_then(|set| {
-                    let former = customised(script::as_in(set, &body)?).ok()?;
-                    (set.annotation(RENDERED)? == k0s::digest(&former)).then_some(former)
-                });
-                let candidate = Candidate {
-                    inputs,
-                    endpoint,
-                    has_both_families: self.has_both_families(),
-                    trusted_cas: trusted_cas.clone(),
-                    network: Some(self.wanted.config.network().to_string()),
-                    data_source: hibernation::data_source(self.seen),
-                    body: former.map_or_else(|| customised(body), Ok)?,
-                    held_back,
-                };
-                correction::choose(self.seen, &self.wanted, candidate)
-                    .map(|template| template.still_moving(live, &self.seen.pods))
-            }
-            None => live.map(Template::of),
-        };
-        self.config_secret = chosen.as_ref().and_then(|template| config_secret(&template.body["spec"]));
-        self.template = chosen;
-        if conversion::etcd_stays(self.seen, &self.wanted) {
-            self.etcd_template = self.seen.etcd.as_ref().map(Template::of);
-        } else if self.wanted.runs_etcd() {
-            let (inputs, mut body) = (inputs::etcd(&self.wanted), objects::etcd::template(&self.wanted));
-            if let Some(set) = &self.seen.etcd
-                && set.fact.replicas > 0
-                && set.annotation(INPUTS) == Some(&inputs)
-            {
-                objects::additions::keep_as_in(set, &mut body);
-            }
-            let candidate = Candidate {
-                inputs,
-                endpoint: String::new(),
-                has_both_families: None,
-                trusted_cas,
-                network: None,
-                data_source: None,
-                body: customise::template(&self.wanted, customise::ETCD, body)?,
-                held_back,
-            };
-            self.etcd_template = template::choose(self.seen.etcd.as_ref(), candidate)
-                .map(|template| upgrade::with_way_back(self.seen, template));
-        }
-        Ok(())
-    }
-
-    /// For a patch in the last valid spec that has stopped fitting, for example with a new release. Certificates and the
-    /// members of etcd are maintained all the same.
-    fn keep_templates(&mut self) {
-        self.templates_held_back = true;
-        self.template = self.seen.control_plane.as_ref().map(Template::of);
-        self.etcd_template = self.seen.etcd.as_ref().map(Template::of);
-        self.config_secret =
-            self.template.as_ref().and_then(|template| config_secret(&template.body["spec"]));
-    }
-
     fn check_kubeconfig(&mut self) {
         let name = self.wanted.names.secret("kubeconfig");
         let found = self.seen.secret(&name);
         let ca = self.wanted.certificate_secret(CertificateType::Ca);
         let ca = self.seen.secret(&ca).and_then(|ca| ca.fact.certificate.clone());
-        let (Some(endpoint), Some(ca)) = (self.endpoint(), ca) else { return };
+        let (Some(endpoint), Some(ca)) = (self.published(), ca) else { return };
         if self.certificates.distrusted || (found.is_none() && self.seen.ready() == 0) {
             return;
         }
@@ -343,7 +262,10 @@ impl<'a> Situation<'a> {
             || self.membership.as_ref().is_some_and(|etcd| hibernation::waits_for_etcd(seen, etcd))
         {
             self.replicas = 0;
-        } else if surge::grown(seen).is_some() && self.first_pod_restarts() {
+        } else if surge::grown(seen).is_some()
+            && !surge::check_ends(seen, self.template.as_ref())
+            && self.first_pod_restarts()
+        {
             self.replicas = 2;
         } else if database_in_pod::forbids_second_pod(seen) {
             self.replicas = 1;
@@ -399,7 +321,8 @@ impl<'a> Situation<'a> {
             last: leader.map(|leader| leader.name.as_str()),
             parallel: true,
             deadline: self.deadline(),
-            closed_until: window::closed_until(self.wanted.spec, self.seen.now),
+            closed_until: window::closed_until(self.wanted.spec, self.seen.now)
+                .filter(|_| self.seen.space.usage.is_none_or(|it| !it.is_full)),
             now: self.seen.now,
         })
     }
@@ -418,13 +341,6 @@ impl<'a> Situation<'a> {
     pub fn is_rolled_out(&self) -> bool {
         let pods = count(self.seen.pods.len());
         !self.templates_held_back && pods > 0 && self.updated_replicas() == pods && self.seen.ready() == pods
-    }
-
-    /// Whether the load balancer has addresses in both IP families, if that is worth a restart.
-    fn has_both_families(&self) -> Option<bool> {
-        let spec = self.wanted.spec;
-        let is_used = spec.pinned_address().is_none() && spec.routing().is_none();
-        self.service.filter(|_| is_used && !self.wanted.loses_data_with_its_pod())?.fact.has_both_families()
     }
 
     /// How many control plane pods run the current revision.

@@ -1,7 +1,9 @@
 //! What users read in the status: it tells what is observed, also when a reconcile fails (H-42).
 
 mod conditions;
+mod etcd;
 pub mod events;
+mod hazards;
 mod recovery;
 
 use api::Image;
@@ -33,6 +35,7 @@ type StatusAndConditions = (Option<HostedClusterStatus>, Vec<Condition>);
 pub fn of(situation: &Situation<'_>, step: &Step) -> StatusAndConditions {
     let seen = situation.seen;
     let mut conditions = conditions::of(situation, step);
+    conditions.extend(hazards::of(situation));
     let mut status = with_counts(seen);
     status.restore = recovery::add(situation, &mut conditions);
     status.upgrade_blocked_by =
@@ -41,8 +44,8 @@ pub fn of(situation: &Situation<'_>, step: &Step) -> StatusAndConditions {
     status.updated_replicas = Some(situation.updated_replicas());
     status.version = ready_versions(seen).min().map(|version| version.to_string()).or(status.version);
     status.highest_version = highest_version(situation, status.version.as_deref());
-    status.former_external_addresses.clone_from(&situation.former_addresses);
-    if let Some(endpoint) = situation.endpoint() {
+    if let Some(endpoint) = situation.endpoint().filter(|_| situation.outgoing.is_none()) {
+        status.former_external_addresses.clone_from(&situation.former_addresses);
         status.external_address = Some(endpoint.host.clone());
         status.endpoint = Some(HostedEndpoint {
             host: endpoint.host.clone(),

@@ -22,6 +22,9 @@ pub const DATA_STAYS: &str =
 pub fn spec(observed: &Observed) -> HostedControlPlaneSpec {
     let mut spec = observed.spec.clone();
     spec.k0s_config = ranges::config(observed).0;
+    if let Some(address) = observed.pinned_address() {
+        spec.external_address = Some(address.to_owned());
+    }
     super::from_go::keep_address(observed, &mut spec);
     spec
 }

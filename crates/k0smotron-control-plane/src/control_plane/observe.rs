@@ -71,6 +71,11 @@ pub struct Observed {
 }
 
 impl Observed {
+    /// The address that the user has chosen, here or on the Cluster.
+    pub(super) fn pinned_address(&self) -> Option<&str> {
+        self.spec.pinned_address().or_else(|| self.cluster.as_ref()?.external_address.as_deref())
+    }
+
     /// The address of the API, once it has one.
     pub(super) fn endpoint(&self) -> Option<ApiEndpoint> {
         let endpoint = self.hosted.as_ref()?.status.endpoint.as_ref()?;
@@ -104,6 +109,8 @@ pub struct ClusterFacts {
     pub in_topology: bool,
     /// It says whether a shell reads the `args` of its workers, as under the Go implementation.
     pub has_shell_arguments: bool,
+    /// The default for `spec.externalAddress`. Unlike a field, a template can leave it empty without removing the user's.
+    pub external_address: Option<String>,
     /// Its endpoint, if set.
     pub endpoint: Option<ApiEndpoint>,
     /// Its infrastructure object.
@@ -280,6 +287,10 @@ async fn cluster(
         name: entry.name().to_owned(),
         uid: entry.uid().to_owned(),
         id: entry.annotation(api::records::CLUSTER_ID).map(str::to_owned),
+        external_address: entry
+            .annotation("k0smotron.io/external-address")
+            .filter(|it| !it.is_empty())
+            .map(str::to_owned),
         awaits_api: api::first_answer::awaited(&entry.fact, reconcile.now),
         exists: true,
         deleting: entry.deleting(),

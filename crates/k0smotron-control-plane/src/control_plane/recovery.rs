@@ -83,7 +83,7 @@ pub(super) fn status(observed: &Observed) -> Option<RestoreStatus> {
 }
 
 fn unprepared(observed: &Observed) -> Option<String> {
-    if observed.workers > 0 && observed.spec.pinned_address().is_none() && observed.spec.routing().is_none() {
+    if observed.workers > 0 && observed.pinned_address().is_none() && observed.spec.routing().is_none() {
         let message = "after a move the workers would not find the API; set spec.externalAddress to a name that you \
                        can point at the target, and let them join with that";
         return Some(message.to_owned());

@@ -173,6 +173,10 @@ pub fn conditions(observed: &Observed, step: &Step) -> Vec<Condition> {
         _ => Condition::new(deleting::TYPE, false, deleting::NOT_DELETING, ""),
     });
     all.extend(recovery::conditions(observed));
+    for type_ in [cluster::nodes_available::TYPE, cluster::storage_available::TYPE, cluster::resilient::TYPE]
+    {
+        all.extend(find(hosted, type_).map(|it| Condition::copied(type_, false, &*it.reason, &*it.message)));
+    }
     all
 }
 

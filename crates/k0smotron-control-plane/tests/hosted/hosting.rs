@@ -91,7 +91,8 @@ async fn rights_in_one_namespace_are_enough(world: &World, hosting: &World) -> R
     world.patch("one", json!({"spec": {"externalAddress": "127.0.0.2"}})).await?;
     world
         .until("one", "moved", |one| {
-            available(one) && has("ControlPlaneExposed", "ClusterWithExternalAddress", ".2:")(one)
+            available(one)
+                && has("ControlPlaneExposed", "ClusterWithExternalAddress", "reachable at 127.0.0.2:")(one)
         })
         .await?;
     assert!(manager.kills() > 3);

@@ -5,6 +5,7 @@ mod availability;
 mod bucket;
 mod control_planes;
 mod customise;
+mod dead_node;
 mod defragmentation;
 mod etcds;
 mod from_go;

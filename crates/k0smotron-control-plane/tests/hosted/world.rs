@@ -26,6 +26,9 @@ use workload::WorkloadClusters;
 /// Much longer than any step takes on a busy machine.
 const PATIENCE: Duration = Duration::from_mins(2);
 
+/// The kubelet ignores the pods on this node.
+pub const DEAD_NODE: &str = "dead";
+
 /// A namespace with its managers and its kubelet.
 pub struct World {
     pub server: Arc<ControlPlaneOnly>,
@@ -305,7 +308,10 @@ async fn kubelet(pods: Api<Pod>, ready: Arc<AtomicBool>) {
         tokio::time::sleep(Duration::from_millis(200)).await;
         // The members of etcd really run, see `etcds`.
         let Ok(all) = pods.list(&ListParams::default().labels("component=cluster")).await else { continue };
-        for pod in all {
+        for pod in all
+            .into_iter()
+            .filter(|pod| pod.spec.as_ref().and_then(|it| it.node_name.as_deref()) != Some(DEAD_NODE))
+        {
             if pod.metadata.deletion_timestamp.is_some() {
                 let _ = pods.delete(&pod.name_any(), &at_once(&pod)).await;
                 continue;

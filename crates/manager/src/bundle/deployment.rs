@@ -52,13 +52,20 @@ pub(super) fn deployment(program: &Program, image: &str) -> Value {
             "template": {
                 "metadata": {
                     "labels": selector,
-                    "annotations": { "kubectl.kubernetes.io/default-container": command },
+                    "annotations": {
+                        "kubectl.kubernetes.io/default-container": command,
+                        "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes": "tmp",
+                    },
                 },
                 "spec": {
                     "serviceAccountName": name,
                     "terminationGracePeriodSeconds": 10,
                     "nodeSelector": { "kubernetes.io/os": "linux" },
-                    "tolerations": [{ "key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule" }],
+                    "tolerations": [
+                        { "key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule" },
+                        // The pods on a dead node wait for the manager, so it must not stay there for five minutes.
+                        { "key": "node.kubernetes.io/unreachable", "operator": "Exists", "effect": "NoExecute", "tolerationSeconds": 10 },
+                    ],
                     "securityContext": { "runAsNonRoot": true, "seccompProfile": { "type": "RuntimeDefault" } },
                     "containers": [container(program, image)],
                     "volumes": [

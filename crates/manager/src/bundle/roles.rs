@@ -57,6 +57,8 @@ const STANDALONE: &[Rule] = &[
     ("k0smotron.io", &["snapshots"], OWN),
     ("k0smotron.io", &["snapshots/status"], PATCH),
     ("", &["nodes"], WATCH),
+    // Only the volume tells whether it has left with a node.
+    ("", &["persistentvolumes"], GET),
     // Pods are created only as a dry run, before a changed pod template restarts one.
     ("", &["pods"], &["list", "watch", "create", "delete"]),
     ("apps", &["statefulsets"], OWN),

@@ -73,6 +73,13 @@ fn cases() -> Vec<(&'static str, Vec<Series>)> {
         ("", etcd("5x140", "4x140")),
         ("", etcd("2x140", "2x140")),
         ("", etcd(ALWAYS, ALWAYS)),
+        (
+            "DatabaseAlmostFull",
+            vec![
+                cluster("database_size_bytes", "69x10 71x90 5x40"),
+                cluster("database_limit_bytes", "100x140"),
+            ],
+        ),
         ("CertificateExpiring", vec![expiring]),
         ("BackupStale", vec![overdue]),
         (

@@ -3,6 +3,7 @@
 
 mod forward;
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
@@ -29,14 +30,20 @@ const DEFRAGMENTATION: Duration = Duration::from_mins(5);
 /// an answer may be endless.
 const MAX_BYTES: usize = 256 * 1024;
 
-/// The client certificate for etcd.
-pub struct Identity {
-    /// The certificate of etcd's CA, as PEM.
+/// The client certificate for etcd, as PEM.
+#[derive(Debug)]
+pub struct Keys {
+    /// The versions of the Secrets from which it was read.
+    pub versions: [Option<String>; 2],
+    /// The certificate of etcd's CA.
     pub ca: Vec<u8>,
-    /// The client certificate, as PEM.
     pub certificate: Vec<u8>,
-    /// Its key, as PEM.
     pub key: pki::SecretBytes,
+}
+
+/// What a connection to etcd needs.
+pub struct Identity {
+    pub keys: Arc<Keys>,
     /// It closes when this process loses its Lease, because it must not change members then (P-7).
     pub fence: Fence,
     /// The pods in a hosting cluster, which are reached through its API server.
@@ -78,11 +85,11 @@ impl Connection {
         // No kubeconfig is loaded, so the proxy variables are never read.
         let mut config = kube::Config::new(format!("https://{address}").parse()?);
         config.root_cert =
-            Some(reconcile::connection::certificates(&identity.ca).context("cannot reach etcd")?);
+            Some(reconcile::connection::certificates(&identity.keys.ca).context("cannot reach etcd")?);
         config.tls_server_name = Some(format!("{}.{domain}", target.pod));
         config.auth_info = AuthInfo {
-            client_certificate_data: Some(encode(&identity.certificate)),
-            client_key_data: Some(encode(identity.key.expose()).into()),
+            client_certificate_data: Some(encode(&identity.keys.certificate)),
+            client_key_data: Some(encode(identity.keys.key.expose()).into()),
             ..AuthInfo::default()
         };
         Ok(Self { _forward: forward, ..Self::with(config, &identity.fence)? })
@@ -135,6 +142,16 @@ impl Connection {
     /// Defragments this member, which serves no request meanwhile.
     pub async fn defragment(&self) -> anyhow::Result<()> {
         self.call_within(DEFRAGMENTATION, "/v3/maintenance/defragment", &json!({})).await.map(drop)
+    }
+
+    /// Drops all former revisions; `false` if there are none.
+    pub async fn compact(&self) -> anyhow::Result<bool> {
+        let status = self.call("/v3/maintenance/status", &json!({})).await?;
+        let request = json!({"revision": status["header"]["revision"], "physical": true});
+        match self.call_within(DEFRAGMENTATION, "/v3/kv/compaction", &request).await {
+            Err(error) if format!("{error:#}").contains("has been compacted") => Ok(false),
+            answer => answer.map(|_| true),
+        }
     }
 
     /// Ends the alarms about the quota, which etcd never does by itself; `false` if there are none.

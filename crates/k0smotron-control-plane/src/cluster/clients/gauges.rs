@@ -1,9 +1,12 @@
-//! The metrics of each hosted cluster: conditions, etcd members and certificates (H-13).
+//! The metrics of each hosted cluster: conditions, etcd members, database size and certificates (H-13).
+
+use std::sync::{Arc, PoisonError};
 
 use api::HostedCluster;
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use reconcile::{Cache, Gauge, Key, Metrics, Series};
 
+use super::Management;
 use crate::cluster::model::facts::SecretFact;
 
 /// Adds them to every scrape.
@@ -27,6 +30,28 @@ pub fn register(metrics: &Metrics, clusters: &Cache<HostedCluster>, secrets: Cac
                 let count =
                     voters.map(|it| i64::from(gauge == Gauge::ETCD_MEMBERS || it.ready == Some(true)));
                 series.add(&[("namespace", one.namespace()), ("cluster", one.name())], count.sum());
+            }
+        });
+    }
+}
+
+/// Adds the last measurement of each database.
+pub(in crate::cluster) fn register_space(metrics: &Metrics, management: &Arc<Management>) {
+    const SIZE: Gauge =
+        Gauge("k0smotron_database_size_bytes", "The size of a hosted etcd, or of sqlite on a PVC.");
+    const LIMIT: Gauge = Gauge(
+        "k0smotron_database_limit_bytes",
+        "The size that its quota and its volume allow a hosted database.",
+    );
+    for gauge in [SIZE, LIMIT] {
+        let management = Arc::downgrade(management);
+        metrics.compute(gauge, move |series| {
+            let Some(management) = management.upgrade() else { return };
+            let all = management.memory.lock().unwrap_or_else(PoisonError::into_inner);
+            for (key, usage) in all.iter().filter_map(|(key, memory)| Some((key, memory.space.usage?))) {
+                let bytes =
+                    i64::try_from(if gauge == SIZE { usage.size } else { usage.limit }).unwrap_or(i64::MAX);
+                series.add(&[("namespace", &key.namespace), ("cluster", &key.name)], bytes);
             }
         });
     }

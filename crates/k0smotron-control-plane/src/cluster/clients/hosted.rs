@@ -115,11 +115,22 @@ impl Hosted {
         self.nodes.get_or_init(|| self.watch_nodes(&self.context.of_one_controller()))
     }
 
+    /// Whether that needs no new watch.
+    pub fn watches_nodes(&self) -> bool {
+        self.nodes.get().is_some()
+    }
+
     fn watch_nodes(&self, context: &Context) -> Cache<NodeFact> {
         let nodes = context.cluster_cache(kind::<Node>(), "", facts::node);
         let on_nodes = self.clusters_that(|cluster| exposure::needs_nodes(&cluster.spec));
+        let (pods, sets) = (self.pods.clone(), self.sets.clone());
         self.follow(Triggers::new().by(&nodes, move |change| {
-            if change.differs(|node| node.fact.clone()) { on_nodes() } else { Vec::new() }
+            if !change.differs(|node| node.fact.clone()) {
+                return Vec::new();
+            }
+            let troubled =
+                pods.all().into_iter().filter(|pod| pod.deleting() || pod.fact.ready_since.is_none());
+            troubled.flat_map(|pod| clusters_of(&sets, &pod.key())).chain(on_nodes()).collect()
         }));
         nodes
     }
@@ -189,15 +200,21 @@ fn labelled<F: PartialEq + Clone>(change: &Change<F>, label: &str) -> Vec<Key> {
 /// The cluster of a changed pod or PVC. If Go has created its StatefulSet, the label may be one of the user.
 fn of_set<F: PartialEq + Clone>(sets: Cache<SetFact>) -> impl Fn(&Change<F>) -> Vec<Key> {
     move |change| {
-        let Key { namespace, name } = &change.key;
         let mut keys = labelled(change, "cluster");
-        let stem = name.rsplit_once('-').filter(|_| !keys.is_empty()).map_or("", |(stem, _)| stem);
-        let sets =
-            stem.match_indices("kmc-").filter_map(|(at, _)| sets.get(&Key::new(&**namespace, &stem[at..])));
-        keys.extend(sets.filter_map(|set| Some(Key::new(&**namespace, set.label("cluster")?))));
+        if !keys.is_empty() {
+            keys.extend(clusters_of(&sets, &change.key));
+        }
         keys.dedup();
         keys
     }
+}
+
+/// The clusters whose StatefulSets could have created a pod or PVC of this name.
+fn clusters_of(sets: &Cache<SetFact>, Key { namespace, name }: &Key) -> Vec<Key> {
+    let stem = name.rsplit_once('-').map_or("", |(stem, _)| stem);
+    let sets =
+        stem.match_indices("kmc-").filter_map(|(at, _)| sets.get(&Key::new(&**namespace, &stem[at..])));
+    sets.filter_map(|set| Some(Key::new(&**namespace, set.label("cluster")?))).collect()
 }
 
 /// The clusters to reconcile when a budget changes otherwise than in its status.

@@ -6,18 +6,19 @@ pub mod hosted;
 pub mod hosting;
 
 use std::collections::{BTreeMap, HashMap};
-use std::sync::Mutex;
+use std::sync::{Arc, Mutex};
 
 use api::hosted::DynamicConfigStatus;
 use api::{HostedCluster, JoinTokenRequest};
 use cluster_api::ValidationError;
 use jiff::Timestamp;
 use reconcile::{Cache, Context, Key};
-use workload::{PushFailure, References, WorkloadClusters};
+use workload::{PushFailure, References, WorkloadCluster, WorkloadClusters};
 
 use super::model::attempt::Attempt;
 use super::model::facts::SecretFact;
 use super::model::observed::MissingPods;
+use super::model::space::Space;
 use super::model::wanted::Operator;
 
 /// What belongs to the management cluster or to this process, wherever pods run.
@@ -50,6 +51,13 @@ pub(super) struct Memory {
     pub attempt: Option<Attempt>,
     /// When the current defragmentation was due, and the pods whose turn has come since.
     pub defragmented: (Timestamp, Vec<String>),
+    /// When the last of those turns ended.
+    pub relieved: Timestamp,
+    /// How full the database is.
+    pub space: Space,
+    /// These two are kept so that measuring that costs the management cluster no request.
+    pub etcd_keys: Option<Arc<etcd::Keys>>,
+    pub workload: Option<WorkloadCluster>,
     /// Since when Jobs have been known to have failed, by uid.
     pub failed_jobs: BTreeMap<String, Timestamp>,
     /// How often etcd has been asked without an answer since the last one.

@@ -1,7 +1,6 @@
 //! What the caches keep of each object: the facts that decisions need. Whole objects would take many times the memory,
 //! and those of Secrets would contain private keys.
 
-mod last_error;
 mod pods;
 
 use std::collections::BTreeMap;
@@ -49,6 +48,16 @@ impl SetFact {
     /// The pod template.
     pub fn template(&self) -> Value {
         serde_json::from_str(&self.template).unwrap_or_default()
+    }
+
+    /// Those of its pods that are known to have that template, and are not ending.
+    pub(crate) fn updated<'a>(&self, pods: &'a [Seen<PodFact>]) -> impl Iterator<Item = &'a Seen<PodFact>> {
+        pods.iter().filter(|pod| self.current && !pod.deleting && pod.fact.revision == self.update_revision)
+    }
+
+    /// Whether one of those is Ready.
+    pub(crate) fn serves(&self, pods: &[Seen<PodFact>]) -> bool {
+        self.updated(pods).any(|pod| pod.fact.ready_since.is_some())
     }
 
     /// Its volume claim templates.

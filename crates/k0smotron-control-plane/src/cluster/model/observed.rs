@@ -17,8 +17,10 @@ use super::hosting::Hosting;
 use super::labels::Origin;
 use super::members::{Database, MemberList};
 use super::names::Names;
+use super::placement::Placement;
 use super::recovery::RecoveryFacts;
 use super::routes::Routes;
+use super::space::Space;
 use super::storage::{Source, Storage};
 use super::wanted::Operator;
 
@@ -82,6 +84,10 @@ pub struct Observed {
     pub policies: Vec<Seen<()>>,
     /// The nodes, if the endpoint is the address of one of them.
     pub nodes: Vec<Seen<NodeFact>>,
+    /// The nodes of its pods.
+    pub placement: Placement,
+    /// How full its database is.
+    pub space: Space,
     /// Join token requests for this cluster, if it is being deleted.
     pub requests: Vec<Request>,
     /// The credentials for a database of the user.

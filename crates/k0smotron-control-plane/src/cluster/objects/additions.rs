@@ -19,8 +19,10 @@ pub fn without_proxy(hosts: &str) -> String {
 
 /// Removes from a generated template what this StatefulSet does not have yet.
 pub fn keep_as_in(set: &Seen<SetFact>, template: &mut Value) {
+    let live = set.fact.template();
+    super::eviction::keep_as_in(&live, template);
     let Some(container) = template["spec"]["containers"][0].as_object_mut() else { return };
-    if main_container(&set.fact.template()["spec"])[POLICY] != FROM_LOG {
+    if main_container(&live["spec"])[POLICY] != FROM_LOG {
         container.shift_remove(POLICY);
     }
     for word in container.values_mut().filter_map(Value::as_array_mut).flatten() {

@@ -6,6 +6,8 @@ pub mod config;
 pub mod control_plane;
 pub mod customise;
 pub mod etcd;
+pub(super) mod etcd_quota;
+mod eviction;
 pub mod inputs;
 pub(super) mod inventory;
 pub mod konnectivity;

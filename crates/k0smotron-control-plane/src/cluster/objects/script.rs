@@ -22,6 +22,26 @@ const REMOVE_STALE: &str = "for name in admin apiserver-kubelet-client ccm front
     rm -f /var/lib/k0s/pki/$name.crt /var/lib/k0s/pki/$name.key || true\ndone\n\
     rmdir /var/lib/k0s/manifests/* 2> /dev/null || true\n";
 
+/// Ends the container with the API server's own error (H-79). k0s would restart that for two minutes, and then bury the
+/// error under other lines. A database or a port may just be late. Once the API server listens, its clients can write to
+/// its log, so that is no longer read.
+const REPORT: &str = r#"if hash tee grep && mkfifo /run/k0s.log /run/k0s.errors; then
+  read -r self _ < /proc/self/stat
+  tee /run/k0s.errors < /run/k0s.log &
+  {
+    while line=`grep -m1 -E '(msg="Error: |command failed|Serving securely).*component=kube-apiserver'`; do
+      case $line in
+        *'Serving securely'*) break ;;
+        *'deadline exceeded'* | *'connection refused'* | *'in use'*) ;;
+        *) printf '%s\n' "$line" > /dev/termination-log && kill "$self" || true; break ;;
+      esac
+    done
+    exec cat > /dev/null
+  } < /run/k0s.errors &
+  exec > /run/k0s.log
+fi
+"#;
+
 /// Where a pod template has the script, unless it begins with the time limit.
 const SCRIPT: &str = "/spec/containers/0/args/2";
 
@@ -127,6 +147,7 @@ fn generated(wanted: &Wanted<'_>) -> String {
         // k0s runs kine as this user, or as root if the image lacks it.
         parts.push(format!("chown -R kube-apiserver {} || true\n", nats::DATA));
     }
+    parts.push(REPORT.to_owned());
     let exec = if wanted.loses_data_with_its_pod() { limited_exec() } else { "exec ".to_owned() };
     parts.push(format!("{exec}k0s \"$@\"\n"));
     parts.concat()

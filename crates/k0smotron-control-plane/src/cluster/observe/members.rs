@@ -1,5 +1,6 @@
 //! The member list of etcd.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -9,7 +10,7 @@ use k8s_openapi::api::core::v1::Secret;
 use reconcile::{Key, without_permit};
 use workload::Reach;
 
-use crate::cluster::clients::etcd::{Connection, Identity, Target};
+use crate::cluster::clients::etcd::{Connection, Identity, Keys, Target};
 use crate::cluster::clients::hosted::Hosted;
 use crate::cluster::model::facts::{PodFact, Seen};
 use crate::cluster::model::members::MemberList;
@@ -48,7 +49,7 @@ impl Hosted {
         if !Membership::of(seen, &wanted).needs_member_list() && !restarting {
             return Ok(());
         }
-        let members = self.ask_members(&ready, &wanted).await?;
+        let members = self.ask_members(seen, &ready, &wanted).await?;
         let answered = members.yes().is_some();
         seen.etcd_tries = self.remember(key, |memory| {
             memory.etcd_tries = if answered { 0 } else { memory.etcd_tries.saturating_add(1) };
@@ -62,10 +63,11 @@ impl Hosted {
     /// quorum.
     async fn ask_members(
         &self,
+        seen: &Observed,
         targets: &[Target],
         wanted: &Wanted<'_>,
     ) -> anyhow::Result<Reach<MemberList>> {
-        let Some(identity) = self.etcd_identity(wanted).await? else {
+        let Some(identity) = self.etcd_identity(seen, wanted).await? else {
             return Ok(Reach::No("the client certificate for etcd does not exist yet".to_owned()));
         };
         let domain = domain(wanted);
@@ -85,29 +87,35 @@ impl Hosted {
     /// The manager's client certificate for etcd, once it exists.
     pub(in crate::cluster) async fn etcd_identity(
         &self,
+        seen: &Observed,
         wanted: &Wanted<'_>,
     ) -> anyhow::Result<Option<Identity>> {
         let namespace = &wanted.origin.namespace;
-        let own = self.read_secret(namespace, &EtcdCertificate::Operator.secret(wanted)).await?;
-        let ca = self.read_secret(namespace, &wanted.certificate_secret(CertificateType::Etcd)).await?;
-        let part =
-            |secret: &Option<Secret>, key: &str| Some(secret.as_ref()?.data.as_ref()?.get(key)?.0.clone());
-        let identity = || {
-            Some(Identity {
-                ca: part(&ca, "tls.crt")?,
-                certificate: part(&own, "tls.crt")?,
-                key: part(&own, "tls.key")?.into(),
-                fence: self.context.fence().clone(),
-                remote: self.remote.as_ref().map(|access| access.pods(namespace)),
-            })
-        };
-        Ok(identity())
+        let key = Key::new(namespace, &wanted.origin.name);
+        let (own, ca) =
+            (EtcdCertificate::Operator.secret(wanted), wanted.certificate_secret(CertificateType::Etcd));
+        let versions = [&own, &ca].map(|name| Some(seen.secret(name)?.version.clone()));
+        let mut keys =
+            self.remember(&key, |memory| memory.etcd_keys.clone()).filter(|it| it.versions == versions);
+        if keys.is_none() {
+            let (own, ca) =
+                (self.read_secret(namespace, &own).await?, self.read_secret(namespace, &ca).await?);
+            let part = |secret: &Secret, key: &str| Some(secret.data.as_ref()?.get(key)?.0.clone());
+            keys = own.zip(ca).and_then(|(own, ca)| {
+                let (certificate, key) = (part(&own, "tls.crt")?, part(&own, "tls.key")?.into());
+                Some(Arc::new(Keys { versions, ca: part(&ca, "tls.crt")?, certificate, key }))
+            });
+            self.remember(&key, |memory| memory.etcd_keys.clone_from(&keys));
+        }
+        let remote = self.remote.as_ref().map(|access| access.pods(namespace));
+        Ok(keys.map(|keys| Identity { keys, fence: self.context.fence().clone(), remote }))
     }
 }
 
 /// The pods of etcd that can be asked, those that are Ready first.
 pub(in crate::cluster) fn targets(seen: &Observed) -> Vec<Target> {
-    let mut pods: Vec<_> = seen.etcd_pods.iter().filter(|pod| !pod.deleting).collect();
+    let mut pods: Vec<_> = seen.placement.reachable(&seen.etcd_pods);
+    pods.retain(|pod| !pod.deleting);
     pods.sort_by_key(|pod| (pod.fact.ready_since.is_none(), pod.ordinal()));
     let target = |pod: &&Seen<PodFact>| {
         let ready = pod.fact.ready_since.is_some();

@@ -37,6 +37,10 @@ pub enum Action {
     MoveLeader(String),
     /// Remove the member with this id from etcd.
     Remove(String),
+    /// Delete the pod with this name and uid without waiting for its kubelet.
+    ForcePod(String, String),
+    /// Drop the history of etcd, through the member in this pod.
+    Compact(String),
     /// Defragment the member in this pod.
     Defragment(String),
     /// End the alarm with which etcd refuses writes, through the member in this pod.

@@ -6,6 +6,7 @@ pub mod extent;
 /// Where the API is reached.
 pub mod address {
     pub mod exposure;
+    pub mod published;
     pub mod routing;
 }
 
@@ -32,10 +33,18 @@ pub mod from_go {
     pub mod recognition;
 }
 
+/// The nodes on which pods run.
+pub mod nodes {
+    pub mod dead;
+    pub mod local_volumes;
+    pub mod risks;
+}
+
 /// When pods start, stop and restart.
 pub mod pods {
     pub mod budgets;
     pub mod correction;
+    pub mod fallback;
     pub mod hibernation;
     pub mod missing;
     pub mod rollout;
@@ -72,5 +81,6 @@ pub mod storage {
     pub mod prefixes;
     pub mod replacement;
     pub mod retention;
+    pub mod space;
     pub mod volumes;
 }

@@ -9,7 +9,6 @@ use api::reasons::cluster::{
     kubeconfig_secret_available as kubeconfig, reconciled,
 };
 use cluster_api::{Reason, ValidationError};
-use k0s::quorum;
 use reconcile::{Condition, ConditionStatus};
 use workload::keys::KubeconfigState;
 
@@ -17,19 +16,17 @@ use crate::cluster::decide::Step;
 use crate::cluster::model::facts::pod_problem;
 use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::observed::{FollowedSpec, Observed, count};
-use crate::cluster::model::record::{Phase, Record};
 use crate::cluster::model::routes::Obstacle;
 use crate::cluster::model::unpacked;
 use crate::cluster::objects::config::dynamic_part;
 use crate::cluster::objects::script;
 use crate::cluster::rules::address::exposure::Exposure;
-use crate::cluster::rules::address::routing;
-use crate::cluster::rules::etcd::membership::{MemberStep, Membership, Pod};
+use crate::cluster::rules::address::{published, routing};
 use crate::cluster::rules::from_go::{conversion, keys};
-use crate::cluster::rules::pods::hibernation;
+use crate::cluster::rules::nodes::dead;
 use crate::cluster::rules::pods::rollout::{Restart, Rollout};
+use crate::cluster::rules::pods::{fallback, hibernation};
 use crate::cluster::rules::spec::{accepted, preview, validation};
-use crate::cluster::rules::storage::claims::stranger_in_the_way;
 use crate::cluster::rules::storage::{database_in_pod, volumes};
 use crate::cluster::situation::Situation;
 
@@ -45,7 +42,8 @@ pub(super) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
     conditions.extend(config_applied(situation));
     conditions.push(scaling(situation));
     conditions.push(up_to_date(situation));
-    conditions.extend(situation.membership.as_ref().map(|membership| etcd_healthy(situation, membership)));
+    conditions
+        .extend(situation.membership.as_ref().map(|membership| super::etcd::healthy(situation, membership)));
     conditions.push(Condition::new(deleting::TYPE, false, deleting::NOT_DELETING, ""));
     conditions.push(
         loss.filter(|_| !matches!(step, Step::Refuse(..))).unwrap_or_else(|| reconciled(situation, step)),
@@ -162,6 +160,7 @@ fn functional(seen: &Observed) -> Condition {
     }
     let message = seen
         .pod_refusal()
+        .or_else(|| Some(dead::problem(seen)?.1))
         .or_else(|| Some(pod_problem(&seen.pods)? + unpacked::remedy(&seen.origin, &seen.pods)))
         .or_else(|| pod_problem(&seen.etcd_pods))
         .unwrap_or_else(|| "no replica is Ready yet".to_owned());
@@ -192,6 +191,13 @@ fn exposed(situation: &Situation<'_>) -> Condition {
             if let Some((reason, message)) = routing::problem(seen).filter(|_| in_use) {
                 return Condition::new(exposed::TYPE, false, reason, message);
             }
+            if let Some(node) = situation.published().and_then(|it| published::dead_node(seen, it)) {
+                let message = format!(
+                    "the address of the API is that of node {node}, which is down; bring it back, or join the workers again \
+                     when the address has moved"
+                );
+                return Condition::new(exposed::TYPE, false, exposed::NODE_NOT_READY, message);
+            }
             let reason = match (&spec.ingress, &spec.gateway) {
                 (Some(_), _) => exposed::INGRESS_HOST,
                 (_, Some(_)) => exposed::GATEWAY_HOST,
@@ -200,6 +206,9 @@ fn exposed(situation: &Situation<'_>) -> Condition {
             };
             let address = endpoint.host_and_port();
             let message = match routing::doubt(seen).filter(|_| in_use) {
+                None if situation.outgoing.is_some() => {
+                    format!("{address} is published as soon as a pod serves it")
+                }
                 None => format!("reachable at {address}"),
                 Some(doubt) => format!("the address is {address}; {doubt}"),
             };
@@ -269,10 +278,12 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
     if hibernation::applies(situation.seen) {
         return Condition::new(up_to_date::TYPE, true, up_to_date::HIBERNATED, "");
     }
-    let (pods, etcd_pods): (Vec<_>, Vec<_>) =
-        (situation.seen.pods.iter().collect(), situation.seen.etcd_pods.iter().collect());
+    let seen = situation.seen;
+    let [pods, etcd_pods] = [&seen.pods, &seen.etcd_pods].map(|pods| seen.placement.reachable(pods));
     let rollouts = [situation.control_plane_rollout(&pods), situation.etcd_rollout(&etcd_pods)];
-    if let Some(message) = rollouts.iter().flatten().find_map(Rollout::stalled) {
+    if let Some(message) =
+        rollouts.iter().flatten().find_map(Rollout::stalled).or_else(|| fallback::problem(seen))
+    {
         let message = message + unpacked::remedy(&situation.seen.origin, &situation.seen.pods);
         return Condition::new(up_to_date::TYPE, false, up_to_date::ROLLOUT_STALLED, message);
     }
@@ -286,7 +297,7 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
         return Condition::new(up_to_date::TYPE, false, up_to_date::PENDING_CHANGE, message);
     }
     let wanted = situation.wanted.spec.effective_replicas();
-    let (updated, all) = (situation.updated_replicas(), count(pods.len()));
+    let (updated, all) = (situation.updated_replicas(), count(seen.pods.len()));
     let [_, etcd] = &rollouts;
     let etcd_is_outdated = etcd.as_ref().is_some_and(|rollout| rollout.next() != Restart::Nothing);
     let held = if situation.certificates.unusable {
@@ -313,87 +324,6 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
     };
     let why = pod_problem(&situation.seen.pods).map(|why| format!("; {why}")).unwrap_or_default();
     Condition::new(up_to_date::TYPE, false, up_to_date::NOT_ALL_REPLICAS_UP_TO_DATE, message + &why)
-}
-
-fn etcd_healthy(situation: &Situation<'_>, membership: &Membership) -> Condition {
-    let type_ = etcd_healthy::TYPE;
-    if hibernation::applies(situation.seen) {
-        return Condition::new(type_, false, etcd_healthy::HIBERNATED, "");
-    }
-    let is_starting = |pod: &Pod| pod.ready || pod.deleting || membership.is_about_to_be_ready(&[&pod.name]);
-    // After a restore into a new cluster or a move, both StatefulSets are created at once.
-    let is_first_start = situation.seen.data_record().is_some()
-        && situation.seen.status.version.is_none()
-        && matches!(membership.next(), MemberStep::QuorumLost(_));
-    if (is_first_start || hibernation::waits_for_etcd(situation.seen, membership))
-        && membership.pods.iter().all(is_starting)
-    {
-        return Condition::new(type_, false, etcd_healthy::SCALING, "the members are waking up");
-    }
-    if let MemberStep::Unknown(message) = membership.next() {
-        return Condition::new(type_, ConditionStatus::Unknown, etcd_healthy::MEMBERSHIP_UNKNOWN, message);
-    }
-    let Some(record) = &membership.record else {
-        return Condition::new(type_, false, etcd_healthy::SCALING, "the initial members are about to start");
-    };
-    let ready = |name: &str| membership.pods.iter().any(|pod| pod.name == name && pod.ready);
-    let down: Vec<_> =
-        record.members.iter().map(|member| member.name.as_str()).filter(|name| !ready(name)).collect();
-    let (all, healthy) = (record.members.len(), record.members.len() - down.len());
-    let has_served = situation.seen.ready() > 0 || situation.seen.status.version.is_some();
-    if record.phase == Phase::Bootstrapping && !down.is_empty() && !has_served {
-        let message = format!("{healthy} of {all} initial members are Ready");
-        return Condition::new(type_, false, etcd_healthy::SCALING, message);
-    }
-    let was_scaling = situation
-        .seen
-        .status
-        .conditions
-        .iter()
-        .any(|condition| condition.type_ == type_ && condition.reason == etcd_healthy::SCALING);
-    if !down.is_empty() && membership.is_about_to_be_ready(&down) && was_scaling {
-        let message = format!("new members are about to be Ready: {}", down.join(", "));
-        return Condition::new(type_, false, etcd_healthy::SCALING, message);
-    }
-    if healthy < quorum(all) {
-        let message = format!(
-            "{healthy} of {all} members are Ready, {} are needed; nothing is changed until they are back or a backup is restored",
-            quorum(all)
-        );
-        return Condition::new(type_, false, etcd_healthy::QUORUM_LOST, message);
-    }
-    if !down.is_empty() {
-        let message = member_not_ready(situation, record, &down);
-        return Condition::new(type_, false, etcd_healthy::MEMBER_NOT_READY, message);
-    }
-    if record.joining.is_some() || count(all) != membership.wanted {
-        let obstacle = match membership.next() {
-            MemberStep::AddLearner(pod) => stranger_in_the_way(situation.seen, &pod),
-            _ => None,
-        };
-        let message =
-            obstacle.unwrap_or_else(|| format!("there are {all} members, {} are needed", membership.wanted));
-        return Condition::new(type_, false, etcd_healthy::SCALING, message);
-    }
-    let message = format!("{all} of {all} members are Ready");
-    Condition::new(type_, true, etcd_healthy::ALL_MEMBERS_HEALTHY, message)
-}
-
-/// The members that are not Ready, why, and the command that replaces the first of them.
-fn member_not_ready(situation: &Situation<'_>, record: &Record, down: &[&str]) -> String {
-    let origin = &situation.wanted.origin;
-    let why = pod_problem(&situation.seen.etcd_pods).map(|why| format!(" ({why})")).unwrap_or_default();
-    let first = record.members.iter().find(|member| down.contains(&&*member.name));
-    let first = first.cloned().unwrap_or_default();
-    format!(
-        "not Ready: {}{why}; if the volume of {} is lost, replace the member: kubectl annotate clusters.k0smotron.io -n {} {} \
-         --overwrite k0smotron.io/replace-etcd-member={}",
-        down.join(", "),
-        first.name,
-        origin.namespace,
-        origin.name,
-        if first.id.is_empty() { &first.name } else { &first.id }
-    )
 }
 
 fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {

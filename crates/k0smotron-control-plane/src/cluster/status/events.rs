@@ -3,7 +3,7 @@
 use api::reasons::cluster::{
     available, certificates_available, config_applied, control_plane_exposed, control_plane_functional,
     control_plane_scaling, control_plane_up_to_date, etcd_healthy, events as event,
-    kubeconfig_secret_available, reconciled, restoring,
+    kubeconfig_secret_available, nodes_available, reconciled, resilient, restoring, storage_available,
 };
 use cluster_api::Reason;
 use reconcile::{Condition, ConditionStatus, Effect, Event, PublishWhen};
@@ -17,7 +17,15 @@ use crate::cluster::situation::Situation;
 /// which needs no warning.
 pub fn of_conditions(conditions: &[Condition]) -> Vec<Event> {
     /// Reasons that mean that something has failed or that a user must act.
-    const WARNINGS: [Reason; 27] = [
+    const WARNINGS: [Reason; 35] = [
+        nodes_available::NODE_DOWN,
+        nodes_available::MOST_NODES_DOWN,
+        nodes_available::VOLUME_STRANDED,
+        storage_available::ALMOST_FULL,
+        storage_available::FULL,
+        resilient::NODE_ADDRESS,
+        resilient::QUORUM_IN_ONE_PLACE,
+        control_plane_exposed::NODE_NOT_READY,
         control_plane_up_to_date::PENDING_CHANGE,
         reconciled::DATA_MISSING,
         certificates_available::CA_LOST,
@@ -96,12 +104,16 @@ pub fn of_changes(situation: &Situation<'_>, conditions: &[Condition]) -> Vec<Ev
     }
     if let (Some(known), Some(endpoint)) = (&seen.status.external_address, situation.endpoint())
         && *known != endpoint.host
+        && situation.template.as_ref().is_none_or(|template| template.is_new)
     {
         let message = format!(
             "the address of the API changes from {known} to {}; workers use the old one until they join again",
             endpoint.host
         );
-        events.push(Event::normal(event::ENDPOINT_CHANGED, message));
+        // Nobody has asked for a move from one node to another.
+        let warning =
+            endpoint.node.is_some() && seen.status.endpoint.as_ref().is_some_and(|it| it.node.is_some());
+        events.push(Event { warning, ..Event::normal(event::ENDPOINT_CHANGED, message) });
     }
     let rolls_out = |set: &Option<Seen<SetFact>>, template: &Option<Template>| {
         set.is_some() && template.as_ref().is_some_and(|template| template.is_new)

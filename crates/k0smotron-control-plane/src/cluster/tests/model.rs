@@ -20,9 +20,11 @@ const SET: &str = "e";
 enum Incident {
     /// Nothing.
     None,
-    /// The pod with this ordinal stops running.
+    /// The pod with this ordinal stops running, as when its node dies.
     Down(i32),
-    /// It runs again.
+    /// The same, and its Node is deleted, so that its volume counts as lost although it still has the data.
+    NodeLeaves(i32),
+    /// It runs again, on its former node.
     Up(i32),
     /// The pod with this ordinal and its volume are deleted.
     LoseVolume(i32),
@@ -41,6 +43,7 @@ struct Volume {
     uid: u32,
     /// The id of the member whose data it holds.
     data: Option<u64>,
+    is_stranded: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -73,6 +76,9 @@ impl World {
     }
 
     fn start_pod(&mut self, ordinal: i32) {
+        if let Some(volume) = &mut self.volumes[usize::try_from(ordinal).unwrap()] {
+            volume.is_stranded = false;
+        }
         if self.down.contains(&ordinal) {
             self.down.retain(|down| *down != ordinal);
             self.pod_started[usize::try_from(ordinal).unwrap()] = self.now;
@@ -115,7 +121,7 @@ impl World {
             let at = usize::try_from(ordinal).unwrap();
             if self.volumes[at].is_none() {
                 let uid = u32::try_from(self.unused_id()).unwrap();
-                self.volumes[at] = Some(Volume { uid, data: None });
+                self.volumes[at] = Some(Volume { uid, ..Volume::default() });
                 self.pod_started[at] = self.now;
             }
             if self.down.contains(&ordinal)
@@ -196,7 +202,7 @@ impl World {
                     Some(Claim {
                         pod: Self::name(ordinal),
                         uid: volume.uid.to_string(),
-                        lost: false,
+                        lost: volume.is_stranded,
                         deleting: false,
                     })
                 })
@@ -280,6 +286,12 @@ impl World {
     fn happens(&mut self, incident: &Incident) {
         match incident {
             Incident::Down(ordinal) if self.exists(*ordinal) => self.down.push(*ordinal),
+            Incident::NodeLeaves(ordinal) => {
+                if let Some(volume) = &mut self.volumes[usize::try_from(*ordinal).unwrap()] {
+                    volume.is_stranded = true;
+                    self.down.push(*ordinal);
+                }
+            }
             Incident::Up(ordinal) => self.start_pod(*ordinal),
             // Only a backup helps if the quorum is lost for good.
             Incident::LoseVolume(ordinal)
@@ -349,6 +361,7 @@ fn incident() -> impl Strategy<Value = Incident> {
     prop_oneof![
         6 => Just(Incident::None),
         1 => (0..4).prop_map(Incident::Down),
+        1 => (0..4).prop_map(Incident::NodeLeaves),
         3 => (0..4).prop_map(Incident::Up),
         1 => (0..4).prop_map(Incident::LoseVolume),
         2 => prop_oneof![Just(1), Just(3), Just(5)].prop_map(Incident::Scale),

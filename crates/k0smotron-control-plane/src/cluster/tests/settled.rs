@@ -51,3 +51,9 @@ pub fn three_members() -> MemberList {
 pub fn last_valid(errors: Vec<ValidationError>) -> FollowedSpec {
     FollowedSpec::LastValid { errors, retry: None, has_other_source: false }
 }
+
+/// The same observation so many seconds later.
+pub fn later(mut seen: Observed, seconds: i64) -> Observed {
+    seen.now += jiff::SignedDuration::from_secs(seconds);
+    seen
+}

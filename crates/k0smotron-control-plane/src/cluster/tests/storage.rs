@@ -101,7 +101,9 @@ fn other_credentials_restart_the_pods_and_missing_ones_do_not() {
     seen.source = Source::Missing("it is missing".into());
     assert!(!plan(&changed(seen.clone(), EXTERNAL)).disruptive);
     seen.source = Source::Known("renewed".into());
-    assert_eq!(effects(&plan(&changed(seen, EXTERNAL))), ["delete Pod kmc-one-0"]);
+    assert_eq!(plan(&changed(seen.clone(), EXTERNAL)).step, "Surge");
+    let in_place = changed(seen, &format!("{EXTERNAL}\nrollout: {{surge: false}}"));
+    assert_eq!(effects(&plan(&in_place)), ["delete Pod kmc-one-0"]);
 }
 
 #[test]

@@ -5,7 +5,7 @@ use kube::api::DynamicObject;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-use super::{Seen, last_error, text, time};
+use super::{Seen, text, time};
 
 /// A pod.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -17,6 +17,10 @@ pub struct PodFact {
     pub ready_since: Option<Timestamp>,
     /// Since when it has not been Ready any more; `None` if it is Ready or never was.
     pub unready_since: Option<Timestamp>,
+    /// Its node, once it has one.
+    pub node: Option<String>,
+    /// It mounts a PVC.
+    pub has_claim: bool,
     /// Its address.
     pub ip: Option<String>,
     /// While it is being deleted: its node, and when it should be gone.
@@ -29,6 +33,8 @@ pub struct PodFact {
     pub problem: Option<String>,
     /// How that container has failed before, if the pod is not Ready. Unlike `problem`, it stays during the next attempt.
     pub last_failure: Option<String>,
+    /// When its last attempt that has ended began.
+    pub last_attempt: Option<Timestamp>,
     /// Velero is still copying files into its volumes.
     pub restoring: bool,
     /// The config Secret that it mounts.
@@ -77,6 +83,12 @@ pub fn pod(object: DynamicObject) -> anyhow::Result<PodFact> {
         ready_since: ready.and(changed),
         unready_since: changed
             .filter(|changed| ready.is_none() && began.is_some_and(|began| *changed > began)),
+        node: spec["nodeName"].as_str().map(str::to_owned),
+        has_claim: spec["volumes"]
+            .as_array()
+            .into_iter()
+            .flatten()
+            .any(|it| it["persistentVolumeClaim"].is_object()),
         ip: status["podIP"].as_str().filter(|ip| !ip.is_empty()).map(ToOwned::to_owned),
         // The kubelet's final deletion has no grace period, and moves the time into the past.
         ending: (object
@@ -93,6 +105,9 @@ pub fn pod(object: DynamicObject) -> anyhow::Result<PodFact> {
         last_failure: container
             .filter(|_| ready.is_none())
             .and_then(|it| describe(&it["lastState"]["terminated"])),
+        last_attempt: container.and_then(|it| {
+            ["state", "lastState"].iter().find_map(|state| time(&it[state]["terminated"]["startedAt"]))
+        }),
         config: config_secret(spec),
         restoring: status["phase"] == "Pending"
             && spec["initContainers"]
@@ -144,7 +159,7 @@ fn describe(state: &Value) -> Option<String> {
         None => message.map(|message| message.trim().to_owned()),
         // The start script has found an empty volume, which has a message of its own.
         Some(66) => None,
-        Some(_) => message.and_then(last_error::in_log),
+        Some(_) => message.and_then(reconcile::last_error),
     };
     let code = code.map(|code| format!(" (exit code {code})")).unwrap_or_default();
     Some(format!("{reason}{code}{}", message.map(|message| format!(": {message}")).unwrap_or_default()))

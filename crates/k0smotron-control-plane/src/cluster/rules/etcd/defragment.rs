@@ -1,4 +1,4 @@
-//! The defragmentation of etcd by `defragJob` (H-68).
+//! The defragmentation of etcd by `defragJob` (H-68), and when it is short of space (H-100).
 //!
 //! The manager does it instead of a CronJob, because only it knows whether members are changing or restarting. A manager
 //! that has restarted asks the members again, and those that are done no longer meet the rule or have nothing to gain.
@@ -10,9 +10,9 @@ use sha2::{Digest as _, Sha256};
 use super::membership::{MemberStep, Membership};
 use crate::cluster::model::members::Database;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::quantity;
 use crate::cluster::rules::from_go::kept;
 use crate::cluster::rules::pods::hibernation;
+use crate::cluster::rules::storage::space;
 
 /// Clusters with the same schedule begin at different times within this one.
 const SPREAD: SignedDuration = SignedDuration::from_hours(1);
@@ -23,15 +23,14 @@ const LATEST: SignedDuration = SignedDuration::from_hours(1);
 /// With less free space than this in its database, a member is not worth the pause.
 const LEAST_GAIN: u64 = 1 << 20;
 
-/// Room for the write-ahead log beside both copies of the database. etcd keeps six files of 64 MB.
-const LOG: u64 = 448 << 20;
-
-/// The quota of etcd, unless its arguments have one.
-const DEFAULT_QUOTA: u64 = 2 << 30;
+/// Space is reclaimed at most this often. In between, etcd purges the log of the writes that have used it.
+pub(crate) const RELIEF: SignedDuration = SignedDuration::from_mins(1);
 
 /// The next step of a defragmentation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Defragment {
+    /// Drop the history, through this pod. API servers cannot while etcd refuses writes.
+    Compact(String),
     /// Defragment this member.
     Member(Database),
     /// All members are below their quota again: end the alarm, through this pod.
@@ -64,7 +63,8 @@ pub fn start(seen: &Observed) -> Option<Timestamp> {
 /// The next step, if one is due, all members have answered, and none is changing (H-31).
 pub fn step(seen: &Observed, etcd: Option<&Membership>, members: &MemberStep) -> Option<Defragment> {
     let answered = seen.databases.as_ref()?.yes()?;
-    let (membership, (_, rule)) = (etcd?, seen.spec.defragmentation()?);
+    let (membership, relieves) = (etcd?, space::needs_relief(seen));
+    let rule = if relieves { None } else { Some(seen.spec.defragmentation()?.1) };
     let record = membership.record.as_ref()?;
     let is_full = answered.iter().any(|member| member.full);
     let healthy =
@@ -73,17 +73,25 @@ pub fn step(seen: &Observed, etcd: Option<&Membership>, members: &MemberStep) ->
     let complete = record.joining.is_none()
         && pods.len() == record.members.len()
         && record.members.iter().all(|member| pods.clone().any(|pod| *pod == member.name));
-    // No pod of a full etcd is Ready, although it has a quorum, as the answers show.
+    // The pods of a full etcd may not be Ready, although it has a quorum, as the answers show.
     if !complete || !(healthy || is_full) {
         return None;
     }
-    let size = |member: &Database| match member.size.quota {
-        0 => DatabaseSize { quota: quota(seen), ..member.size },
-        _ => member.size,
-    };
+    let compacted = seen
+        .space
+        .compacted
+        .filter(|(at, _)| seen.now.duration_since(*at) < RELIEF || !seen.defragmented.is_empty());
+    if relieves && is_full && compacted.is_none() {
+        return Some(Defragment::Compact(answered.first()?.pod.clone()));
+    }
+    // etcd counts freed pages only at a later write, and a full one takes none.
+    let has_freed = is_full && compacted.is_some_and(|(_, dropped)| dropped);
+    let size = |member: &Database| DatabaseSize { quota: space::quota(seen, member), ..member.size };
     let due = answered.iter().filter(|member| {
         let gain = member.size.total.saturating_sub(member.size.in_use);
-        gain >= LEAST_GAIN && !seen.defragmented.contains(&member.pod) && size(member).meets(rule) == Ok(true)
+        (gain >= LEAST_GAIN || has_freed)
+            && !seen.defragmented.contains(&member.pod)
+            && rule.is_none_or(|rule| size(member).meets(rule) == Ok(true))
     });
     let (fitting, skipped): (Vec<_>, Vec<_>) = due.partition(|member| has_room(seen, member));
     if let Some(member) = fitting.into_iter().min_by_key(|member| (member.leader, &member.pod)) {
@@ -93,20 +101,10 @@ pub fn step(seen: &Observed, etcd: Option<&Membership>, members: &MemberStep) ->
     if is_full && answered.iter().map(size).all(|size| size.total + LEAST_GAIN < size.quota) {
         return Some(Defragment::Disarm(answered.first()?.pod.clone()));
     }
-    Some(Defragment::Done(skipped.into_iter().map(|member| member.pod.clone()).collect()))
+    rule.map(|_| Defragment::Done(skipped.into_iter().map(|member| member.pod.clone()).collect()))
 }
 
 /// etcd writes a copy of its data before it deletes the former file, and may crash if the volume is full.
 fn has_room(seen: &Observed, member: &Database) -> bool {
-    let claim = seen.claims.iter().find(|claim| claim.name == format!("etcd-data-{}", member.pod));
-    let capacity = claim.and_then(|claim| quantity::bytes(&claim.fact.capacity));
-    capacity.is_none_or(|capacity| {
-        member.size.total.saturating_add(member.size.in_use).saturating_add(LOG) <= capacity
-    })
-}
-
-fn quota(seen: &Observed) -> u64 {
-    let args = seen.spec.etcd().map_or(&[][..], |etcd| &etcd.args);
-    let flag = k0s::flags(args).into_iter().rfind(|flag| flag.name == "--quota-backend-bytes");
-    flag.and_then(|flag| flag.value?.parse().ok()).filter(|quota| *quota > 0).unwrap_or(DEFAULT_QUOTA)
+    space::room(seen, member).is_none_or(|room| member.size.total.saturating_add(member.size.in_use) <= room)
 }

@@ -49,7 +49,7 @@ pub struct Claim {
     pub pod: String,
     /// Its uid.
     pub uid: String,
-    /// Its phase is `Lost`: its volume does not exist any more.
+    /// Its volume does not exist any more, or has left with its node.
     pub lost: bool,
     /// It is being deleted.
     pub deleting: bool,

@@ -22,7 +22,7 @@ pub const RESTART_AT_LATEST: SignedDuration = SignedDuration::from_hours(350 * 2
 /// Outside the window, a pod counts as broken only after this time, because many a fault ends sooner by itself.
 const BROKEN_AFTER: SignedDuration = SignedDuration::from_mins(1);
 
-const REMOUNT: &str = "its file system grows only when it is mounted again";
+const REMOUNT: &str = "it can use its larger volume only when that is mounted again";
 
 /// A pod restarts so long before a certificate expires of which it has a copy; it is urgent after half of that.
 const BEFORE_END_OF_COPY: SignedDuration = SignedDuration::from_hours(30 * 24);
@@ -189,6 +189,12 @@ impl Rollout<'_> {
         due.min_by_key(|(.., is_urgent)| self.closed_until.is_some() && !is_urgent)
     }
 
+    /// Whether pods lack the new address of the API, or their certificates expire within days.
+    pub(crate) fn is_urgent(&self) -> bool {
+        let has_moved = self.set.annotation(MOVED).is_some();
+        self.pods.iter().any(|pod| self.due(pod, RESTART_AT_LATEST) || (has_moved && !self.is_current(pod)))
+    }
+
     /// The pod with the highest value restarts first.
     fn order(&self, pod: &Seen<PodFact>) -> (bool, Option<i32>) {
         (Some(&*pod.name) != self.last, pod.ordinal())
@@ -250,7 +256,7 @@ impl Rollout<'_> {
     }
 
     fn deadline_of(&self, pod: &Seen<PodFact>) -> Option<Timestamp> {
-        pod.created?.checked_add(self.deadline).ok()
+        pod.fact.unready_since.or(pod.created)?.checked_add(self.deadline).ok()
     }
 
     /// Whether a pod has run for that time, if its certificates matter.
@@ -276,7 +282,7 @@ impl Rollout<'_> {
         let waiting = self.pods.iter().filter(|pod| pod.fact.ready_since.is_none());
         let late = waiting.flat_map(|pod| {
             let after = |time| pod.fact.unready_since?.checked_add(time).ok();
-            [self.deadline_of(pod), after(self.deadline), self.closed_until.and(after(BROKEN_AFTER))]
+            [self.deadline_of(pod), self.closed_until.and(after(BROKEN_AFTER))]
         });
         let late = late.flatten();
         // The next restart waits until the last restarted pod has been Ready for a while.

@@ -3,13 +3,69 @@
 //! The StatefulSet gets two replicas, the first pod restarts by the usual rules, and then the second one goes. The step
 //! follows from the pods, so a manager that has restarted goes on where it was.
 
+use serde_json::Value;
+
+use super::fallback::{self, LAST_GOOD, PATIENCE};
 use super::rollout::RESTART_AT_LATEST;
 use crate::cluster::model::facts::{Seen, SetFact};
 use crate::cluster::model::observed::Observed;
+use crate::cluster::objects::template::{DATA_SOURCE, ENDPOINT, Template};
+
+/// Annotation of the StatefulSet: this rollout surges although the spec does not ask for it, so that a template that
+/// cannot start costs no API.
+const CHECK: &str = "k0smotron.io/template-checked-by-surge";
 
 /// Whether the only replica waits for a second pod before it restarts.
 pub fn is_possible(seen: &Observed) -> bool {
-    seen.spec.surges() && !seen.storage().is_in_pod() && !is_overdue(seen)
+    let is_wanted = seen.spec.surges() || (checks(seen) && seen.spec.effective_replicas() == 1);
+    is_wanted && !seen.storage().is_in_pod() && !is_overdue(seen)
+}
+
+/// Whether the StatefulSet has [`CHECK`].
+pub fn checks(seen: &Observed) -> bool {
+    seen.control_plane.as_ref().is_some_and(|set| set.annotation(CHECK).is_some())
+}
+
+/// Whether it loses that with this template.
+pub fn check_ends(seen: &Observed, template: Option<&Template>) -> bool {
+    checks(seen) && template.is_some_and(|it| !it.annotations.contains_key(CHECK))
+}
+
+/// Sets [`CHECK`] with a new template, and removes it when the first pod has that, or there is no room for a second.
+pub fn with_check(seen: &Observed, mut template: Template) -> Template {
+    template.annotations.remove(CHECK);
+    let Some(set) = seen.control_plane.as_ref().map(|set| &set.fact) else { return template };
+    let is_open = if template.is_new {
+        (template.annotations.contains_key(LAST_GOOD) || is_corrected(seen, &template)) && seen.ready() > 0
+    } else {
+        let is_done =
+            set.updated(&seen.pods).any(|pod| pod.ordinal() == Some(0) && pod.fact.ready_since.is_some());
+        let lacks_node = set.updated(&seen.pods).any(|pod| {
+            pod.fact.node.is_none()
+                && pod.fact.problem.is_some()
+                && pod.created.is_some_and(|at| seen.now.duration_since(at) >= PATIENCE)
+        });
+        checks(seen) && !is_done && !lacks_node && seen.pod_refusal().is_none() && set.replicas > 0
+    };
+    let is_exclusive =
+        |volume: &Value| volume["hostPath"].is_object() || volume["persistentVolumeClaim"].is_object();
+    if is_open
+        && !fallback::is_rolled_back(&template)
+        && seen.spec.effective_replicas() == 1
+        && seen.spec.rollout.as_ref().is_none_or(|rollout| rollout.surge.is_none())
+        && seen.storage().allows_second_pod()
+        && set.claim_templates().is_empty()
+        && !template.body["spec"]["volumes"].as_array().into_iter().flatten().any(is_exclusive)
+    {
+        template.annotations.insert(CHECK.to_owned(), "true".to_owned());
+    }
+    template
+}
+
+/// Whether this template follows one that is still being checked, for the same address and database.
+fn is_corrected(seen: &Observed, template: &Template) -> bool {
+    let live = |key: &str| seen.control_plane.as_ref()?.annotations.get(key);
+    checks(seen) && [ENDPOINT, DATA_SOURCE].iter().all(|key| live(key) == template.annotations.get(*key))
 }
 
 /// Whether the certificates of the first pod expire within days, and no second one serves. There may be no room for it.

@@ -14,7 +14,7 @@ use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::etcd::minor;
 use crate::cluster::rules::certificates;
 use crate::cluster::rules::pods::{hibernation, upgrade};
-use crate::cluster::rules::storage::{claims, database_in_pod};
+use crate::cluster::rules::storage::{claims, database_in_pod, space};
 
 /// Whether this is a new cluster that must start from its Snapshot.
 pub fn is_for_new_cluster(seen: &Observed) -> bool {
@@ -96,9 +96,7 @@ pub fn fit(seen: &Observed, wanted: &Wanted<'_>, stored: &Stored) -> Result<(), 
     if let Some(why) = stored.misfit(database(seen)?, &version, minor(&etcd_image)) {
         return Err(why);
     }
-    let flags = k0s::flags(seen.spec.etcd().map_or(&[][..], |etcd| &etcd.args));
-    let quota = flags.iter().rfind(|flag| flag.name == "--quota-backend-bytes").and_then(|flag| flag.value);
-    if let Some(why) = stored.exceeds_quota(quota, "spec.storage.etcd.args") {
+    if let Some(why) = stored.exceeds_quota(space::own_quota(seen), "spec.storage.etcd.args") {
         return Err(why);
     }
     if wanted.runs_etcd() && stored.etcd_prefix.is_none() {

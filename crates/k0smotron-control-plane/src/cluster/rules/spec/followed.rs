@@ -10,6 +10,7 @@ use super::validation;
 use crate::cluster::model::facts::{Seen, SetFact};
 use crate::cluster::model::observed::{FollowedSpec, Observed};
 use crate::cluster::rules::from_go::recognition;
+use crate::cluster::rules::pods::surge;
 
 /// The spec without what Go has added, and its errors then. A spec with Go's manifests has never been valid for us, so a
 /// copy of one gets the same treatment, and no digest of our own clusters changes.
@@ -48,7 +49,7 @@ pub fn last_valid(
     let recorded = HostedControlPlaneSpec { hibernate: seen.spec.hibernate, ..recorded };
     // The record may be older than the last change of the size, and an error in the spec must not remove replicas.
     let (mut spec, wanted) = (recorded.clone(), recorded.etcd_replicas());
-    if replicas > recorded.effective_replicas() + i32::from(recorded.surges()) {
+    if replicas > recorded.effective_replicas() + i32::from(recorded.surges() || surge::checks(seen)) {
         spec.replicas = Some(replicas);
     }
     if recorded.backend() == Backend::Members && (members > wanted || spec.etcd_replicas() != wanted) {

@@ -41,7 +41,7 @@ impl Membership {
             claims_of(seen, "etcd-data", &set).filter(|claim| !is_foreign(claim)).map(|claim| Claim {
                 pod: claim.name.strip_prefix(prefix).unwrap_or(&claim.name).to_owned(),
                 uid: claim.uid.clone(),
-                lost: claim.fact.phase == "Lost",
+                lost: claim.fact.phase == "Lost" || seen.placement.stranded_claims.contains_key(&claim.name),
                 deleting: claim.deleting,
             });
         let delay = scale_down_delay(wanted);

@@ -3,7 +3,7 @@
 use serde_json::Value;
 
 /// The last error of a component and the one with which the process has ended, or else the last line.
-pub fn in_log(log: &str) -> Option<String> {
+pub fn last_error(log: &str) -> Option<String> {
     let lines: Vec<_> = log.lines().filter(|line| !line.trim().is_empty()).collect();
     let is_fatal =
         |line: &&str| ["Error: ", "panic: ", "flag provided "].iter().any(|it| line.starts_with(it));
@@ -11,7 +11,7 @@ pub fn in_log(log: &str) -> Option<String> {
     let is_of_component =
         |line: &&&str| ["msg=\"Error: ", "level=fatal", "command failed"].iter().any(|it| line.contains(it));
     let chosen = lines[..end].iter().rfind(is_of_component).into_iter().chain([&lines[end]]);
-    let shown: Vec<_> = chosen.map(|line| reconcile::redact(&without_login(&message(line)), &[])).collect();
+    let shown: Vec<_> = chosen.map(|line| crate::redact(&without_login(&message(line)), &[])).collect();
     // k0s logs so much while it stops that the API server's own error is rarely among the lines that the kubelet keeps.
     let remedy = lines[end].contains("APIServer health-check timed out").then_some(
         "; check the database, api.extraArgs and api.rawArgs, and the lines of kube-apiserver in the pod's log",
@@ -45,5 +45,5 @@ fn without_login(line: &str) -> String {
 #[test]
 fn h_79_a_password_is_hidden_in_a_url_that_is_cut_off() {
     let log = r#"Error: parse "postgres://u:hunter": invalid port ":hunter" after host"#;
-    assert_eq!(in_log(log).as_deref(), Some("Error: parse \"postgres://[redacted]"));
+    assert_eq!(last_error(log).as_deref(), Some("Error: parse \"postgres://[redacted]"));
 }

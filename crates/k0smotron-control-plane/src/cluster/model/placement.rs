@@ -1,0 +1,51 @@
+//! The nodes on which the pods of a cluster run.
+
+use std::collections::BTreeMap;
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::facts::{PodFact, Seen};
+
+/// It is empty if the nodes cannot be read.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Placement {
+    /// The nodes with pods of this cluster, by name.
+    pub hosts: BTreeMap<String, Host>,
+    /// How many nodes there are in all.
+    pub nodes: usize,
+    /// How many of them are not Ready.
+    pub down: usize,
+    /// They are in more than one zone.
+    pub has_zones: bool,
+    /// The PVCs of etcd that no pod can mount any more, each with the node to which it is tied.
+    pub stranded_claims: BTreeMap<String, String>,
+}
+
+/// One node.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Host {
+    /// Since when it has not been Ready.
+    pub down_since: Option<Timestamp>,
+    /// Its zone.
+    pub zone: Option<String>,
+}
+
+impl Placement {
+    /// The node of a pod.
+    pub fn host(&self, pod: &Seen<PodFact>) -> Option<&Host> {
+        self.hosts.get(pod.fact.node.as_ref()?)
+    }
+
+    /// Since when a pod has been out of service together with its node.
+    pub fn stranded_since(&self, pod: &Seen<PodFact>) -> Option<Timestamp> {
+        self.host(pod)?.down_since.filter(|_| pod.deleting || pod.fact.ready_since.is_none())
+    }
+
+    /// The others among these pods. Only their state says anything about a pod template.
+    pub fn reachable<'a>(&self, pods: &'a [Seen<PodFact>]) -> Vec<&'a Seen<PodFact>> {
+        pods.iter().filter(|pod| self.stranded_since(pod).is_none()).collect()
+    }
+}

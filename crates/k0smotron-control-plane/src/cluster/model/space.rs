@@ -1,0 +1,39 @@
+//! How full the database is.
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+/// What this process knows about that.
+#[derive(Clone, Copy, Debug, Default, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Space {
+    /// The last measurement.
+    pub usage: Option<Usage>,
+    /// When the next one is due.
+    pub again: Option<Timestamp>,
+    /// When the history of a full etcd was last compacted, and whether there was any.
+    pub compacted: Option<(Timestamp, bool)>,
+}
+
+/// The database, or that of the fullest etcd member. Sizes are in bytes.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
+pub struct Usage {
+    /// The size of its file.
+    pub size: u64,
+    /// The part that a defragmentation would give back.
+    pub free: u64,
+    /// The size that it can safely reach.
+    pub limit: u64,
+    /// A larger volume would not raise that limit.
+    pub is_limited_by_quota: bool,
+    /// etcd refuses writes.
+    pub is_full: bool,
+}
+
+impl Usage {
+    /// Whether it is time to warn. The alert has the same threshold.
+    pub fn is_tight(self) -> bool {
+        self.is_full || self.size > self.limit / 10 * 7
+    }
+}

@@ -1,0 +1,49 @@
+//! Tells node autoscalers and the node controller which control plane pods they may evict (H-99).
+
+use serde_json::{Value, json};
+
+use crate::cluster::model::storage::Location;
+use crate::cluster::model::wanted::Wanted;
+
+/// cluster-autoscaler removes no node with an emptyDir that is not listed here.
+const SCRATCH: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes";
+const SAFE_TO_EVICT: &str = "cluster-autoscaler.kubernetes.io/safe-to-evict";
+const DO_NOT_DISRUPT: &str = "karpenter.sh/do-not-disrupt";
+
+/// Adds that to a pod template.
+pub fn add_to(template: &mut Value, wanted: &Wanted<'_>) {
+    if matches!(wanted.storage.location(), Location::Pod | Location::Node) {
+        template["metadata"]["annotations"][SAFE_TO_EVICT] = json!("false");
+        template["metadata"]["annotations"][DO_NOT_DISRUPT] = json!("true");
+        template["spec"]["tolerations"] = waits_for_its_node();
+        return;
+    }
+    let volumes = template["spec"]["volumes"].as_array().into_iter().flatten();
+    let names = volumes.filter(|it| it["emptyDir"].is_object()).filter_map(|it| it["name"].as_str());
+    let scratch: Vec<_> = names.filter(|name| wanted.volumes.iter().all(|it| it.name != *name)).collect();
+    if !scratch.is_empty() {
+        template["metadata"]["annotations"][SCRATCH] = scratch.join(",").into();
+    }
+}
+
+/// By default a pod is evicted when its node has been down for five minutes, and would be gone when that returns.
+fn waits_for_its_node() -> Value {
+    let tolerate = |key| json!({"key": key, "operator": "Exists", "effect": "NoExecute"});
+    json!(["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"].map(tolerate))
+}
+
+/// Removes from a generated template what the live one does not have yet.
+pub fn keep_as_in(live: &Value, template: &mut Value) {
+    if let Some(spec) = template["spec"].as_object_mut().filter(|_| live["spec"]["tolerations"].is_null()) {
+        spec.shift_remove("tolerations");
+    }
+    let Some(metadata) = template["metadata"].as_object_mut() else { return };
+    let Some(Value::Object(annotations)) = metadata.get_mut("annotations") else { return };
+    annotations.retain(|key, _| {
+        ![SCRATCH, SAFE_TO_EVICT, DO_NOT_DISRUPT].contains(&&**key)
+            || !live["metadata"]["annotations"][key].is_null()
+    });
+    if annotations.is_empty() {
+        metadata.shift_remove("annotations");
+    }
+}

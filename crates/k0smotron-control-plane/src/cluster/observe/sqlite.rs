@@ -1,0 +1,64 @@
+//! The size of a sqlite database, which only the metrics of its API server tell.
+
+use std::pin::pin;
+
+use futures::{AsyncBufReadExt as _, TryStreamExt as _};
+use kube::Client;
+use reconcile::Key;
+
+use crate::cluster::clients::hosted::Hosted;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::quantity;
+use crate::cluster::model::space::Usage;
+use crate::cluster::rules::storage::space;
+
+impl Hosted {
+    pub(super) async fn measure_sqlite(&self, seen: &mut Observed, key: &Key) -> anyhow::Result<()> {
+        let is_due = seen.space.again.is_none() && seen.ready() > 0 && seen.known_config().is_some();
+        let Some(limit) = space::sqlite_limit(seen).filter(|_| is_due) else { return Ok(()) };
+        let mut client = self.remember(key, |memory| memory.workload.take());
+        if client.is_none() {
+            client = self.management.workloads.of(key, true).await?.yes().cloned();
+        }
+        let mut usage = None;
+        // A Service may not know a new pod yet, and a failure would make all users of the client pause.
+        let is_settled = seen
+            .pods
+            .iter()
+            .filter_map(|it| it.fact.ready_since)
+            .all(|at| seen.now.duration_since(at).as_secs() >= 30);
+        if let Some(asked) = client.take_if(|_| is_settled) {
+            let answer = asked.ask("read the metrics", size).await;
+            usage = answer.yes().copied().flatten().map(|size| Usage { size, limit, ..Usage::default() });
+            // After a failure, the address or the kubeconfig may have changed.
+            client = answer.yes().map(|_| asked);
+        }
+        self.remember(key, |memory| memory.workload = client);
+        seen.space.again = space::next_measurement(seen, usage);
+        seen.space.usage = usage.or(seen.space.usage);
+        Ok(())
+    }
+}
+
+/// The answer has megabytes, so it is read line by line.
+async fn size(client: Client) -> kube::Result<Option<u64>> {
+    let request = http::Request::get("/metrics").body(Vec::new()).map_err(kube::Error::HttpError)?;
+    let mut lines = pin!(client.request_stream(request).await?.lines());
+    while let Some(line) = lines.try_next().await.map_err(kube::Error::ReadEvents)? {
+        if let Some(size) = size_in(&line) {
+            return Ok(Some(size));
+        }
+    }
+    Ok(None)
+}
+
+fn size_in(line: &str) -> Option<u64> {
+    quantity::bytes(line.strip_prefix("apiserver_storage_size_bytes{")?.rsplit(' ').next()?)
+}
+
+#[test]
+fn a_size_is_read_in_both_notations() {
+    let read =
+        |value| size_in(&format!("apiserver_storage_size_bytes{{storage_cluster_id=\"etcd-0\"}} {value}"));
+    assert_eq!(["4096", "4.1877504e+07", "NaN"].map(read), [Some(4096), Some(41_877_504), None]);
+}

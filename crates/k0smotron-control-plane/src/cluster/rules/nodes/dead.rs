@@ -1,0 +1,106 @@
+//! Pods on nodes that are down (H-96). A StatefulSet creates no successor until the kubelet confirms that a pod has
+//! stopped, and a dead one never does.
+
+use api::reasons::cluster::nodes_available::{MOST_NODES_DOWN, NODE_DOWN, VOLUME_STRANDED};
+use cluster_api::Reason;
+use jiff::{SignedDuration, Timestamp};
+
+use crate::cluster::model::facts::{PodFact, Seen};
+use crate::cluster::model::hosting::Hosting;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::record::Record;
+use crate::cluster::model::storage::Location;
+use crate::cluster::objects::script;
+
+/// By then all nodes that have failed together are NotReady, and a kubelet that only restarts is back.
+const PATIENCE: SignedDuration = SignedDuration::from_secs(30);
+
+/// The next pod to remove without its kubelet. It may still run, so it must have no data that counts.
+pub fn to_force<'a>(seen: &'a Observed, record: Option<&Record>) -> Option<&'a Seen<PodFact>> {
+    let controllers = seen.pods.iter().filter(|pod| is_stateless(seen, pod));
+    // etcd refuses a member that it has removed, whatever is on its volume.
+    let former_members = seen.etcd_pods.iter().filter(|pod| {
+        let is_retired = |uid| record.is_some_and(|record| record.retired.contains(uid));
+        pod.deleting
+            && seen
+                .claims
+                .iter()
+                .any(|it| it.name == format!("etcd-data-{}", pod.name) && is_retired(&it.uid))
+    });
+    let is_due = |pod: &&Seen<PodFact>| due_at(seen, pod).is_some_and(|at| at <= seen.now);
+    controllers
+        .chain(former_members)
+        .filter(|pod| !was_forced(pod))
+        .find(is_due)
+        .filter(|_| !most_are_down(seen))
+}
+
+/// Only a finalizer holds such a pod.
+fn was_forced(pod: &Seen<PodFact>) -> bool {
+    pod.deleting && pod.fact.ending.is_none()
+}
+
+fn is_stateless(seen: &Observed, pod: &Seen<PodFact>) -> bool {
+    // A pod of another revision may still have a data source that names no server.
+    let has_this_source = seen.control_plane.as_ref().is_some_and(|set| !script::restarts_itself(set));
+    seen.storage().allows_second_pod()
+        && !seen.storage().runs_nats()
+        && !pod.fact.has_claim
+        && has_this_source
+}
+
+fn due_at(seen: &Observed, pod: &Seen<PodFact>) -> Option<Timestamp> {
+    // A pod that is pinned to the node would otherwise be replaced in a tight loop.
+    Some(seen.placement.stranded_since(pod)?).max(pod.created)?.checked_add(PATIENCE).ok()
+}
+
+/// The ordinal from which on the StatefulSet of the control plane creates no pod, because it waits for that one.
+pub fn blocked_from(seen: &Observed) -> Option<i32> {
+    let stranded = seen.pods.iter().filter(|pod| seen.placement.stranded_since(pod).is_some());
+    stranded.filter_map(Seen::ordinal).min().filter(|_| !seen.storage().runs_nats())
+}
+
+fn most_are_down(seen: &Observed) -> bool {
+    seen.placement.down * 2 > seen.placement.nodes
+}
+
+/// When a pod is due. The nodes of a hosting cluster are watched only once a pod there fails to end.
+pub fn timer(seen: &Observed) -> Option<Timestamp> {
+    let overdue =
+        |pod: &Seen<PodFact>| Some(pod.fact.ending.as_ref().filter(|_| seen.hosting != Hosting::Here)?.1);
+    let all = seen.pods.iter().chain(&seen.etcd_pods).filter_map(|pod| due_at(seen, pod).or(overdue(pod)));
+    all.filter(|at| *at > seen.now).min()
+}
+
+/// What waits for which node, and the remedy.
+pub fn problem(seen: &Observed) -> Option<(Reason, String)> {
+    let pods = seen
+        .etcd_pods
+        .iter()
+        .map(|pod| (pod, false))
+        .chain(seen.pods.iter().map(|pod| (pod, is_stateless(seen, pod))));
+    let stranded = pods.filter(|(pod, _)| seen.placement.stranded_since(pod).is_some());
+    let Some((pod, moves)) = stranded.min_by_key(|(_, moves)| *moves) else {
+        let (claim, node) = seen.placement.stranded_claims.first_key_value()?;
+        let message = format!(
+            "PVC {claim} is tied to node {node}, which can no longer run its pod; the member is replaced if the others have \
+             a quorum; otherwise bring the node back, or restore a Snapshot"
+        );
+        return Some((VOLUME_STRANDED, message));
+    };
+    let (pod, node) = (&pod.name, pod.fact.node.as_ref()?);
+    let (reason, next) = if most_are_down(seen) {
+        (MOST_NODES_DOWN, "nor are most other nodes, so no pod is moved".to_owned())
+    } else if moves {
+        (NODE_DOWN, "the pod has no data, and moves to another node".to_owned())
+    } else if matches!(seen.storage().location(), Location::Pod | Location::Node) {
+        (NODE_DOWN, "the only copy of the database is on that node, so bring it back; deleting the Node or the pod loses it".to_owned())
+    } else {
+        let remedy = format!(
+            "the pod has data, so it is not forced; bring the node back; if its volume can move or other members have the data, \
+             power the node off and then delete the Node or run: kubectl taint node {node} node.kubernetes.io/out-of-service=nodeshutdown:NoExecute"
+        );
+        (NODE_DOWN, remedy)
+    };
+    Some((reason, format!("node {node} of {pod} is not Ready; {next}")))
+}

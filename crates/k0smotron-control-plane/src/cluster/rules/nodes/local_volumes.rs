@@ -1,0 +1,40 @@
+//! Volumes of etcd that have left with their node (H-97). Their PVCs stay Bound, and their pods Pending.
+
+use jiff::SignedDuration;
+use k8s_openapi::api::core::v1::{NodeSelectorRequirement, PersistentVolume};
+
+use crate::cluster::model::facts::{ClaimFact, NodeFact, PodFact, Seen};
+use crate::cluster::model::observed::Observed;
+
+/// A Node that is only registered again is back by then.
+const PATIENCE: SignedDuration = SignedDuration::from_mins(1);
+
+/// The PVCs whose pods have found no node for a while.
+pub fn suspects(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
+    let waits = |pod: &&Seen<PodFact>| {
+        pod.fact.node.is_none()
+            && pod.fact.problem.is_some()
+            && pod.created.is_some_and(|at| seen.now.duration_since(at) >= PATIENCE)
+    };
+    let names = seen.etcd_pods.iter().filter(waits).map(|pod| format!("etcd-data-{}", pod.name));
+    names.filter_map(|name| seen.claims.iter().find(|it| it.name == name && it.fact.phase == "Bound"))
+}
+
+/// The node to which a volume is tied, if that is gone. One that is being drained counts too if it has a second member,
+/// because the budget would block that drain for good.
+pub fn stranded_on(seen: &Observed, volume: &PersistentVolume, nodes: &[Seen<NodeFact>]) -> Option<String> {
+    let required = volume.spec.as_ref()?.node_affinity.as_ref()?.required.as_ref()?;
+    let [term] = &required.node_selector_terms[..] else { return None };
+    let (key, name) = term.match_expressions.iter().chain(&term.match_fields).flatten().find_map(one_node)?;
+    let mut matching = nodes.iter().filter(|node| node.name == *name || node.labels.get(key) == Some(name));
+    let has_member = |node: &String| seen.etcd_pods.iter().any(|pod| pod.fact.node.as_ref() == Some(node));
+    matching.all(|node| !node.fact.schedulable && has_member(&node.name)).then(|| name.clone())
+}
+
+/// A zone may get nodes again, so only keys count by which storage drivers name a node.
+fn one_node(rule: &NodeSelectorRequirement) -> Option<(&String, &String)> {
+    let [name] = rule.values.as_deref()? else { return None };
+    let names_node =
+        matches!(rule.key.rsplit('/').next()?, "hostname" | "node" | "nodename" | "metadata.name");
+    (names_node && rule.operator == "In").then_some((&rule.key, name))
+}

@@ -1,0 +1,43 @@
+//! Where a cluster depends on one node or zone although there are several (H-98).
+
+use api::hosted::TrafficPolicy;
+use api::reasons::cluster::resilient::{NODE_ADDRESS, QUORUM_IN_ONE_PLACE};
+use cluster_api::Reason;
+use k0s::quorum;
+
+use crate::cluster::model::endpoint::Endpoint;
+use crate::cluster::model::observed::Observed;
+
+/// The reason of the first risk, and a message with all of them.
+pub fn of(seen: &Observed, endpoint: Option<&Endpoint>) -> Option<(Reason, String)> {
+    let of_address = endpoint.and_then(|it| it.node.as_ref()).filter(|_| seen.nodes.len() > 1).map(|node| {
+        let policy = seen.spec.service.as_ref().and_then(|it| it.external_traffic_policy);
+        let risk = if policy == Some(TrafficPolicy::Local) {
+            "which with externalTrafficPolicy Local answers only while it runs a control plane pod"
+        } else {
+            "and must all join again when it is replaced"
+        };
+        format!(
+            "workers reach the API at node {node}, {risk}; set spec.externalAddress, or use a load balancer"
+        )
+    });
+    let reason = if of_address.is_some() { NODE_ADDRESS } else { QUORUM_IN_ONE_PLACE };
+    let all: Vec<_> = of_address.into_iter().chain(of_quorum(seen)).collect();
+    (!all.is_empty()).then(|| (reason, all.join("; ")))
+}
+
+fn of_quorum(seen: &Observed) -> Option<String> {
+    let members = if seen.storage().runs_nats() { &seen.pods } else { &seen.etcd_pods };
+    let placement = Some(&seen.placement).filter(|it| it.nodes > 1 && members.len() > 2)?;
+    let crowded = |kind: &str, places: Vec<&String>| {
+        let left_without = |place: &String| members.len() - places.iter().filter(|it| **it == place).count();
+        let place = places.iter().find(|place| left_without(place) < quorum(members.len()))?;
+        Some(format!(
+            "the database loses its quorum if {kind} {place} fails; move a member to another {kind}"
+        ))
+    };
+    let zones =
+        members.iter().filter_map(|pod| placement.host(pod)?.zone.as_ref()).filter(|_| placement.has_zones);
+    crowded("node", members.iter().filter_map(|pod| pod.fact.node.as_ref()).collect())
+        .or_else(|| crowded("zone", zones.collect()))
+}

@@ -1,0 +1,176 @@
+//! A pod template that cannot start gives way to the last good one (H-25).
+//!
+//! Both records are annotations of the StatefulSet, so that each changes in the same write as the template. While another
+//! pod serves, nothing is rolled back, and a passing fault heals by itself.
+
+use std::collections::BTreeMap;
+
+use jiff::{SignedDuration, Timestamp};
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use crate::cluster::model::data_record::DataPhase;
+use crate::cluster::model::facts::{PodFact, Seen, SetFact, config_secret, main_container};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::storage::Location;
+use crate::cluster::objects::etcd::minor;
+use crate::cluster::objects::script;
+use crate::cluster::objects::template::{DATA_SOURCE, ENDPOINT, INPUTS, TRUSTED_CAS, Template};
+use crate::cluster::rules::from_go::kept;
+
+/// Annotation: the template before this one, until a pod of this one has been Ready.
+pub const LAST_GOOD: &str = "k0smotron.io/last-good-template";
+/// Annotation: the template that was rolled back, for as long as the spec asks for it.
+const FAILED: &str = "k0smotron.io/failed-template";
+/// All annotations of an object may have 256 KiB.
+const LARGEST: usize = 128 << 10;
+/// The kubelet has tried three times to pull an image by then, and the scheduler has found a node if one is free.
+pub const PATIENCE: SignedDuration = SignedDuration::from_mins(1);
+
+#[derive(Serialize, Deserialize)]
+struct LastGood {
+    body: Value,
+    annotations: BTreeMap<String, String>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Failed {
+    digest: String,
+    cause: String,
+}
+
+/// A StatefulSet whose template may change.
+#[derive(Clone, Copy)]
+pub struct Change<'a> {
+    seen: &'a Observed,
+    set: &'a Seen<SetFact>,
+    pods: &'a [Seen<PodFact>],
+    /// Pods without which its own fail, whatever their template is.
+    needs: &'a [Seen<PodFact>],
+}
+
+/// The template to use in place of the chosen one, with its records. `held_back`: the spec had no say in that choice.
+pub fn guard(change: Option<Change<'_>>, chosen: Template, held_back: bool) -> Template {
+    let Some(change) = change.filter(|it| !kept::is(it.set)) else { return chosen };
+    let has_failed =
+        change.read::<Failed>(FAILED).is_some_and(|it| held_back || it.digest == digest(&chosen));
+    // A restore has checked its Snapshot against the spec.
+    if has_failed && change.seen.data_phase() != DataPhase::Starting {
+        return Template::of(change.set);
+    }
+    let mut next = without_records(chosen);
+    let Some(good) = change.last_good(next.is_new).filter(|good| change.can_return(&next, good)) else {
+        return next;
+    };
+    let is_down = change.pods.iter().all(|pod| pod.deleting || pod.fact.ready_since.is_none());
+    if let Some(cause) = change.failure().filter(|_| is_down && !next.is_new) {
+        let LastGood { body, mut annotations } = good;
+        annotations.insert(FAILED.to_owned(), json!(Failed { digest: digest(&next), cause }).to_string());
+        return Template { body, annotations, is_new: true };
+    }
+    let text = Some(json!(good).to_string()).filter(|text| text.len() <= LARGEST);
+    next.annotations.extend(text.map(|text| (LAST_GOOD.to_owned(), text)));
+    next
+}
+
+/// Whether this is the last good template, and not the one that the spec asks for.
+pub fn is_rolled_back(template: &Template) -> bool {
+    template.annotations.contains_key(FAILED)
+}
+
+/// Why a new template does not start, or did not.
+pub fn problem(seen: &Observed) -> Option<String> {
+    Change::all(seen).find_map(|change| match change.read::<Failed>(FAILED) {
+        Some(Failed { cause, .. }) => Some(format!(
+            "{cause}; the last good pod template is back; correct the spec, or try again with a new value of the annotation \
+             k0smotron.io/restart-at, which for etcd begins with etcd/"
+        )),
+        None => change.set.annotation(LAST_GOOD).and(change.failure()),
+    })
+}
+
+/// When the [`PATIENCE`] with a pod of an untried template ends.
+pub fn timer(seen: &Observed) -> Option<Timestamp> {
+    let pods =
+        Change::all(seen).filter(|it| it.set.annotation(LAST_GOOD).is_some()).flat_map(Change::updated);
+    pods.filter_map(|pod| pod.created?.checked_add(PATIENCE).ok()).filter(|at| *at > seen.now).min()
+}
+
+fn digest(template: &Template) -> String {
+    k0s::digest(&json!([INPUTS, ENDPOINT, TRUSTED_CAS].map(|key| template.annotations.get(key))))
+}
+
+fn without_records(mut template: Template) -> Template {
+    template.annotations.retain(|key, _| key != LAST_GOOD && key != FAILED);
+    template
+}
+
+fn has_crashed(pod: &Seen<PodFact>) -> bool {
+    pod.fact.has_exited() || pod.fact.last_failure.is_some()
+}
+
+impl<'a> Change<'a> {
+    /// A database on an emptyDir has gone with the former pod, so the former template would bring nothing back.
+    pub fn of_control_plane(seen: &'a Observed) -> Option<Self> {
+        let set = seen.control_plane.as_ref().filter(|_| seen.storage().location() != Location::Pod)?;
+        Some(Self { seen, set, pods: &seen.pods, needs: &seen.etcd_pods })
+    }
+
+    pub fn of_etcd(seen: &'a Observed) -> Option<Self> {
+        Some(Self { seen, set: seen.etcd.as_ref()?, pods: &seen.etcd_pods, needs: &[] })
+    }
+
+    fn all(seen: &'a Observed) -> impl Iterator<Item = Self> {
+        Self::of_etcd(seen).into_iter().chain(Self::of_control_plane(seen))
+    }
+
+    fn read<T: DeserializeOwned>(self, key: &str) -> Option<T> {
+        serde_json::from_str(self.set.annotation(key)?).ok()
+    }
+
+    fn updated(self) -> impl Iterator<Item = &'a Seen<PodFact>> {
+        self.set.fact.updated(self.pods)
+    }
+
+    /// A template that has served may have written what the former one cannot read, such as encrypted Secrets.
+    fn last_good(self, is_replaced: bool) -> Option<LastGood> {
+        if self.set.fact.serves(self.pods) || self.set.annotation(FAILED).is_some() {
+            let live = is_replaced.then(|| without_records(Template::of(self.set)))?;
+            return Some(LastGood { body: live.body, annotations: live.annotations });
+        }
+        self.read(LAST_GOOD).filter(|_| self.updated().all(|pod| pod.fact.unready_since.is_none()))
+    }
+
+    /// Whether the former template would serve the same data at the same address. Another minor version may write
+    /// before it is Ready.
+    fn can_return(self, from: &Template, to: &LastGood) -> bool {
+        let version = main_container(&to.body["spec"])["image"].as_str().and_then(minor);
+        let mut started = self.updated().filter(|pod| pod.fact.running_since.is_some() || has_crashed(pod));
+        self.set.fact.replicas > 0
+            && [ENDPOINT, TRUSTED_CAS, DATA_SOURCE]
+                .iter()
+                .all(|key| from.annotations.get(*key) == to.annotations.get(*key))
+            && config_secret(&to.body["spec"]).is_none_or(|name| self.seen.secret(&name).is_some())
+            && started.all(|pod| version.is_some() && minor(&pod.fact.image) == version)
+    }
+
+    /// A pod that fails because of its template, and how.
+    fn failure(self) -> Option<String> {
+        let deadline = SignedDuration::from_secs(self.seen.spec.progress_deadline_seconds().into());
+        let pod = self.updated().find(|pod| {
+            let patience = if pod.fact.lacks_image() { PATIENCE } else { deadline };
+            let is_late = pod.created.is_some_and(|at| self.seen.now.duration_since(at) >= patience);
+            let was_ready = |it: &Seen<PodFact>| {
+                it.fact.ready_since.is_some() && it.fact.ready_since <= pod.created.max(pod.fact.last_attempt)
+            };
+            (has_crashed(pod) || is_late)
+                && pod.fact.ready_since.is_none()
+                && !script::found_no_data(pod)
+                && self.seen.placement.stranded_since(pod).is_none()
+                && (self.needs.is_empty() || self.needs.iter().any(was_ready))
+        })?;
+        let why = pod.fact.last_failure.as_deref().or(pod.fact.cause()).unwrap_or("it is not Ready in time");
+        Some(format!("{} cannot start: {why}", pod.name))
+    }
+}

@@ -1,0 +1,146 @@
+//! How large the database may get, and what follows when it nears that (H-100).
+
+use api::defaults::Backend;
+use api::reasons::cluster::storage_available::{self, ALMOST_FULL, FULL};
+use cluster_api::{Reason, conditions};
+use jiff::{SignedDuration, Timestamp};
+
+use super::database_in_pod;
+use crate::cluster::model::data_record::DataPhase;
+use crate::cluster::model::hosting::Hosting;
+use crate::cluster::model::members::Database;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::quantity;
+use crate::cluster::model::space::Usage;
+use crate::cluster::objects::etcd::minor;
+use crate::cluster::objects::etcd_quota;
+
+/// Room for the write-ahead log of an etcd with its own defaults. It keeps six files of 64 MB.
+const LOG: u64 = 448 << 20;
+/// The quota of such an etcd.
+const DEFAULT_QUOTA: u64 = 2 << 30;
+/// Room beside sqlite, for its journal and for the binaries that k0s unpacks.
+const BESIDE_SQLITE: u64 = 448 << 20;
+
+/// Whether etcd derives its quota from its volume. Only a cluster that starts nearly empty does, because existing data may
+/// exceed that quota. Before 3.6, etcd would not tell its quota.
+pub fn fits_quota(seen: &Observed) -> bool {
+    let is_old = seen.spec.own_etcd_image().and_then(minor).is_some_and(|version| version < (3, 6));
+    match &seen.etcd {
+        Some(set) => etcd_quota::is_fitted(set),
+        None => {
+            !is_old
+                && ((seen.is_new() && seen.spec.restore.is_none()) || starts_from_little(seen) == Some(true))
+        }
+    }
+}
+
+/// Whether etcd starts from a Snapshot that takes about half of that quota at most.
+fn starts_from_little(seen: &Observed) -> Option<bool> {
+    let record = seen.data_record().filter(|it| it.phase == DataPhase::Starting)?;
+    let size = u64::try_from(seen.stored(record.snapshot.as_ref()?)?.size).ok()?;
+    Some(size <= quantity::bytes(&seen.spec.etcd_volume().0.0)? / 8)
+}
+
+/// The value of `--quota-backend-bytes` in the spec.
+pub fn own_quota(seen: &Observed) -> Option<&str> {
+    let flags = k0s::flags(seen.spec.etcd().map_or(&[][..], |etcd| &etcd.args));
+    flags.into_iter().rfind(|flag| flag.name == "--quota-backend-bytes")?.value
+}
+
+fn is_fitted(seen: &Observed) -> bool {
+    fits_quota(seen) && own_quota(seen).is_none()
+}
+
+/// The size at which a member refuses writes.
+pub fn quota(seen: &Observed, member: &Database) -> u64 {
+    let known = [Some(member.size.quota), own_quota(seen).and_then(|text| text.parse().ok())];
+    known.into_iter().flatten().find(|quota| *quota > 0).unwrap_or(DEFAULT_QUOTA)
+}
+
+/// The room for a member's database and its copy, unless the quota ensures that there is enough.
+pub fn room(seen: &Observed, member: &Database) -> Option<u64> {
+    let capacity = capacity(seen, &member.pod).filter(|_| !is_fitted(seen) || member.size.quota == 0)?;
+    Some(capacity.saturating_sub(LOG).max(capacity / 4))
+}
+
+fn capacity(seen: &Observed, pod: &str) -> Option<u64> {
+    let suffix = format!("-{pod}");
+    quantity::bytes(&seen.claims.iter().find(|claim| claim.name.ends_with(&suffix))?.fact.capacity)
+}
+
+/// The usage of the member with the least space left.
+pub fn of_etcd(seen: &Observed, members: &[Database]) -> Option<Usage> {
+    let all = members.iter().map(|member| {
+        let quota = quota(seen, member);
+        let limit = room(seen, member).map_or(quota, |room| quota.min(room / 2));
+        Usage {
+            size: member.size.total,
+            free: member.size.total.saturating_sub(member.size.in_use),
+            limit,
+            is_limited_by_quota: limit == quota && (quota >= DEFAULT_QUOTA || !is_fitted(seen)),
+            is_full: member.full,
+        }
+    });
+    all.min_by_key(|usage| usage.limit.saturating_sub(usage.size))
+}
+
+/// How large sqlite may get, if it is on a PVC. Other volumes have no size of their own.
+pub fn sqlite_limit(seen: &Observed) -> Option<u64> {
+    let is_on_data_volume =
+        seen.spec.backend() == Backend::Sqlite && !database_in_pod::is_on_another_volume(seen);
+    let capacity = capacity(seen, &seen.pods.first().filter(|_| is_on_data_volume)?.name)?;
+    Some(capacity.saturating_sub(BESIDE_SQLITE).max(capacity / 4))
+}
+
+/// When to measure again after this measurement. Asking an API server, or through one, costs far more than asking etcd.
+pub fn next_measurement(seen: &Observed, usage: Option<Usage>) -> Option<Timestamp> {
+    let before = seen.space.usage.map_or(0, |it| it.size);
+    let is_urgent = usage.is_some_and(|it| it.is_tight() || it.size.saturating_sub(before) > it.limit / 50);
+    let seconds = if is_urgent { 6 } else { 60 };
+    let is_cheap = seen.hosting == Hosting::Here && seen.storage().runs_etcd();
+    seen.now.checked_add(SignedDuration::from_secs(if is_cheap { seconds } else { seconds * 5 })).ok()
+}
+
+/// Whether etcd is defragmented now, whatever `defragJob` says.
+pub fn needs_relief(seen: &Observed) -> bool {
+    seen.space
+        .usage
+        .is_some_and(|it| it.is_full || (is_fitted(seen) && it.is_tight() && it.free > it.limit / 5))
+}
+
+/// etcd reads its quota at its start. A StatefulSet is replaced when its volumes have grown, so pods that are older than
+/// it restart, once they need the space.
+pub fn restarts(seen: &Observed) -> impl Iterator<Item = (String, Timestamp)> {
+    let helps =
+        seen.space.usage.is_some_and(|it| it.is_tight() && !it.is_limited_by_quota) && is_fitted(seen);
+    let grown = seen.etcd.as_ref().filter(|_| helps).and_then(|set| set.created);
+    seen.etcd_pods.iter().filter_map(move |pod| Some((pod.name.clone(), grown?)))
+}
+
+/// The warning. It stays while the database cannot be measured, because a full volume may be why.
+pub fn problem(seen: &Observed) -> Option<(Reason, String)> {
+    let Some(usage) = seen.space.usage else {
+        let last = conditions::find(&seen.status.conditions, storage_available::TYPE)?;
+        return Some((if last.reason == FULL { FULL } else { ALMOST_FULL }, last.message.clone()));
+    };
+    let field = if !seen.storage().runs_etcd() {
+        "the request in spec.persistence.persistentVolumeClaim"
+    } else if usage.is_limited_by_quota {
+        "--quota-backend-bytes in spec.storage.etcd.args, up to a third of the volume"
+    } else {
+        "spec.storage.etcd.persistence.size"
+    };
+    let keeps_its_size =
+        seen.storage().runs_etcd() && !is_fitted(seen) && seen.spec.defragmentation().is_none();
+    let also = if keeps_its_size { " and enable spec.storage.etcd.defragJob" } else { "" };
+    let (reason, state) = if usage.is_full {
+        (FULL, "refuses writes, having used")
+    } else {
+        (ALMOST_FULL, "has used over 70% of")
+    };
+    let limit = usage.limit >> 20;
+    usage.is_tight().then(|| {
+        (reason, format!("the database {state} its {limit} MiB; raise {field}, or delete objects{also}"))
+    })
+}

@@ -1,0 +1,124 @@
+//! The pod templates of both StatefulSets.
+
+use cluster_api::ValidationError;
+
+use super::Situation;
+use crate::cluster::model::facts::config_secret;
+use crate::cluster::objects::template::{self, Candidate, ENDPOINT, INPUTS, RENDERED, Template};
+use crate::cluster::objects::{self, customise, etcd_quota, inputs, script};
+use crate::cluster::rules::from_go::conversion::{self, Conversion};
+use crate::cluster::rules::pods::fallback::{self, Change};
+use crate::cluster::rules::pods::{correction, hibernation, surge, upgrade};
+use crate::cluster::rules::storage::space;
+
+impl Situation<'_> {
+    pub(super) fn choose_templates(&mut self) -> Result<(), ValidationError> {
+        let held_back = self.blocked.is_some()
+            || self.certificates.problem.is_some()
+            || self.seen.source.missing().is_some()
+            // Otherwise one version could follow another that has never run.
+            || hibernation::applies(self.seen)
+            // The pods mount the Secrets of all CAs, so none can start before those exist.
+            || self.certificates.digest.is_none();
+        if let Some(endpoint) =
+            self.discovered().filter(|_| !held_back && self.seen.origin.go.is_some()).map(|it| it.digest())
+        {
+            self.conversion = conversion::of_control_plane(self.seen, &self.wanted, &endpoint);
+        }
+        self.templates_held_back = held_back || matches!(self.conversion, Conversion::NeedsConsent(_));
+        let trusted_cas = self.certificates.digest.clone().unwrap_or_default();
+        let live = self.seen.control_plane.as_ref();
+        let chosen = match self.discovered().filter(|_| self.conversion == Conversion::Done) {
+            Some(discovered) => {
+                let name = self.config_name(&discovered)?;
+                let mut body = objects::control_plane::template(&self.wanted, &discovered, &name);
+                let inputs = inputs::control_plane(&self.wanted, self.source());
+                let endpoint = discovered.digest();
+                let staying = live.filter(|set| {
+                    set.fact.replicas > 0
+                        && set.annotation(INPUTS) == Some(&inputs)
+                        && set.annotation(ENDPOINT) == Some(&endpoint)
+                });
+                if let Some(set) = staying {
+                    objects::additions::keep_as_in(set, &mut body);
+                }
+                if staying.is_some_and(|set| !script::is_guarded(set)) {
+                    script::remove_guard(&mut body);
+                }
+                let customised = |body| customise::template(&self.wanted, customise::CONTROL_PLANE, body);
+                // With the script of the release that built it, the StatefulSet needs no write (H-28).
+                let former = staying.and_then(|set| {
+                    let former = customised(script::as_in(set, &body)?).ok()?;
+                    (set.annotation(RENDERED)? == k0s::digest(&former)).then_some(former)
+                });
+                let candidate = Candidate {
+                    inputs,
+                    endpoint,
+                    has_both_families: self.has_both_families(),
+                    trusted_cas: trusted_cas.clone(),
+                    network: Some(self.wanted.config.network().to_string()),
+                    data_source: hibernation::data_source(self.seen),
+                    body: former.map_or_else(|| customised(body), Ok)?,
+                    held_back,
+                };
+                correction::choose(self.seen, &self.wanted, candidate)
+                    .map(|template| template.still_moving(live, &self.seen.pods))
+                    .map(|template| fallback::guard(Change::of_control_plane(self.seen), template, held_back))
+                    .map(|template| surge::with_check(self.seen, template))
+            }
+            None => live.map(Template::of),
+        };
+        self.config_secret = chosen.as_ref().and_then(|template| config_secret(&template.body["spec"]));
+        self.templates_held_back |= chosen.as_ref().is_some_and(fallback::is_rolled_back);
+        self.template = chosen;
+        self.choose_etcd_template(trusted_cas, held_back)
+    }
+
+    fn choose_etcd_template(&mut self, trusted_cas: String, held_back: bool) -> Result<(), ValidationError> {
+        if conversion::etcd_stays(self.seen, &self.wanted) {
+            self.etcd_template = self.seen.etcd.as_ref().map(Template::of);
+        } else if self.wanted.runs_etcd() {
+            let (inputs, mut body) = (inputs::etcd(&self.wanted), objects::etcd::template(&self.wanted));
+            if space::fits_quota(self.seen) {
+                etcd_quota::fit(&mut body);
+            }
+            if let Some(set) = &self.seen.etcd
+                && set.fact.replicas > 0
+                && set.annotation(INPUTS) == Some(&inputs)
+            {
+                objects::additions::keep_as_in(set, &mut body);
+            }
+            let candidate = Candidate {
+                inputs,
+                endpoint: String::new(),
+                has_both_families: None,
+                trusted_cas,
+                network: None,
+                data_source: None,
+                body: customise::template(&self.wanted, customise::ETCD, body)?,
+                held_back,
+            };
+            self.etcd_template = template::choose(self.seen.etcd.as_ref(), candidate)
+                .map(|template| upgrade::with_way_back(self.seen, template))
+                .map(|template| fallback::guard(Change::of_etcd(self.seen), template, held_back));
+        }
+        Ok(())
+    }
+
+    /// For a patch in the last valid spec that has stopped fitting, for example with a new release. Certificates and the
+    /// members of etcd are maintained all the same.
+    pub(super) fn keep_templates(&mut self) {
+        self.templates_held_back = true;
+        self.template = self.seen.control_plane.as_ref().map(Template::of);
+        self.etcd_template = self.seen.etcd.as_ref().map(Template::of);
+        self.config_secret =
+            self.template.as_ref().and_then(|template| config_secret(&template.body["spec"]));
+    }
+
+    /// Whether the load balancer has addresses in both IP families, if that is worth a restart.
+    fn has_both_families(&self) -> Option<bool> {
+        let spec = self.wanted.spec;
+        let is_used = spec.pinned_address().is_none() && spec.routing().is_none();
+        self.service.filter(|_| is_used && !self.wanted.loses_data_with_its_pod())?.fact.has_both_families()
+    }
+}

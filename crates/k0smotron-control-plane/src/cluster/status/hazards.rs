@@ -1,0 +1,20 @@
+//! The conditions that exist only while there is something to say, so that a healthy cluster needs no write for them.
+
+use api::reasons::cluster::{nodes_available, resilient, storage_available};
+use reconcile::Condition;
+
+use crate::cluster::rules::nodes::{dead, risks};
+use crate::cluster::rules::storage::space;
+use crate::cluster::situation::Situation;
+
+pub(super) fn of(situation: &Situation<'_>) -> impl Iterator<Item = Condition> {
+    let seen = situation.seen;
+    let all = [
+        (nodes_available::TYPE, dead::problem(seen)),
+        (storage_available::TYPE, space::problem(seen)),
+        (resilient::TYPE, risks::of(seen, situation.endpoint())),
+    ];
+    all.into_iter().filter_map(|(type_, found)| {
+        found.map(|(reason, message)| Condition::new(type_, false, reason, message))
+    })
+}

@@ -1,0 +1,146 @@
+//! A change that cannot start does not cost the API (H-25, H-26).
+
+use super::settled::{condition, later, settled};
+use super::world::{changed, effects, named, reconciled, running};
+use crate::cluster::model::facts::{PodFact, Seen, SetFact};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::plan::plan;
+
+const ONE: &str = "version: v1.36.3+k0s.2\nstorage: {etcd: {replicas: 3}}";
+const IN_PLACE: &str = "version: v1.36.3+k0s.2\nstorage: {etcd: {replicas: 3}}\nrollout: {surge: false}";
+const TYPO: &str = "\nk0sConfig: {spec: {api: {extraArgs: {oidc-isuer-url: a}}}}";
+const CRASH: &str = "Error (exit code 1): unknown flag: --oidc-isuer-url";
+
+fn set(seen: &Observed) -> &SetFact {
+    &seen.control_plane.as_ref().unwrap().fact
+}
+
+fn failing(seen: &Observed, set: &SetFact, name: &str, problem: &str) -> Seen<PodFact> {
+    let (revision, image) = (set.update_revision.clone(), set.image().unwrap());
+    named(
+        seen,
+        name,
+        PodFact {
+            revision,
+            image,
+            problem: Some(problem.into()),
+            node: Some("n".into()),
+            ..PodFact::default()
+        },
+    )
+}
+
+/// The only pod has restarted with this spec, and fails.
+fn broken(spec: &str, problem: &str) -> Observed {
+    let mut seen = changed(settled(IN_PLACE), spec);
+    assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-0"]);
+    seen.pods = vec![failing(&seen, set(&seen), "kmc-one-0", problem)];
+    seen
+}
+
+fn returns(seen: Observed) -> bool {
+    set(&reconciled(seen)) == set(&settled(IN_PLACE))
+}
+
+fn with_second_pod(problem: &str) -> Observed {
+    let mut seen = reconciled(changed(settled(ONE), &[ONE, TYPO].concat()));
+    assert_eq!(set(&seen).replicas, 2);
+    seen.pods.push(failing(&seen, set(&seen), "kmc-one-1", problem));
+    seen
+}
+
+#[test]
+fn a_second_pod_tries_a_change_while_the_first_serves() {
+    let mut seen = reconciled(later(with_second_pod(CRASH), 120));
+    let next = plan(&seen);
+    let stalled = condition(&next, "ControlPlaneUpToDate");
+    assert!(
+        !next.disruptive
+            && stalled.reason == "RolloutStalled"
+            && stalled.message.contains("--oidc-isuer-url")
+    );
+
+    let reverted = reconciled(running(changed(seen.clone(), ONE)));
+    assert_eq!(set(&reverted), set(&settled(ONE)));
+
+    seen.pods[1].fact.ready_since = Some(seen.now);
+    let seen = later(reconciled(seen), 5);
+    assert_eq!((set(&seen).replicas, effects(&plan(&seen))), (2, vec!["delete Pod kmc-one-0".to_owned()]));
+    assert_eq!(set(&reconciled(running(seen))).replicas, 1);
+}
+
+#[test]
+fn without_room_for_a_second_pod_the_first_restarts_in_place() {
+    let mut seen = with_second_pod("0/1 nodes are available");
+    seen.pods[1].fact.node = None;
+    assert_eq!(set(&reconciled(seen.clone())).replicas, 2);
+    let seen = reconciled(later(seen, 60));
+    assert_eq!((set(&seen).replicas, effects(&plan(&seen))), (1, vec!["delete Pod kmc-one-0".to_owned()]));
+}
+
+#[test]
+fn the_last_good_template_returns_and_stays_until_the_spec_changes() {
+    let seen = reconciled(broken(&[IN_PLACE, TYPO].concat(), CRASH));
+    assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-0"]);
+    let mut seen = reconciled(running(seen));
+    assert!(returns(seen.clone()));
+    assert!(condition(&plan(&seen), "ControlPlaneUpToDate").message.contains("--oidc-isuer-url"));
+    assert_eq!(changed(seen.clone(), IN_PLACE).control_plane, settled(IN_PLACE).control_plane);
+    seen.origin.annotations.insert("k0smotron.io/restart-at".into(), "now".into());
+    assert!(!returns(seen));
+}
+
+#[test]
+fn another_minor_version_is_rolled_back_only_if_it_has_never_run() {
+    let next = IN_PLACE.replace("1.36", "1.37");
+    assert!(!returns(broken(&next, "ErrImagePull")) && returns(later(broken(&next, "ErrImagePull"), 60)));
+    let mut seen = reconciled(broken(&next, CRASH));
+    seen.pods[0].fact.problem = Some("ErrImagePull".into());
+    assert!(!returns(later(seen, 3600)));
+}
+
+#[test]
+fn nothing_returns_after_the_template_has_served_or_for_another_cause() {
+    let causes: [fn(&mut Observed); 4] = [
+        |seen| seen.pods[0].fact.unready_since = Some(seen.now),
+        |seen| seen.etcd_pods.iter_mut().for_each(|pod| pod.fact.ready_since = None),
+        |seen| seen.pods[0].fact.problem = Some("Error (exit code 66)".into()),
+        |seen| seen.secrets.retain(|it| !it.labels.values().any(|label| label == "cluster-config")),
+    ];
+    for (index, cause) in causes.into_iter().enumerate() {
+        let mut seen = broken(&[IN_PLACE, TYPO].concat(), CRASH);
+        cause(&mut seen);
+        assert!(!returns(seen), "cause {index}");
+    }
+    assert!(!returns(broken(&format!("{IN_PLACE}\nexternalAddress: a.test"), CRASH)));
+}
+
+#[test]
+fn etcd_returns_when_no_member_is_ready() {
+    let etcd = |seen: &Observed| seen.etcd.clone().unwrap().fact;
+    let mut seen = changed(settled(ONE), &ONE.replace("replicas: 3", "replicas: 3, args: [--mistyped]"));
+    seen.etcd_pods[2] = failing(&seen, &etcd(&seen), "kmc-one-etcd-2", CRASH);
+    assert_eq!(etcd(&reconciled(seen.clone())), etcd(&seen));
+    seen.etcd_pods.drain(..2);
+    assert_eq!(etcd(&reconciled(seen)), etcd(&settled(ONE)));
+}
+
+#[test]
+fn a_crash_counts_as_soon_as_one_attempt_has_had_etcd() {
+    let mut seen = later(broken(&[IN_PLACE, TYPO].concat(), CRASH), 20);
+    for pod in &mut seen.etcd_pods {
+        pod.fact.ready_since = Some(seen.now);
+    }
+    assert!(!returns(seen.clone()));
+    seen.pods[0].fact.last_attempt = Some(seen.now);
+    assert!(returns(seen));
+}
+
+#[test]
+fn the_correction_of_a_failed_upgrade_is_tried_by_the_second_pod_too() {
+    let next = ONE.replace("1.36", "1.37");
+    let mut seen = reconciled(changed(settled(ONE), &next));
+    seen.pods.push(failing(&seen, set(&seen), "kmc-one-1", CRASH));
+    let seen = changed(reconciled(seen), &[&next, TYPO].concat());
+    assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-1"]);
+}

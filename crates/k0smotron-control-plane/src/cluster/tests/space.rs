@@ -1,0 +1,92 @@
+//! A database that runs out of space (H-100).
+
+use std::process::Command;
+
+use api::DatabaseSize;
+use workload::Reach;
+
+use super::settled::{ETCD, condition, settled};
+use super::world::{changed, effects};
+use crate::cluster::model::members::Database;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::plan::plan;
+use crate::cluster::rules::storage::space;
+
+fn on_one_gibibyte() -> Observed {
+    let mut seen = settled(ETCD);
+    seen.claims.iter_mut().for_each(|claim| claim.fact.capacity = "1Gi".into());
+    seen.etcd.as_mut().unwrap().created = seen.etcd_pods[0].created;
+    seen
+}
+
+fn measured(mut seen: Observed, [total, in_use, quota]: [u64; 3], full: bool) -> Observed {
+    let size = DatabaseSize { total: total << 20, in_use: in_use << 20, quota: quota << 20 };
+    let all: Vec<_> =
+        (0..3).map(|n| Database { pod: format!("kmc-one-etcd-{n}"), size, leader: n == 2, full }).collect();
+    seen.space.usage = space::of_etcd(&seen, &all);
+    seen.databases = space::needs_relief(&seen).then_some(Reach::Yes(all));
+    seen
+}
+
+fn does(seen: &Observed, what: &str) -> bool {
+    effects(&plan(seen)).iter().any(|effect| effect.starts_with(what))
+}
+
+#[test]
+fn the_quota_follows_the_real_size_of_the_volume() {
+    let template = settled(ETCD).etcd.unwrap().fact.template();
+    let script =
+        template["spec"]["containers"][0]["command"][2].as_str().unwrap().replace("exec etcd", "echo");
+    let flags = |df: &str| {
+        let out = Command::new("sh")
+            .args(["-ec", &format!("ls() {{ :; }}; df() {{ {df}; }}\n{script}")])
+            .output()
+            .unwrap();
+        assert!(out.status.success(), "{out:?}");
+        String::from_utf8(out.stdout).unwrap()
+    };
+    assert!(
+        flags("echo a; echo /dev/a 996780 24")
+            .contains("--quota-backend-bytes=250609664 --snapshot-count=239")
+    );
+    assert!(!flags("echo a; echo /dev/a 99678000 24").contains("quota") && !flags("false").contains("quota"));
+}
+
+#[test]
+fn an_existing_etcd_keeps_its_quota_and_is_warned_by_its_volume() {
+    let mut seen = on_one_gibibyte();
+    let set = &mut seen.etcd.as_mut().unwrap().fact;
+    set.template = set.template.replace("df -Pk", "");
+    assert!(!space::fits_quota(&changed(seen.clone(), &format!("{ETCD}\nserviceAccount: other"))));
+    assert_eq!(space::problem(&measured(seen.clone(), [200, 200, 2048], false)), None);
+    let next = plan(&measured(seen, [210, 10, 2048], false));
+    assert!(
+        !next.disruptive
+            && condition(&next, "StorageAvailable")
+                .message
+                .contains("288 MiB; raise spec.storage.etcd.persistence.size")
+    );
+}
+
+#[test]
+fn free_space_is_reclaimed_before_and_after_etcd_is_full() {
+    assert!(!does(&measured(on_one_gibibyte(), [200, 190, 239], false), "Defragment"));
+    assert!(does(&measured(on_one_gibibyte(), [200, 20, 239], false), "Defragment"));
+    let mut seen = measured(on_one_gibibyte(), [240, 240, 239], true);
+    assert!(does(&seen, "Compact") && condition(&plan(&seen), "StorageAvailable").reason == "Full");
+    seen.space.compacted = Some((seen.now, false));
+    assert!(!does(&seen, "Compact") && !does(&seen, "Defragment") && !does(&seen, "Disarm"));
+    seen.space.compacted = Some((seen.now, true));
+    assert!(does(&seen, "Defragment"));
+    seen.defragmented = seen.etcd_pods.iter().map(|pod| pod.name.clone()).collect();
+    assert!(does(&measured(seen, [100, 100, 239], true), "Disarm"));
+}
+
+#[test]
+fn members_restart_for_a_larger_volume_once_they_need_it() {
+    let mut seen = on_one_gibibyte();
+    assert!(!does(&measured(seen.clone(), [200, 200, 239], false), "delete Pod"));
+    seen.etcd.as_mut().unwrap().created = Some(seen.now);
+    assert!(!does(&measured(seen.clone(), [20, 20, 239], false), "delete Pod"));
+    assert!(does(&measured(seen, [200, 200, 239], false), "delete Pod kmc-one-etcd"));
+}
