@@ -18,11 +18,9 @@ pub fn parts(gathered: &Gathered) -> impl Iterator<Item = Part> {
         };
         let node = Some(text(pod, "/spec/nodeName")).filter(|it| !it.is_empty());
         let state = node.map_or(state.to_owned(), |node| format!("{state}, on {node}"));
-        Part::leaf(
-            pod,
-            state,
-            (!is_deleting(pod) && !is_true(pod, "Ready")).then(|| not_ready(gathered, pod)),
-        )
+        let finding = silent_node(pod)
+            .or_else(|| (!is_deleting(pod) && !is_true(pod, "Ready")).then(|| not_ready(gathered, pod)));
+        Part::leaf(pod, state, finding)
     });
     let without_pods = gathered.of_kind("StatefulSet").filter_map(|set| {
         let count = |part: &str| set[part]["replicas"].as_i64().unwrap_or(0);
@@ -33,6 +31,30 @@ pub fn parts(gathered: &Gathered) -> impl Iterator<Item = Part> {
         Some(Part::leaf(set, format!("{} of {} pods", count("status"), count("spec")), Some(finding)))
     });
     pods.chain(without_pods)
+}
+
+/// The node controller marks the pod as not Ready, but leaves what the kubelet has said about its containers.
+fn silent_node(pod: &Value) -> Option<Finding> {
+    let ready = condition(pod, "Ready");
+    (ready["status"] == "False"
+        && is_true(pod, "ContainersReady")
+        && ready["reason"] != "ReadinessGatesNotReady")
+        .then(|| {
+            let why = format!("node {} has stopped reporting", text(pod, "/spec/nodeName"));
+            Finding::new(reasons::NODE_SILENT, &why, &ready["lastTransitionTime"])
+        })
+}
+
+/// The remedy for a crash with these last words.
+fn remedy(why: &str) -> &'static str {
+    let has = |words: &[&str]| words.iter().any(|it| why.contains(it));
+    if has(&["unknown flag", "flag provided", "invalid argument \"", "invalid value \""]) {
+        "Correct that flag in spec.k0sConfig, spec.controlPlaneFlags or spec.storage.etcd.args."
+    } else if has(&["no space left", "disk is full"]) {
+        "Enlarge the volume: spec.storage.etcd.persistence.size, or the request in spec.persistence."
+    } else {
+        reasons::CRASHING.remedy
+    }
 }
 
 fn not_ready(gathered: &Gathered, pod: &Value) -> Finding {
@@ -53,7 +75,9 @@ fn not_ready(gathered: &Gathered, pod: &Value) -> Finding {
             }
             "CreateContainerConfigError" => reasons::INPUT_MISSING,
             _ => match crash(container, since) {
-                Some(why) => return Finding::new(reasons::CRASHING, &why, since),
+                Some(why) => {
+                    return Finding { remedy: remedy(&why), ..Finding::new(reasons::CRASHING, &why, since) };
+                }
                 None => continue,
             },
         };
@@ -87,7 +111,7 @@ fn crash(container: &Value, not_ready_since: &Value) -> Option<String> {
         text(container, "/name"),
         text(ended, "/reason"),
         ended["exitCode"],
-        text(ended, "/message")
+        reconcile::last_error(text(ended, "/message")).unwrap_or_default()
     );
     let is_past =
         container["state"]["running"].is_object() && ended["finishedAt"].as_str() < not_ready_since.as_str();

@@ -196,3 +196,22 @@ fn the_time_to_live_is_shown_or_why_it_does_not_count() {
     assert!(with("1h").ends_with("Its time to live ends in 57 min.\n"));
     assert!(with("1d").contains("InvalidDeleteAfter"));
 }
+
+#[test]
+fn a_pod_gets_one_line_of_its_log_and_a_remedy_that_fits() {
+    let with = |conditions: &[&str], status: Value| {
+        let pod = object("v1", "Pod", "kmc-shop-0", conditions, status);
+        shown(&Gathered { others: vec![pod], ..without_room() })
+    };
+    for (line, remedy) in
+        [("Error: unknown flag: --a", "Correct that flag"), ("panic: no space left on device", "Enlarge")]
+    {
+        let ended = json!({"reason": "Error", "exitCode": 1, "message": format!("noise\n{line}\nnoise")});
+        let status =
+            json!({"status": {"containerStatuses": [{"name": "a", "state": {"terminated": ended}}]}});
+        let text = with(&["Ready False ContainersNotReady"], status);
+        assert!(text.contains(line) && text.contains(remedy) && !text.contains("noise"), "{text}");
+    }
+    let text = with(&["Ready False -", "ContainersReady True -"], json!({"spec": {"nodeName": "n0"}}));
+    assert!(text.contains("node n0 has stopped reporting"), "{text}");
+}

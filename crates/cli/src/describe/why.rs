@@ -2,6 +2,7 @@
 //! closest to it.
 
 use api::reasons::cluster::control_plane_functional::{NO_READY_REPLICAS, NOT_FOUND};
+use api::reasons::cluster::{resilient, storage_available};
 use api::reasons::machine::{api_server_healthy, up_to_date};
 use api::reasons::remote_machine::host_key_verified;
 use api::reasons::{self, FALSE_WHEN_WELL};
@@ -17,7 +18,13 @@ const SUMMARIES: [&str; 3] = ["Available", "Ready", "MachinesReady"];
 /// Conditions of Cluster API that have a cause of their own.
 const OF_CLUSTER_API: [&str; 4] = ["Paused", "Deleting", "TopologyReconciled", "HealthCheckSucceeded"];
 /// Reasons that are worth knowing, but explain no failure.
-const REMARKS: [&str; 2] = [host_key_verified::INSECURE.name, up_to_date::NOT_UP_TO_DATE.name];
+const REMARKS: [&str; 5] = [
+    resilient::NODE_ADDRESS.name,
+    resilient::QUORUM_IN_ONE_PLACE.name,
+    storage_available::ALMOST_FULL.name,
+    host_key_verified::INSECURE.name,
+    up_to_date::NOT_UP_TO_DATE.name,
+];
 /// What happens next after a reason that is not ours.
 const BY_CLUSTER_API: &str = "Its controller goes on when the cause is gone.";
 
