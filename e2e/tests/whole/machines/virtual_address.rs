@@ -58,6 +58,11 @@ pub async fn one_host_becomes_three_without_a_balancer(run: &TestRun) -> Result<
         this.log("the worker is replaced");
         run.delete(MACHINE, name(&controller)).await?;
         this.until_controllers(3).await?;
+        // The Machine on the reused host may look Ready through the Node of its predecessor (C-51).
+        for machine in this.controllers().await? {
+            let is_linked = |it: &Value| it["status"]["nodeRef"]["name"] == name(it);
+            run.until(MACHINE, name(&machine), "it has its own Node", is_linked).await?;
+        }
         this.log(
             &run.until_condition(CONTROL_PLANE, NAME, "K0sConfigSynced", "RangesKept", &["192.168.0.0/16"])
                 .await?,
