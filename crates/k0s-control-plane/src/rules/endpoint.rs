@@ -181,6 +181,6 @@ pub fn why_held(observed: &Observed, name: &str) -> String {
     };
     format!(
         "Machine {name} stays, because its address {host} {why}; to let it go, delete it or annotate it with \
-         {ANNOTATION_DELETE_MACHINE}=true"
+         {ANNOTATION_DELETE_MACHINE}=true, which cuts off everything that still uses this address"
     )
 }
