@@ -3,7 +3,7 @@
 use anyhow::Result;
 use k8s_openapi::api::core::v1::{Node, Pod};
 use kube::ResourceExt as _;
-use kube::api::{Api, PostParams};
+use kube::api::{Api, Patch, PatchParams, PostParams};
 use serde_json::{Value, json};
 use testbed::faults::FaultHandle;
 
@@ -15,11 +15,12 @@ async fn only_the_pod_without_data_leaves_a_dead_node() -> Result<()> {
     let world = World::alone().await?;
     let _manager = world.manager(&FaultHandle::new())?;
     let (pods, create) = (world.api::<Pod>(), PostParams::default());
+    let nodes = Api::<Node>::all(world.admin.clone());
     for (name, status) in [("alive", "True"), (DEAD_NODE, "Unknown")] {
         let ready = json!({"type": "Ready", "status": status, "lastTransitionTime": "2020-01-01T00:00:00Z"});
         let node =
             serde_json::from_value(json!({"metadata": {"name": name}, "status": {"conditions": [ready]}}))?;
-        Api::<Node>::all(world.admin.clone()).create(&create, &node).await?;
+        nodes.create(&create, &node).await?;
     }
     let mut uids = Vec::new();
     let sql = json!({"storage": {"type": "kine", "kine": {"dataSourceURL": "postgres://db.test/a"}}});
@@ -33,12 +34,22 @@ async fn only_the_pod_without_data_leaves_a_dead_node() -> Result<()> {
         report_pod(&pods, &pod, "controller", "127.1.0.1", false).await?;
         world.kubectl(&["delete", "pod", &pod, "--wait=false"])?;
     }
-    let is_new = || async { Ok(pods.get_opt("kmc-sql-0").await?.is_some_and(|pod| pod.uid() != uids[1])) };
-    world.eventually("the pod has a successor", is_new).await?;
+    let is_settled = || async {
+        // Without heartbeats, the node controller would take both nodes for dead.
+        let ready = json!({"type": "Ready", "status": "True", "lastHeartbeatTime": reconcile::clock::now()});
+        nodes
+            .patch_status(
+                "alive",
+                &PatchParams::default(),
+                &Patch::Merge(json!({"status": {"conditions": [ready]}})),
+            )
+            .await?;
+        let said = json!(world.clusters().get("data").await?.status).to_string();
+        Ok(said.contains("so bring it back")
+            && pods.get_opt("kmc-sql-0").await?.is_some_and(|pod| pod.uid() != uids[1]))
+    };
+    world.eventually("one pod has a successor, and the other a remedy", is_settled).await?;
     world.until("sql", "available", available).await?;
-    world
-        .until("data", "naming the node", |it| json!(it.status).to_string().contains("taint node dead"))
-        .await?;
     assert_eq!(pods.get("kmc-data-0").await?.uid(), uids[0]);
     Ok(())
 }
