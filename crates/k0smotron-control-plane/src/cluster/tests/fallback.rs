@@ -144,3 +144,12 @@ fn the_correction_of_a_failed_upgrade_is_tried_by_the_second_pod_too() {
     let seen = changed(reconciled(seen), &[&next, TYPO].concat());
     assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-1"]);
 }
+
+#[test]
+fn after_a_rollback_a_change_without_a_way_back_waits_for_the_annotation() {
+    let seen = reconciled(running(reconciled(broken(&[IN_PLACE, TYPO].concat(), CRASH))));
+    let mut seen = changed(seen, &format!("{IN_PLACE}{TYPO}\nexternalAddress: a.test"));
+    assert!(returns(seen.clone()) && !plan(&seen).disruptive);
+    seen.origin.annotations.insert("k0smotron.io/restart-at".into(), "now".into());
+    assert!(!returns(seen));
+}

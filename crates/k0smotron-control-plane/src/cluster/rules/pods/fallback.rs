@@ -23,6 +23,8 @@ use crate::cluster::rules::from_go::kept;
 pub const LAST_GOOD: &str = "k0smotron.io/last-good-template";
 /// Annotation: the template that was rolled back, for as long as the spec asks for it.
 const FAILED: &str = "k0smotron.io/failed-template";
+/// Annotations that the former template must share, to serve the same data at the same address.
+const FINAL: [&str; 3] = [ENDPOINT, TRUSTED_CAS, DATA_SOURCE];
 /// All annotations of an object may have 256 KiB.
 const LARGEST: usize = 128 << 10;
 /// The kubelet has tried three times to pull an image by then, and the scheduler has found a node if one is free.
@@ -38,6 +40,17 @@ struct LastGood {
 struct Failed {
     digest: String,
     cause: String,
+    #[serde(default)]
+    restart: Value,
+}
+
+impl Failed {
+    /// Any later template may still have the mistake, so one without a way back is tried only on request.
+    fn bars(&self, next: &Template, set: &Seen<SetFact>) -> bool {
+        let is_final =
+            FINAL.iter().any(|key| next.annotations.get(*key).map(String::as_str) != set.annotation(key));
+        self.digest == digest(next) || (is_final && set.fact.replicas > 0 && self.restart == *restart(next))
+    }
 }
 
 /// A StatefulSet whose template may change.
@@ -54,7 +67,7 @@ pub struct Change<'a> {
 pub fn guard(change: Option<Change<'_>>, chosen: Template, held_back: bool) -> Template {
     let Some(change) = change.filter(|it| !kept::is(it.set)) else { return chosen };
     let has_failed =
-        change.read::<Failed>(FAILED).is_some_and(|it| held_back || it.digest == digest(&chosen));
+        change.read::<Failed>(FAILED).is_some_and(|it| held_back || it.bars(&chosen, change.set));
     // A restore has checked its Snapshot against the spec.
     if has_failed && change.seen.data_phase() != DataPhase::Starting {
         return Template::of(change.set);
@@ -66,7 +79,8 @@ pub fn guard(change: Option<Change<'_>>, chosen: Template, held_back: bool) -> T
     let is_down = change.pods.iter().all(|pod| pod.deleting || pod.fact.ready_since.is_none());
     if let Some(cause) = change.failure().filter(|_| is_down && !next.is_new) {
         let LastGood { body, mut annotations } = good;
-        annotations.insert(FAILED.to_owned(), json!(Failed { digest: digest(&next), cause }).to_string());
+        let failed = Failed { digest: digest(&next), cause, restart: restart(&next).clone() };
+        annotations.insert(FAILED.to_owned(), json!(failed).to_string());
         return Template { body, annotations, is_new: true };
     }
     let text = Some(json!(good).to_string()).filter(|text| text.len() <= LARGEST);
@@ -83,8 +97,8 @@ pub fn is_rolled_back(template: &Template) -> bool {
 pub fn problem(seen: &Observed) -> Option<String> {
     Change::all(seen).find_map(|change| match change.read::<Failed>(FAILED) {
         Some(Failed { cause, .. }) => Some(format!(
-            "{cause}; the last good pod template is back; correct the spec, or try again with a new value of the annotation \
-             k0smotron.io/restart-at, which for etcd begins with etcd/"
+            "{cause}; the last good pod template is back; correct the spec; a retry, or a change of the address, the CAs or the \
+             data source, also needs a new value of the annotation k0smotron.io/restart-at, which for etcd begins with etcd/"
         )),
         None => change.set.annotation(LAST_GOOD).and(change.failure()),
     })
@@ -99,6 +113,10 @@ pub fn timer(seen: &Observed) -> Option<Timestamp> {
 
 fn digest(template: &Template) -> String {
     k0s::digest(&json!([INPUTS, ENDPOINT, TRUSTED_CAS].map(|key| template.annotations.get(key))))
+}
+
+fn restart(template: &Template) -> &Value {
+    &template.body["metadata"]["annotations"]["k0smotron.io/restart-at"]
 }
 
 fn without_records(mut template: Template) -> Template {
@@ -142,15 +160,12 @@ impl<'a> Change<'a> {
         self.read(LAST_GOOD).filter(|_| self.updated().all(|pod| pod.fact.unready_since.is_none()))
     }
 
-    /// Whether the former template would serve the same data at the same address. Another minor version may write
-    /// before it is Ready.
+    /// Another minor version may write before it is Ready.
     fn can_return(self, from: &Template, to: &LastGood) -> bool {
         let version = main_container(&to.body["spec"])["image"].as_str().and_then(minor);
         let mut started = self.updated().filter(|pod| pod.fact.running_since.is_some() || has_crashed(pod));
         self.set.fact.replicas > 0
-            && [ENDPOINT, TRUSTED_CAS, DATA_SOURCE]
-                .iter()
-                .all(|key| from.annotations.get(*key) == to.annotations.get(*key))
+            && FINAL.iter().all(|key| from.annotations.get(*key) == to.annotations.get(*key))
             && config_secret(&to.body["spec"]).is_none_or(|name| self.seen.secret(&name).is_some())
             && started.all(|pod| version.is_some() && minor(&pod.fact.image) == version)
     }
