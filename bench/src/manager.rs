@@ -107,14 +107,9 @@ impl Manager {
         })
     }
 
-    /// Waits until it has written nothing for this long.
-    pub async fn quiet(&self, time: Duration) -> Result<()> {
-        self.unchanged(time, |counters| counters.writes).await
-    }
-
-    /// Waits until it has neither written nor reconciled anything for a while.
+    /// Waits until it has written nothing for a while. Reconciles never end, because it measures the databases.
     pub async fn settled(&self) -> Result<()> {
-        self.unchanged(SETTLED, |counters| counters.writes + counters.reconciles).await
+        self.quiet(SETTLED).await
     }
 
     /// Waits until it has used no CPU for five seconds, which is longer than the timers that matter here, and returns its
@@ -134,10 +129,11 @@ impl Manager {
         bail!("the manager is still busy after {SETTLE_TIMEOUT:?}")
     }
 
-    async fn unchanged(&self, time: Duration, of: impl Fn(Counters) -> f64) -> Result<()> {
+    /// Waits until it has written nothing for this long.
+    pub async fn quiet(&self, time: Duration) -> Result<()> {
         let (mut last, mut since, start) = (-1.0, Instant::now(), Instant::now());
         loop {
-            let now = of(self.counters().await?);
+            let now = self.counters().await?.writes;
             if (now - last).abs() > 0.5 {
                 (last, since) = (now, Instant::now());
             } else if since.elapsed() >= time {
