@@ -251,7 +251,7 @@ reasons! {
         }
         ROLLOUT_STALLED "RolloutStalled" {
             meaning: "A pod with the new template crashes, is not Ready in time, or cannot pull its image.",
-            next: "The other pods keep running. If none is Ready, the last good template returns where that is safe.",
+            next: "Any other pods keep running. If none is Ready, the last good template returns where that is safe.",
             remedy: "Correct the spec, or set it back to what worked before.",
         }
         VOLUMES_GROWING "VolumesGrowing" {

@@ -221,7 +221,7 @@ reasons! {
             remedy: "Delete the Plan when it is no longer needed.",
         }
         HOST_IS_ENDPOINT "HostIsEndpoint" {
-            meaning: "A rollout or scale-down would delete the Machine whose host is, or was, the endpoint.",
+            meaning: "A rollout, scale-down or repair would delete the Machine whose host is, or was, the endpoint.",
             next: "The Machine stays.",
             remedy: "Move the endpoint and its clients, then annotate the Machine as the message says.",
         }

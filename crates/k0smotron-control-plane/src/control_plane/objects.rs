@@ -118,3 +118,12 @@ fn infrastructure_part(
     };
     part_of(&what, &infrastructure.uid, body)
 }
+
+#[test]
+fn the_address_on_the_cluster_counts_unless_the_spec_has_one() {
+    let cluster = ClusterFacts { external_address: Some("a.test".into()), ..ClusterFacts::default() };
+    let mut observed = Observed { cluster: Some(cluster), ..Observed::default() };
+    assert_eq!(spec(&observed).pinned_address(), Some("a.test"));
+    observed.spec.external_address = Some("b.test".into());
+    assert_eq!(spec(&observed).pinned_address(), Some("b.test"));
+}

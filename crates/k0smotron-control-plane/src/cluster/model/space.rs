@@ -9,6 +9,8 @@ use serde::{Deserialize, Serialize};
 pub struct Space {
     /// The last measurement.
     pub usage: Option<Usage>,
+    /// When etcd was last asked for one.
+    pub asked: Option<Timestamp>,
     /// When the next one is due.
     pub again: Option<Timestamp>,
     /// When the history of a full etcd was last compacted, and whether there was any.
@@ -34,6 +36,11 @@ pub struct Usage {
 impl Usage {
     /// Whether it is time to warn. The alert has the same threshold.
     pub fn is_tight(self) -> bool {
-        self.is_full || self.size > self.limit / 10 * 7
+        self.is_full || self.is_near_its_limit()
+    }
+
+    /// A full etcd is not, once it has room again and only its alarm is left.
+    pub fn is_near_its_limit(self) -> bool {
+        self.size > self.limit / 10 * 7
     }
 }

@@ -39,13 +39,13 @@ impl Hosted {
         if !needs_all && targets.iter().any(|it| it.ready) {
             targets.retain(|it| it.ready);
         }
-        if targets.is_empty() || !(needs_all || (has_answered && seen.space.again.is_none())) {
+        if targets.is_empty() || !(needs_all || (has_answered && space::is_outdated(seen))) {
             return Ok(());
         }
         let members = self.ask_databases(seen, &targets).await?;
-        let usage = space::of_etcd(seen, &members);
+        let usage = space::of_etcd(seen, &members).or(seen.space.usage);
         seen.space.again = space::next_measurement(seen, usage);
-        seen.space.usage = usage.or(seen.space.usage);
+        (seen.space.usage, seen.space.asked) = (usage, Some(seen.now));
         let relieves = space::needs_relief(seen);
         seen.databases = (relieves || start.is_some()).then_some(Reach::Yes(members));
         seen.defragmented = self.remember(key, |memory| {

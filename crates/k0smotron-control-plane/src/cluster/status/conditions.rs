@@ -319,8 +319,10 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
         format!(
             "the only replica restarts as soon as a second pod is Ready, which is removed afterwards{held}"
         )
+    } else if updated == wanted && etcd_is_outdated {
+        format!("the pods of etcd restart one at a time{held}")
     } else {
-        format!("{updated} of {wanted} replicas are up to date{held}")
+        format!("{} of {wanted} replicas are up to date{held}", updated.min(wanted))
     };
     let why = pod_problem(&situation.seen.pods).map(|why| format!("; {why}")).unwrap_or_default();
     Condition::new(up_to_date::TYPE, false, up_to_date::NOT_ALL_REPLICAS_UP_TO_DATE, message + &why)

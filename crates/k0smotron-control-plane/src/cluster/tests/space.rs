@@ -88,5 +88,15 @@ fn members_restart_for_a_larger_volume_once_they_need_it() {
     assert!(!does(&measured(seen.clone(), [200, 200, 239], false), "delete Pod"));
     seen.etcd.as_mut().unwrap().created = Some(seen.now);
     assert!(!does(&measured(seen.clone(), [20, 20, 239], false), "delete Pod"));
+    assert!(!does(&measured(seen.clone(), [239, 239, 910], true), "delete Pod"));
     assert!(does(&measured(seen, [200, 200, 239], false), "delete Pod kmc-one-etcd"));
+}
+
+#[test]
+fn a_member_that_has_restarted_is_measured_at_once() {
+    let mut seen = on_one_gibibyte();
+    (seen.space.asked, seen.space.again) = (Some(seen.now), space::next_measurement(&seen, None));
+    assert!(!space::is_outdated(&seen));
+    seen.etcd_pods[0].fact.ready_since = Some(seen.now);
+    assert!(space::is_outdated(&seen));
 }

@@ -159,6 +159,8 @@ fn describe(state: &Value) -> Option<String> {
         None => message.map(|message| message.trim().to_owned()),
         // The start script has found an empty volume, which has a message of its own.
         Some(66) => None,
+        // The node has restarted, so the log does not have the cause.
+        Some(255) if reason == "Unknown" => None,
         Some(_) => message.and_then(reconcile::last_error),
     };
     let code = code.map(|code| format!(" (exit code {code})")).unwrap_or_default();

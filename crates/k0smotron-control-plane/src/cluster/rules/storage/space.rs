@@ -20,7 +20,7 @@ const LOG: u64 = 448 << 20;
 /// The quota of such an etcd.
 const DEFAULT_QUOTA: u64 = 2 << 30;
 /// Room beside sqlite, for its journal and for the binaries that k0s unpacks.
-const BESIDE_SQLITE: u64 = 448 << 20;
+const BESIDE_SQLITE: u64 = 576 << 20;
 
 /// Whether etcd derives its quota from its volume. Only a cluster that starts nearly empty does, because existing data may
 /// exceed that quota. Before 3.6, etcd would not tell its quota.
@@ -93,6 +93,13 @@ pub fn sqlite_limit(seen: &Observed) -> Option<u64> {
     Some(capacity.saturating_sub(BESIDE_SQLITE).max(capacity / 4))
 }
 
+/// Whether etcd is measured now. A member that has restarted may have another quota. Pods have their times in seconds.
+pub fn is_outdated(seen: &Observed) -> bool {
+    let newest = seen.etcd_pods.iter().filter_map(|pod| pod.fact.ready_since).max();
+    seen.space.again.is_none()
+        || newest.map(Timestamp::as_second) >= seen.space.asked.map(Timestamp::as_second)
+}
+
 /// When to measure again after this measurement. Asking an API server, or through one, costs far more than asking etcd.
 pub fn next_measurement(seen: &Observed, usage: Option<Usage>) -> Option<Timestamp> {
     let before = seen.space.usage.map_or(0, |it| it.size);
@@ -112,8 +119,8 @@ pub fn needs_relief(seen: &Observed) -> bool {
 /// etcd reads its quota at its start. A StatefulSet is replaced when its volumes have grown, so pods that are older than
 /// it restart, once they need the space.
 pub fn restarts(seen: &Observed) -> impl Iterator<Item = (String, Timestamp)> {
-    let helps =
-        seen.space.usage.is_some_and(|it| it.is_tight() && !it.is_limited_by_quota) && is_fitted(seen);
+    let helps = seen.space.usage.is_some_and(|it| it.is_near_its_limit() && !it.is_limited_by_quota)
+        && is_fitted(seen);
     let grown = seen.etcd.as_ref().filter(|_| helps).and_then(|set| set.created);
     seen.etcd_pods.iter().filter_map(move |pod| Some((pod.name.clone(), grown?)))
 }
@@ -124,6 +131,12 @@ pub fn problem(seen: &Observed) -> Option<(Reason, String)> {
         let last = conditions::find(&seen.status.conditions, storage_available::TYPE)?;
         return Some((if last.reason == FULL { FULL } else { ALMOST_FULL }, last.message.clone()));
     };
+    if usage.is_full && !usage.is_near_its_limit() {
+        return Some((
+            FULL,
+            "etcd has room again, and refuses writes until the manager has ended its alarm".into(),
+        ));
+    }
     let field = if !seen.storage().runs_etcd() {
         "the request in spec.persistence.persistentVolumeClaim"
     } else if usage.is_limited_by_quota {
