@@ -15,6 +15,8 @@ use super::subject::Subject;
 
 /// A drain waits until the etcd member of the previous node is replaced. After this time it counts as blocked.
 const DRAIN: Duration = Duration::from_mins(15);
+/// A node stays NotReady at least this long, so that the manager has acted when it returns.
+const AWAY: Duration = Duration::from_mins(1);
 
 #[derive(Clone, Copy)]
 enum Fault {
@@ -78,6 +80,7 @@ async fn die_and_return(subject: &Subject<'_>, node: &Node, fault: Fault, target
             subject.until_writes_go_on().await?.end - noticed,
             target,
         );
+        tokio::time::sleep_until((noticed + AWAY).into()).await;
         anyhow::Ok(())
     }
     .await;
@@ -88,6 +91,7 @@ async fn die_and_return(subject: &Subject<'_>, node: &Node, fault: Fault, target
     recovered?;
     subject.until_whole().await?;
     bed.report_time("whole after its return, with one database", back.elapsed(), "");
+    bed.report_time("longest time without writes meanwhile", subject.until_writes_go_on().await?.longest, "");
     Ok(())
 }
 

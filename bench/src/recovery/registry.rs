@@ -12,6 +12,7 @@ use serde_json::{Value, json};
 use testbed::cluster::network::NODE_IP;
 use testbed::cluster::nodes::ZONES;
 use testbed::control_plane::apply;
+use testbed::image::ImageBuilder;
 use testbed::registry::{PASSWORD, Registry, USER};
 use testbed::s3::S3;
 
@@ -19,6 +20,7 @@ use super::bed::Bed;
 use super::subject::{NAME, Subject};
 use crate::snapshot::{BUCKET, backup_to};
 
+const LOCAL: &str = "testbed.local/private:1";
 const SECRET: &str = "registry";
 
 pub async fn back_up_and_restore(bed: &Bed, event: &str) -> Result<()> {
@@ -28,7 +30,15 @@ pub async fn back_up_and_restore(bed: &Bed, event: &str) -> Result<()> {
     let address = registry.address();
     let image = format!("{address}/k0smotron:1");
     bed.cluster.redirect(&address, &format!("http://{address}"))?;
-    bed.cluster.push(e2e::images::MANAGER, &image, &format!("{USER}:{PASSWORD}"))?;
+    // It must differ from the usual image: once a kubelet has pulled one with a password, it wants that under every name.
+    let (manager, archive) = (&bed.manager.program, folder.path().join("private.tar"));
+    ImageBuilder::new(LOCAL)
+        .program(manager, "/manager")
+        .program(&manager.with_file_name("snapshot"), "/snapshot")
+        .user("65532:65532")
+        .build(&archive)?;
+    bed.cluster.import(&archive)?;
+    bed.cluster.push(LOCAL, &image, &format!("{USER}:{PASSWORD}"))?;
     apply(&bed.admin, &[pull_secret(&address, e2e::bed::NAMESPACE)]).await?;
     let result = async {
         bed.install(|pod| {

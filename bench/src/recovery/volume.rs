@@ -14,6 +14,9 @@ use super::subject::{NAME, Subject};
 
 /// The condition that warns.
 const WARNING: &str = "StorageAvailable=False AlmostFull";
+const FULL: &str = "StorageAvailable=False Full";
+/// Nobody reacts at once, and in this time all components lose their leases.
+const LEFT_FULL: Duration = Duration::from_secs(90);
 /// Two such writes per second are fast for a cluster, and leave a manager that polls a minute to warn.
 const BYTES: usize = 1_000_000;
 const PACE: Duration = Duration::from_millis(500);
@@ -22,8 +25,9 @@ const MOST: usize = 1200;
 
 pub async fn fill_with_objects(bed: &Bed, event: &str) -> Result<()> {
     let subject = Subject::start(bed, event, Some(["a", "a"]), size("1Gi")).await?;
-    let written = fill(&subject, MOST).await?;
+    let written = fill(&subject, MOST, LEFT_FULL).await?;
     ensure!(written < MOST, "the volume has no limit");
+    bed.report("a condition says so", subject.seen.borrow().first(FULL).map_or("no", |_| "yes"), "yes");
     let (began, api) = (Instant::now(), ballast(&subject));
     for number in 0..written {
         answer("a full database allows deletions", || async {
@@ -42,7 +46,8 @@ pub async fn fill_with_objects(bed: &Bed, event: &str) -> Result<()> {
 
 pub async fn fill_with_updates(bed: &Bed, event: &str) -> Result<()> {
     let subject = Subject::start(bed, event, Some(["a", "a"]), size("1Gi")).await?;
-    fill(&subject, 5).await?;
+    // If it were left full, compaction would make room.
+    fill(&subject, 5, Duration::ZERO).await?;
     let began = Instant::now();
     subject.patch(&size("3Gi"))?;
     eventually("the file system has grown", || async {
@@ -64,10 +69,10 @@ fn ballast(subject: &Subject) -> Api<ConfigMap> {
     Api::namespaced(subject.client.clone(), "kube-public")
 }
 
-/// Writes to so many objects in turn until the database is full, and returns the number of writes.
-async fn fill(subject: &Subject<'_>, objects: usize) -> Result<usize> {
+/// Writes to so many objects in turn until the database has been full for this long, and returns the number of writes.
+async fn fill(subject: &Subject<'_>, objects: usize, full_for: Duration) -> Result<usize> {
     let (api, params, bed) = (ballast(subject), PostParams::default(), subject.bed);
-    let (mut written, mut last) = (0, Instant::now());
+    let (mut written, mut last, mut refused) = (0, Instant::now(), None);
     while written < MOST {
         let name = format!("ballast-{}", written % objects);
         let object = ConfigMap {
@@ -83,7 +88,12 @@ async fn fill(subject: &Subject<'_>, objects: usize) -> Result<usize> {
             }
         };
         match tokio::join!(write, tokio::time::sleep(PACE)).0.map_err(|error| error.to_string()) {
-            Err(error) if error.contains("database space exceeded") => break,
+            Err(error) if error.contains("database space exceeded") => {
+                refused.get_or_insert(last);
+                if last.elapsed() > full_for {
+                    break;
+                }
+            }
             Err(error) if !error.contains("already exists") => {
                 let crashes = &subject.seen.borrow().crashes;
                 ensure!(crashes.is_empty(), "etcd has crashed after {written} MB: {crashes:#?}");
@@ -94,8 +104,9 @@ async fn fill(subject: &Subject<'_>, objects: usize) -> Result<usize> {
         }
     }
     bed.report(if written < MOST { "full after" } else { "not full after" }, format!("{written} MB"), "");
-    match subject.seen.borrow().first(WARNING).filter(|at| *at < last) {
-        Some(at) => bed.report_time("warned before that", last - at, "> 0 s"),
+    let full = refused.unwrap_or(last);
+    match subject.seen.borrow().first(WARNING).filter(|at| *at < full) {
+        Some(at) => bed.report_time("warned before that", full - at, "> 0 s"),
         None => bed.report("warned before that", "no", "> 0 s"),
     }
     Ok(written)
