@@ -333,7 +333,7 @@ reasons! {
         ALMOST_FULL "AlmostFull" {
             meaning: "The database has used more than 70% of its space.",
             next: "Writes fail when it is full.",
-            remedy: "Enlarge the volume or the quota as the message says, or delete objects.",
+            remedy: "Enlarge the volume or the quota as the message says. With etcd, you can delete objects instead.",
         }
         FULL "Full" {
             meaning: "The etcd database has reached its quota, and refuses writes.",

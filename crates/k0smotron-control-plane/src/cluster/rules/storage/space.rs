@@ -144,16 +144,18 @@ pub fn problem(seen: &Observed) -> Option<(Reason, String)> {
     } else {
         "spec.storage.etcd.persistence.size"
     };
-    let keeps_its_size =
-        seen.storage().runs_etcd() && !is_fitted(seen) && seen.spec.defragmentation().is_none();
-    let also = if keeps_its_size { " and enable spec.storage.etcd.defragJob" } else { "" };
+    let also = if !seen.storage().runs_etcd() {
+        "; in sqlite, deleting an object takes more space at first"
+    } else if !is_fitted(seen) && seen.spec.defragmentation().is_none() {
+        ", or delete objects and enable spec.storage.etcd.defragJob"
+    } else {
+        ", or delete objects"
+    };
     let (reason, state) = if usage.is_full {
         (FULL, "refuses writes, having used")
     } else {
         (ALMOST_FULL, "has used over 70% of")
     };
     let limit = usage.limit >> 20;
-    usage.is_tight().then(|| {
-        (reason, format!("the database {state} its {limit} MiB; raise {field}, or delete objects{also}"))
-    })
+    usage.is_tight().then(|| (reason, format!("the database {state} its {limit} MiB; raise {field}{also}")))
 }
