@@ -59,16 +59,12 @@ async fn story(bed: &Bed, port: u16) -> Result<()> {
     let data = bed.server.kubectl(&["get", "secret", "shop", "--template={{.data.value | base64decode}}"])?;
     assert!(data.contains("#cloud-config") && data.contains("install worker"), "{data}");
 
-    let move_to = |host: &str| {
-        let patch = json!({"spec": {"externalAddress": host}}).to_string();
-        bed.server.kubectl(&["patch", CONTROL_PLANE, "shop", "--type=merge", "-p", &patch])
-    };
-    move_to("localhost")?;
+    move_to(bed, "localhost").await?;
     let message = until_reason(bed, CONTROL_PLANE, "Reconciled", "EndpointRefused").await?;
     let change = format!("from 127.0.0.1:{port} to localhost:{port}");
     assert!(message.contains(&change) && message.contains("spec.externalAddress"), "{message}");
     until(bed, CLUSTER, |it| it["spec"]["controlPlaneEndpoint"]["host"] == "localhost").await?;
-    move_to("127.0.0.1")?;
+    move_to(bed, "127.0.0.1").await?;
     until_reason(bed, CONTROL_PLANE, "Reconciled", "Reconciled").await.map(drop)
 }
 
@@ -160,6 +156,19 @@ async fn refuse(bed: &Bed, resource: &str, unless: &str, patch: &[&str]) -> Resu
         Ok(bed.server.kubectl(&args).is_err_and(|error| error.to_string().contains("not allowed here")))
     })
     .await
+}
+
+/// A new address is published only when the restarted pod is Ready (H-38).
+async fn move_to(bed: &Bed, host: &str) -> Result<()> {
+    let pods = bed.api("v1", "Pod", "pods", "default");
+    let former = pods.get("kmc-shop-0").await?.metadata.uid;
+    let patch = json!({"spec": {"externalAddress": host}}).to_string();
+    bed.server.kubectl(&["patch", CONTROL_PLANE, "shop", "--type=merge", "-p", &patch])?;
+    eventually("the pod has restarted", || async {
+        Ok(pods.get_opt("kmc-shop-0").await?.is_some_and(|pod| pod.metadata.uid != former))
+    })
+    .await?;
+    pod_becomes_ready(bed).await
 }
 
 async fn pod_becomes_ready(bed: &Bed) -> Result<()> {
