@@ -20,14 +20,13 @@ impl Hosted {
         if client.is_none() {
             client = self.management.workloads.of(key, true).await?.yes().cloned();
         }
+        if let Some(at) = space::sqlite_settles(seen) {
+            self.remember(key, |memory| memory.workload = client);
+            seen.space.again = Some(at);
+            return Ok(());
+        }
         let mut usage = None;
-        // A Service may not know a new pod yet, and a failure would make all users of the client pause.
-        let is_settled = seen
-            .pods
-            .iter()
-            .filter_map(|it| it.fact.ready_since)
-            .all(|at| seen.now.duration_since(at).as_secs() >= 30);
-        if let Some(asked) = client.take_if(|_| is_settled) {
+        if let Some(asked) = client.take() {
             let answer = asked.ask("read the metrics", size).await;
             usage = answer.yes().copied().flatten().map(|size| Usage { size, limit, ..Usage::default() });
             // After a failure, the address or the kubeconfig may have changed.

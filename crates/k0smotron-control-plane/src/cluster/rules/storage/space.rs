@@ -93,6 +93,12 @@ pub fn sqlite_limit(seen: &Observed) -> Option<u64> {
     Some(capacity.saturating_sub(BESIDE_SQLITE).max(capacity / 4))
 }
 
+/// When a new pod can be asked. Its Service may not know it yet, and a failure would make all users of the client pause.
+pub fn sqlite_settles(seen: &Observed) -> Option<Timestamp> {
+    let newest = seen.pods.iter().filter_map(|pod| pod.fact.ready_since).max()?;
+    newest.checked_add(SignedDuration::from_secs(30)).ok().filter(|at| *at > seen.now)
+}
+
 /// Whether etcd is measured now. A member that has restarted may have another quota. Pods have their times in seconds.
 pub fn is_outdated(seen: &Observed) -> bool {
     let newest = seen.etcd_pods.iter().filter_map(|pod| pod.fact.ready_since).max();
