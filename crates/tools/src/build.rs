@@ -113,7 +113,7 @@ fn go(group: Group, tools: &[Tool], names: &str, bin: &Path) -> Result<()> {
     }
     let command = |verb: &str| {
         let mut command = ends_with_us("go");
-        command.current_dir(group.dir()).arg(verb).args(FLAGS);
+        command.current_dir(group.dir()).arg(verb).args(FLAGS).args(group.compile_flags());
         // sqlite is a single C file, which one processor compiles. With few optimisations that takes half the time.
         isolate(&mut command).env("CGO_ENABLED", if with_c { "1" } else { "0" }).env("CGO_CFLAGS", "-O1 -g0");
         command

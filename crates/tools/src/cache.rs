@@ -45,7 +45,7 @@ pub fn group_dir(group: Group) -> Result<PathBuf> {
         return Ok(dir.clone());
     }
     let mut hash = Sha256::new();
-    let own = ["coredns/main.go", "kubernetes/main.go", "compare/main.go"];
+    let own = ["coredns/main.go", "kubernetes/main.go", "compare/main.go", "cert-manager/main.go"];
     for file in ["go.mod", "go.sum"].into_iter().chain(own) {
         let path = group.dir().join(file);
         match fs::read(&path) {
@@ -56,6 +56,7 @@ pub fn group_dir(group: Group) -> Result<PathBuf> {
         }
     }
     hash.update(FLAGS.join(" "));
+    group.compile_flags().for_each(|flag| hash.update(flag));
     hash.update(group.link_flags()?);
     hash.update(go_version()?);
     let hash = hex::encode(hash.finalize());

@@ -10,17 +10,27 @@ use crate::download::{Downloader, Outcome, Published};
 use crate::{build, releases};
 
 const SEAWEEDFS: &str = "4.18";
+const MINIO: &str = "2025.01.20.14.49.07";
 const POWERSHELL: &str = "7.6.6";
 const MICROMAMBA: &str = "2.3.2-0";
 
 /// The path of `weed`, the binary of SeaweedFS.
 pub fn seaweedfs() -> Result<PathBuf> {
-    let folder = releases::folder(&format!("seaweedfs-{SEAWEEDFS}"))?;
-    let path = folder.join("weed");
+    program("seaweedfs", SEAWEEDFS, "weed")
+}
+
+/// The path of MinIO's server.
+pub fn minio() -> Result<PathBuf> {
+    program("minio-server", MINIO, "minio")
+}
+
+fn program(package: &str, version: &str, name: &str) -> Result<PathBuf> {
+    let folder = releases::folder(&format!("{package}-{version}"))?;
+    let path = folder.join(name);
     let _lock = build::lock(&folder)?;
     if !path.exists() {
-        install("seaweedfs", SEAWEEDFS, &path).with_context(|| {
-            format!("install micromamba, or save SeaweedFS {SEAWEEDFS} as the executable {}", path.display())
+        install(package, version, &path).with_context(|| {
+            format!("install micromamba, or save {package} {version} as the executable {}", path.display())
         })?;
     }
     Ok(path)

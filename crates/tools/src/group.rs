@@ -28,6 +28,8 @@ pub enum Group {
     Providers,
     /// The pods of a complete k0s cluster, and the conformance tests of Kubernetes.
     Workloads,
+    /// What platform teams run beside k0smotron: Flux, Velero, the Cluster API operator and cert-manager.
+    Platform,
 }
 
 /// The folder of the groups.
@@ -36,7 +38,7 @@ pub fn folder() -> PathBuf {
 }
 
 impl Group {
-    pub const ALL: [Self; 14] = [
+    pub const ALL: [Self; 15] = [
         Self::Programs,
         Self::Etcdctl,
         Self::HostedEtcd,
@@ -51,6 +53,7 @@ impl Group {
         Self::GatewayApi,
         Self::Providers,
         Self::Workloads,
+        Self::Platform,
     ];
 
     pub fn of(tool: Tool) -> Self {
@@ -71,6 +74,12 @@ impl Group {
             | Tool::Ginkgo
             | Tool::Agnhost
             | Tool::SampleApiserver => Self::Workloads,
+            Tool::SourceController
+            | Tool::KustomizeController
+            | Tool::Velero
+            | Tool::VeleroPluginForAws
+            | Tool::ClusterApiOperator
+            | Tool::CertManager => Self::Platform,
             _ => Self::Programs,
         }
     }
@@ -91,6 +100,7 @@ impl Group {
             Self::CertManager => "cert-manager",
             Self::Providers => "providers",
             Self::Workloads => "workloads",
+            Self::Platform => "platform",
         }
     }
 
@@ -110,6 +120,12 @@ impl Group {
             .find_map(|rest| rest.split_whitespace().next())
             .map(str::to_owned)
             .with_context(|| format!("{} does not require {module}", path.display()))
+    }
+
+    /// More arguments of `go build`. Tests hardly run the cloud SDKs and other large libraries, so those are not optimised.
+    pub fn compile_flags(self) -> impl Iterator<Item = String> {
+        let large = if self == Self::Platform { UNOPTIMISED } else { "" };
+        large.split_whitespace().map(|path| format!("-gcflags={path}/...=-dwarf=false -N -l"))
     }
 
     /// The linker flags: they leave out symbols, and set the versions as in release builds. Versions of packages that
@@ -147,6 +163,10 @@ impl Group {
         Ok(flags)
     }
 }
+
+const UNOPTIMISED: &str = "cloud.google.com github.com/Azure github.com/aws github.com/cert-manager github.com/envoyproxy \
+    github.com/fluxcd github.com/google/go-github github.com/hashicorp github.com/kopia github.com/sigstore \
+    github.com/tetratelabs github.com/vmware-tanzu gitlab.com google.golang.org/api helm.sh sigs.k8s.io/gateway-api";
 
 const KUBERNETES: &str = "k8s.io/kubernetes";
 const ALL_OF_KUBERNETES: &str = "./kubernetes";
@@ -205,6 +225,21 @@ pub fn source(tool: Tool) -> (&'static str, Option<&'static str>) {
         Tool::Ginkgo => ("github.com/onsi/ginkgo/v2", Some("github.com/onsi/ginkgo/v2/ginkgo")),
         Tool::Agnhost => (KUBERNETES, Some("k8s.io/kubernetes/test/images/agnhost")),
         Tool::SampleApiserver => ("k8s.io/sample-apiserver", Some("k8s.io/sample-apiserver")),
+        Tool::SourceController => {
+            ("github.com/fluxcd/source-controller", Some("github.com/fluxcd/source-controller"))
+        }
+        Tool::KustomizeController => {
+            ("github.com/fluxcd/kustomize-controller", Some("github.com/fluxcd/kustomize-controller"))
+        }
+        Tool::Velero => ("github.com/vmware-tanzu/velero", Some("github.com/vmware-tanzu/velero/cmd/velero")),
+        Tool::VeleroPluginForAws => (
+            "github.com/vmware-tanzu/velero-plugin-for-aws",
+            Some("github.com/vmware-tanzu/velero-plugin-for-aws/velero-plugin-for-aws"),
+        ),
+        Tool::ClusterApiOperator => {
+            ("sigs.k8s.io/cluster-api-operator", Some("sigs.k8s.io/cluster-api-operator/cmd"))
+        }
+        Tool::CertManager => ("github.com/cert-manager/cert-manager", Some("./cert-manager")),
         Tool::Kwok => (KWOK, Some("sigs.k8s.io/kwok/cmd/kwok")),
     }
 }
@@ -237,6 +272,7 @@ pub fn files(files: Files) -> (Group, &'static str, &'static [&'static str]) {
         Files::TestImages => {
             (Group::Workloads, KUBERNETES, &["test/images/agnhost/porter", "test/images/nautilus/html"])
         }
+        Files::ConfigOf(tool) => (Group::of(tool), source(tool).0, &["config"]),
         Files::Kwok => (Group::Kwok, KWOK, &["kustomize/stage"]),
     }
 }

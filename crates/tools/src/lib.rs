@@ -24,7 +24,7 @@ use anyhow::{Context, Result};
 
 pub use build::{COLLECTOR as GO_COLLECTOR, FLAGS as GO_FLAGS, TAGS as GO_TAGS};
 pub use cache::{cache_dir, own_cache_dir};
-pub use conda::{powershell, seaweedfs};
+pub use conda::{minio, powershell, seaweedfs};
 use download::Downloader;
 use group::Group;
 pub use oldest::{OLDEST_KUBERNETES, oldest_apiserver};
@@ -91,6 +91,14 @@ pub enum Tool {
     Ginkgo,
     Agnhost,
     SampleApiserver,
+    /// Of Flux. Only the long run uses it and those below.
+    SourceController,
+    KustomizeController,
+    Velero,
+    VeleroPluginForAws,
+    ClusterApiOperator,
+    /// Its controllers and its CA injector in one program.
+    CertManager,
 }
 
 impl Tool {
@@ -166,6 +174,12 @@ impl Tool {
             Self::Ginkgo => "ginkgo",
             Self::Agnhost => "agnhost",
             Self::SampleApiserver => "sample-apiserver",
+            Self::SourceController => "source-controller",
+            Self::KustomizeController => "kustomize-controller",
+            Self::Velero => "velero",
+            Self::VeleroPluginForAws => "velero-plugin-for-aws",
+            Self::ClusterApiOperator => "cluster-api-operator",
+            Self::CertManager => "cert-manager",
         }
     }
 }
@@ -197,6 +211,8 @@ pub enum Files {
     Kwok,
     /// Kubernetes: the data in its test images, below `test/images/`.
     TestImages,
+    /// The module of a program: `config/`.
+    ConfigOf(Tool),
 }
 
 /// The paths of tools.

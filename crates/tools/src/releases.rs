@@ -82,6 +82,12 @@ pub fn release(tool: Tool, version: &str) -> Option<Release> {
         | Tool::KubernetesTests
         | Tool::Ginkgo
         | Tool::Agnhost
+        | Tool::SourceController
+        | Tool::KustomizeController
+        | Tool::Velero
+        | Tool::VeleroPluginForAws
+        | Tool::ClusterApiOperator
+        | Tool::CertManager
         | Tool::SampleApiserver
         | Tool::Pause => None,
     }

@@ -47,9 +47,14 @@ pub async fn run(options: Options) -> Result<()> {
     tokio::try_join!(
         provide_volumes(client.clone(), options.volumes),
         load_balancers::assign(client.clone()),
-        signer::sign(client, ca),
+        signer::sign_until_retired(client, ca, &options.pki),
     )?;
     Ok(())
+}
+
+/// Leaves certificates to a real cert-manager from now on.
+pub async fn retire_signer(options: &Options) -> Result<()> {
+    signer::retire(&options.pki).await
 }
 
 /// The agent in a thread of this process. It ends when this value is dropped.

@@ -5,6 +5,7 @@
 //! the kubelet waits before it retries the mount.
 
 use std::path::Path;
+use std::time::Duration;
 
 use anyhow::{Context, Result};
 use base64::Engine as _;
@@ -26,6 +27,9 @@ use crate::certificates::Ca;
 /// Annotation on an object that needs the CA of the Certificate that it names.
 const INJECT: &str = "cert-manager.io/inject-ca-from";
 const NAME: &str = "testbed-signer";
+/// The file that ends the signer, which may run in another process.
+const RETIRED: &str = "retired";
+const LOOK_AGAIN: Duration = Duration::from_secs(1);
 
 /// The CA in this folder, or a new one.
 pub fn ca(pki: &Path) -> Result<Ca> {
@@ -37,7 +41,26 @@ pub fn ca(pki: &Path) -> Result<Ca> {
     Ok(ca)
 }
 
-pub async fn sign(client: Client, ca: Ca) -> Result<()> {
+pub async fn retire(pki: &Path) -> Result<()> {
+    std::fs::create_dir_all(pki)?;
+    std::fs::write(pki.join(RETIRED), "")?;
+    tokio::time::sleep(2 * LOOK_AGAIN).await;
+    Ok(())
+}
+
+pub async fn sign_until_retired(client: Client, ca: Ca, pki: &Path) -> Result<()> {
+    let retired = async {
+        while !pki.join(RETIRED).exists() {
+            tokio::time::sleep(LOOK_AGAIN).await;
+        }
+    };
+    tokio::select! {
+        () = retired => Ok(()),
+        result = Box::pin(sign(client, ca)) => result,
+    }
+}
+
+async fn sign(client: Client, ca: Ca) -> Result<()> {
     let bundle = STANDARD.encode(ca.certificate());
     let validating: Api<ValidatingWebhookConfiguration> = Api::all(client.clone());
     let mutating: Api<MutatingWebhookConfiguration> = Api::all(client.clone());
