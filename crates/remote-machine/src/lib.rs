@@ -17,6 +17,7 @@ pub mod job;
 pub mod key;
 pub mod machine;
 mod names;
+mod own_status;
 pub mod owner;
 pub mod pool;
 pub mod ssh;

@@ -12,6 +12,9 @@ const MOST: usize = 100;
 /// Those of the namespace, sorted, because a RemoteCluster names no pool. Reserved hosts count too: otherwise a domain
 /// would disappear as soon as it is full.
 pub(super) fn failure_domains(observed: &Observed) -> Vec<FailureDomain> {
+    if observed.domains.is_empty() {
+        return observed.patched_domains.clone();
+    }
     let stored = observed.remote.status.iter().flat_map(|status| &status.failure_domains);
     let of_name = |(name, pools): (&String, &Vec<String>)| {
         let is_for_controllers = match &observed.control_plane_pool {

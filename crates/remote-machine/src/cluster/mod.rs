@@ -58,6 +58,7 @@ pub async fn run(context: Context, options: Options) {
     let primary = context.primary::<RemoteCluster>();
     let kind = ("controlplane.cluster.x-k8s.io", "K0sControlPlane", "k0scontrolplanes");
     let controller = Arc::new(RemoteClusters {
+        client: context.client().clone(),
         clusters: context.typed(""),
         hosts: context.primary(),
         remotes: context.typed(""),
@@ -94,6 +95,7 @@ fn of_cluster(entry: &Entry<Cluster>) -> Option<Key> {
 }
 
 struct RemoteClusters {
+    client: kube::Client,
     clusters: Cache<Cluster>,
     hosts: Cache<PooledRemoteMachine>,
     remotes: Cache<RemoteMachine>,
@@ -110,6 +112,7 @@ impl Controller for RemoteClusters {
 
     const NAME: &'static str = "remotecluster";
     const FIELD_MANAGER: FieldManager = FieldManager::OPERATOR;
+    const SUMMARY: api::kstatus::Summary = api::kstatus::BY_READY;
     const FINALIZER: Option<&'static str> = None;
 
     async fn observe(&self, reconcile: &Reconcile<RemoteCluster>) -> anyhow::Result<Observed> {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use api::K0sControlPlaneSpec;
-use api::remote_cluster::RemoteCluster;
+use api::remote_cluster::{FailureDomain, RemoteCluster};
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use cluster_api::{ApiEndpoint, Cluster, cluster_owner};
 use kube::api::DynamicObject;
@@ -25,6 +25,9 @@ pub struct Observed {
     /// The failure domains of the namespace, each with the pools of its hosts.
     #[serde(default)]
     pub domains: BTreeMap<String, Vec<String>>,
+    /// If there are none: those that others have written into the status.
+    #[serde(default)]
+    pub patched_domains: Vec<FailureDomain>,
     /// The pool of its K0sControlPlane. Only looked for if there are failure domains.
     #[serde(default)]
     pub control_plane_pool: Option<String>,
@@ -65,6 +68,13 @@ pub(super) async fn observe(
             domains.entry(domain).or_default().push(host.fact.spec.pool.clone());
         }
     }
+    let stored = reconcile.object.status.as_ref().filter(|_| domains.is_empty());
+    let mut patched_domains = stored.map(|it| it.failure_domains.clone()).unwrap_or_default();
+    if !patched_domains.is_empty() {
+        let ours = crate::own_status::fields::<RemoteCluster>(&controller.client, &reconcile.key).await?;
+        let key = |name: &str| format!("k:{}", serde_json::json!({ "name": name }));
+        patched_domains.retain(|it| ours["f:failureDomains"][key(&it.name)].is_null());
+    }
     let control_plane_pool = match &cluster {
         Some(cluster) if !domains.is_empty() => {
             control_plane_pool(controller, namespace, &cluster.fact).await
@@ -82,6 +92,7 @@ pub(super) async fn observe(
         remote: reconcile.object.as_ref().clone(),
         cluster,
         domains,
+        patched_domains,
         control_plane_pool,
         awaits_api,
         endpoint,

@@ -21,17 +21,25 @@ pub async fn run(context: Context, concurrency: usize) {
     let hosts = context.primary();
     let spec = |host: &PooledRemoteMachine| host.spec.clone();
     let triggers = Triggers::new().by(&hosts, in_namespace(templates.clone(), spec));
-    reconcile::run(context, Arc::new(Templates { hosts }), templates, triggers, concurrency).await;
+    let controller = Arc::new(Templates { client: context.client().clone(), hosts });
+    reconcile::run(context, controller, templates, triggers, concurrency).await;
+}
+
+struct Observed {
+    /// Those of its pool.
+    hosts: Vec<PooledRemoteMachine>,
+    /// What others have written into the status, if no host has a capacity.
+    patched: Option<RemoteMachineTemplateStatus>,
 }
 
 struct Templates {
+    client: kube::Client,
     hosts: Cache<PooledRemoteMachine>,
 }
 
 impl Controller for Templates {
     type Kind = RemoteMachineTemplate;
-    /// The hosts of its pool.
-    type Observed = Vec<PooledRemoteMachine>;
+    type Observed = Observed;
     type Status = RemoteMachineTemplateStatus;
     type Action = Infallible;
 
@@ -44,11 +52,23 @@ impl Controller for Templates {
     async fn observe(&self, reconcile: &Reconcile<RemoteMachineTemplate>) -> anyhow::Result<Self::Observed> {
         let pool = reconcile.object.spec.template.spec.as_ref().map(|spec| &spec.pool);
         let hosts = reconcile.list_here(&self.hosts, &[]).await?;
-        Ok(facts(&hosts).into_iter().filter(|host| Some(&host.spec.pool) == pool).cloned().collect())
+        let hosts: Vec<_> =
+            facts(&hosts).into_iter().filter(|host| Some(&host.spec.pool) == pool).cloned().collect();
+        let mut patched = reconcile.object.status.clone().filter(|status| {
+            *status != Self::Status::default() && hosts.iter().all(|host| host.spec.capacity.is_empty())
+        });
+        if let Some(status) = &mut patched {
+            let ours = crate::own_status::fields::<Self::Kind>(&self.client, &reconcile.key).await?;
+            status.capacity.retain(|name, _| ours["f:capacity"][format!("f:{name}")].is_null());
+            status.node_info.take_if(|_| !ours["f:nodeInfo"].is_null());
+        }
+        Ok(Observed { hosts, patched })
     }
 
-    fn plan(&self, hosts: &Self::Observed) -> Plan<RemoteMachineTemplateStatus> {
-        plan(hosts)
+    fn plan(&self, observed: &Observed) -> Plan<RemoteMachineTemplateStatus> {
+        let mut plan = plan(&observed.hosts);
+        plan.status = observed.patched.clone().or(plan.status);
+        plan
     }
 
     async fn act(

@@ -96,4 +96,28 @@ async fn r48_r49_domains_and_capacity_follow_the_pool_and_then_nothing_is_writte
     let process = Process::start(world.manager().await);
     assert_eq!(world.requests(Duration::from_secs(3)).await, Vec::<String>::new());
     process.end().await;
+    only_what_we_have_written_is_cleared(&world).await;
+}
+
+async fn only_what_we_have_written_is_cleared(world: &World) {
+    let (how, own) = (PatchParams::default(), json!({"name": "own", "controlPlane": true}));
+    let status = |status: Value| Patch::Merge(json!({ "status": status }));
+    let capacity = json!({"cpu": "4", "memory": "8Gi"});
+    let templates = Api::<RemoteMachineTemplate>::namespaced(world.client.clone(), NS);
+    templates.patch_status("copy", &how, &status(json!({ "capacity": capacity }))).await.unwrap();
+    let domains = json!({"failureDomains": [{"name": "b", "controlPlane": true}, own]});
+    Api::<RemoteCluster>::namespaced(world.client.clone(), NS)
+        .patch_status("c", &how, &status(domains))
+        .await
+        .unwrap();
+    let nothing = Patch::Merge(json!({"spec": {"capacity": null, "failureDomain": null}}));
+    for name in ["b", "c"] {
+        world.hosts().patch(name, &how, &nothing).await.unwrap();
+    }
+    let process = Process::start(world.manager().await);
+    until_status::<RemoteMachineTemplate>(world, "class", "capacity", Value::Null).await;
+    until_status::<RemoteMachineTemplate>(world, "copy", "nodeInfo", Value::Null).await;
+    until_status::<RemoteCluster>(world, "c", "failureDomains", json!([own])).await;
+    until_status::<RemoteMachineTemplate>(world, "copy", "capacity", capacity).await;
+    process.end().await;
 }
