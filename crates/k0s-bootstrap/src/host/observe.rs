@@ -130,6 +130,9 @@ pub struct ClusterFacts {
     /// It was taken over, so a shell reads the arguments. Known only while data may have to be made.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub shell_arguments: bool,
+    /// It asks for the Jinja rules of the first release.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub legacy_jinja: bool,
 }
 
 /// What matters of the Secret with the data.
@@ -185,6 +188,10 @@ impl From<&Cluster> for ClusterFacts {
             control_plane_initialized: cluster.control_plane_initialized(),
             hosted: crate::is_hosted(cluster),
             shell_arguments: false,
+            legacy_jinja: cluster
+                .annotations()
+                .get("k0smotron.io/legacy-jinja")
+                .is_some_and(|it| it == "true"),
             // Cluster API copies the reason from the condition `Available` of the control plane.
             hibernated: cluster.status.iter().flat_map(|status| &status.conditions).any(|condition| {
                 condition.type_ == "ControlPlaneAvailable" && condition.reason == HIBERNATED
