@@ -4,6 +4,8 @@
 pub mod adoption;
 pub mod founder;
 
+/// On a K0sControllerConfig: the Machine from which it was copied, because the spec of the control plane was unusable.
+pub const COPY_OF: &str = "k0smotron.io/copy-of";
 /// On a Machine: the time at which its controller was first seen healthy, and in the end [`LEFT`].
 pub const JOINED_AT: &str = "k0smotron.io/joined-at";
 /// The value of [`JOINED_AT`] once the controller has left etcd.

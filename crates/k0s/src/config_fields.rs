@@ -4,6 +4,7 @@
 #[cfg(test)]
 mod differential;
 mod formats;
+mod left_out;
 mod table;
 mod values;
 
@@ -25,7 +26,7 @@ pub enum Flaw {
     Value,
     /// It is missing, unless the network of a Cluster still supplies it.
     MissingRange,
-    /// k0s starts with it, or is too new for us to know.
+    /// It is left out of the file, or k0s starts with it or is too new for us to know.
     Doubt,
 }
 
@@ -33,15 +34,18 @@ impl ClusterConfig {
     /// The first flaws of this configuration for a version of k0s.
     pub fn flaws(&self, version: &Version) -> Vec<(Flaw, ConfigError)> {
         let mut check = Check::new(version);
+        for error in self.clone().leave_out_unreadable(false) {
+            check.report(Flaw::Doubt, &error.path, error.why);
+        }
         check.keys("", &self.0, DOCUMENT, Some(Flaw::Shape));
         values::check(self, &mut check);
         check.found
     }
 }
 
-/// The first errors in the names and types under `spec`.
+/// The first errors in the names and types under `spec`, including names that k0s would ignore.
 pub fn unknown_fields(spec: &Map<String, Value>, version: &Version) -> Vec<ConfigError> {
-    let mut check = Check::new(version);
+    let mut check = Check { is_strict: true, ..Check::new(version) };
     check.keys("spec.", spec, SPEC, Some(Flaw::Shape));
     check.found.into_iter().filter(|(flaw, _)| *flaw == Flaw::Shape).map(|(_, error)| error).collect()
 }
@@ -82,12 +86,13 @@ fn respell_value(value: &mut Value, type_: &Type) {
 
 struct Check<'a> {
     version: &'a Version,
+    is_strict: bool,
     found: Vec<(Flaw, ConfigError)>,
 }
 
 impl<'a> Check<'a> {
     fn new(version: &'a Version) -> Self {
-        Self { version, found: Vec::new() }
+        Self { version, is_strict: false, found: Vec::new() }
     }
 
     fn since(&self, minor: u32) -> bool {
@@ -111,19 +116,17 @@ impl<'a> Check<'a> {
     fn keys(&mut self, prefix: &str, found: &Map<String, Value>, known: Fields, unknown: Option<Flaw>) {
         for (key, value) in found {
             let path = format!("{prefix}{key}");
-            let find = |fields| each(fields).find(|(name, _)| name.eq_ignore_ascii_case(key));
-            match (find(known), unknown) {
+            match (each(known).find(|(name, _)| name.eq_ignore_ascii_case(key)), unknown) {
                 (Some((name, _)), Some(flaw)) if name != key && found.contains_key(name) => {
+                    // Elsewhere the manager could act on another value than k0s, such as another database.
+                    let flaw = if prefix.starts_with("spec.extensions.") { Flaw::Doubt } else { flaw };
                     self.report(flaw, &path, format!("is the same field as {name}; remove one of them"));
                 }
                 (Some((_, type_)), _) => self.value(&path, value, type_, unknown),
-                _ if prefix.is_empty() && find(SPEC).is_some() => {
-                    self.report(Flaw::Shape, &path, "belongs below spec; move it there");
-                }
                 _ if key == "interval" || key == "podSecurityPolicy" => {
                     self.report(Flaw::Doubt, &path, "has no effect in k0s any more; remove it");
                 }
-                (_, Some(_)) if self.is_too_new() && !prefix.is_empty() => {
+                (_, Some(_)) if self.is_too_new() => {
                     let why = format!(
                         "is unknown up to k0s v1.{NEWEST_MINOR}, and is passed to {} unchecked; check its spelling",
                         self.version
@@ -136,7 +139,12 @@ impl<'a> Check<'a> {
     }
 
     fn unknown(&mut self, path: &str, flaw: Option<Flaw>, remedy: &str) {
+        // k0s decodes these sections by functions of their own, which skip unknown names.
+        let is_ignored = path.starts_with("spec.storage.")
+            || path.starts_with("spec.network.")
+            || (path.starts_with("spec.api.") && self.since(30));
         if let Some(flaw) = flaw {
+            let flaw = if is_ignored && !self.is_strict { Flaw::Doubt } else { flaw };
             self.report(flaw, path, format!("k0s {} does not know this field; {remedy}", self.version));
         }
     }

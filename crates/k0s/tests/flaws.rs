@@ -37,6 +37,10 @@ fn names_types_and_values_are_checked_at_every_depth() {
         ("api.externalAddress", json!("[fd00::1]:443"), None),
         ("api.externalAddress", json!("https://a.test"), Some(Value)),
         ("api.extraArgs.--v", json!("2"), Some(Value)),
+        ("api.sans", json!("a.test"), Some(Doubt)),
+        ("api.sans", json!(["a.test", 1]), Some(Doubt)),
+        ("storage.etcd.typo", json!(1), Some(Doubt)),
+        ("network.typo", json!(1), Some(Doubt)),
         ("api.port", json!(70_000), Some(Value)),
         ("api.ca.expiresAfter", json!("365d"), Some(Value)),
     ] {
@@ -76,4 +80,25 @@ fn a_small_service_range_is_refused_with_ipv6_alone() {
     assert!(flaws("network", &network("fd01::/108"), "v1.36.3").is_empty());
     assert!(flaws("network", &network("fd01::/112"), "v1.34.3").is_empty());
     assert_eq!(flaws("network", &network("fd01::/112"), "v1.36.3"), [Value]);
+}
+
+#[test]
+fn an_unknown_name_in_api_is_an_error_only_where_k0s_refuses_it() {
+    assert_eq!(["v1.29.9", "v1.30.0"].map(|it| flaws("api.typo", &json!(1), it)), [[Shape], [Doubt]]);
+}
+
+#[test]
+fn what_k0s_could_not_read_is_left_out_unless_it_is_a_placeholder() {
+    for (sans, may_be_edited, left) in [
+        (json!("a.test"), true, json!(null)),
+        (json!("SANS"), false, json!(null)),
+        (json!("SANS"), true, json!("SANS")),
+        (json!(["b", "", null, "a"]), false, json!(["b", "a"])),
+    ] {
+        let given = json!({"telemetry": {}, "spec": {"api": {"sans": sans}}});
+        let mut config = ClusterConfig::from_user(Some(&given)).unwrap();
+        assert_eq!(config.leave_out_unreadable(may_be_edited)[0].path, "telemetry");
+        let file = config.to_value();
+        assert_eq!((file.get("telemetry"), &file["spec"]["api"]["sans"]), (None, &left));
+    }
 }

@@ -58,7 +58,7 @@ async fn edits_behind_a_proxy(run: &TestRun) -> Result<()> {
     let (invalid, rejected) = (("Reconciled", "InvalidSpec"), ("ConfigApplied", "Rejected"));
     for (config, (type_, reason), cause) in [
         (json!({"spec": {"api": {"extraArgs": {"audit-log-maxage": 30}}}}), invalid, "must be a string"),
-        (json!({"api": {"sans": ["a.test"]}}), invalid, "belongs below spec"),
+        (json!({"api": {"sans": ["a.test"]}}), ("Reconciled", "Reconciled"), "belongs below spec"),
         (json!({"spec": {"network": {"kuberouter": {"hairpin": "On"}}}}), rejected, "hairpin"),
         (json!({"spec": {"network": {"kuberouter": {"mistyped": 1}}}}), rejected, "mistyped"),
     ] {

@@ -65,9 +65,9 @@ async fn a_taken_node_port(run: &TestRun) -> Result<()> {
 
 /// A field of `k0sConfig` that k0s does not know (K0S-7).
 async fn an_unknown_field(run: &TestRun) -> Result<()> {
-    let spec = |api: Value| {
+    let spec = |spec: Value| {
         let config =
-            json!({"apiVersion": "k0s.k0sproject.io/v1beta1", "kind": "ClusterConfig", "spec": {"api": api}});
+            json!({"apiVersion": "k0s.k0sproject.io/v1beta1", "kind": "ClusterConfig", "spec": spec});
         json!({"version": run.version(), "storage": {"type": "kine"}, "k0sConfig": config})
     };
     let wrong = spec(json!({"noSuchField": 1}));
@@ -76,7 +76,7 @@ async fn an_unknown_field(run: &TestRun) -> Result<()> {
         run.until_condition(CLUSTER, "field", "Reconciled", "InvalidSpec", &["noSuchField"]).await?;
     run.until_event(CLUSTER, "field", "InvalidSpec", &["noSuchField"]).await?;
     can_be_deleted(run, "field", &wrong, "Reconciled", "InvalidSpec").await?;
-    let right = spec(json!({"extraArgs": {"event-ttl": "30m"}}));
+    let right = spec(json!({"api": {"extraArgs": {"event-ttl": "30m"}}}));
     // The wrong field disappears, because this apply does not contain it.
     run.apply(&[hosted("field", &right)]).await?;
     run.until_true(CLUSTER, "field", "Available").await?;

@@ -62,7 +62,10 @@ impl HostedControlPlaneSpec {
     ) -> ConfigFindings {
         let (mut found, replaced) = (ConfigFindings::default(), self.replaced_settings(config));
         let document = config.to_value();
+        let flags = k0s::controller_flags(&self.control_plane_flags, &[]).unwrap_or_default();
+        let reads_another = k0s::config_file(&flags).is_some_and(|file| file != k0s::names::CONFIG_PATH);
         for (flaw, error) in config.flaws(version) {
+            let flaw = if reads_another { Flaw::Doubt } else { flaw };
             let below_spec = error.path.trim_start_matches("spec.");
             let never_arrives = error.path.starts_with("metadata.")
                 || (below_spec.starts_with("api.sans[") && value_at(&document, &error.path) == "")
@@ -79,9 +82,8 @@ impl HostedControlPlaneSpec {
                 &format!("has no effect; {remedy}"),
             );
         }
-        let flags = k0s::controller_flags(&self.control_plane_flags, &[]).unwrap_or_default();
         let mut warn = |why| found.add(stage, Flaw::Doubt, "spec.k0sConfig".to_owned(), why);
-        if k0s::config_file(&flags).is_some_and(|file| file != k0s::names::CONFIG_PATH) {
+        if reads_another {
             warn("k0s starts with the file that --config names in spec.controlPlaneFlags instead");
         } else if !flags.is_empty()
             && !k0s::dynamic_config_enabled(&flags)
@@ -144,6 +146,13 @@ impl HostedControlPlaneSpec {
 }
 
 impl K0sConfigSpec {
+    /// Whether anything of the user's runs before k0s reads its configuration.
+    pub fn may_edit_config(&self) -> bool {
+        !self.pre_k0s_commands.is_empty()
+            || self.provisioner.as_ref().is_some_and(|it| it.custom_user_data_ref.is_some())
+            || self.edits_config()
+    }
+
     fn edits_config(&self) -> bool {
         json!([self.pre_k0s_commands, self.files]).to_string().contains("k0s.yaml")
     }
@@ -161,15 +170,22 @@ impl K0sConfigSpec {
             return found;
         };
         let flaws = config.flaws(&version.completed());
-        // Values that differ between hosts are often placeholders, which a command or cloud-init fills in.
-        let is_edited = !flaws.is_empty() && self.edits_config();
+        let ours = k0s::names::rendered_config_path(self.host().working_dir);
+        let reads_another = k0s::config_file(&self.words()).is_some_and(|file| file != ours);
+        let may_be_edited = !flaws.is_empty() && self.may_edit_config();
+        let is_edited = may_be_edited && self.edits_config();
         let document = config.to_value();
         for (flaw, error) in flaws {
             let path = format!("{spec}.k0s.{}", error.path);
-            let value = value_at(&document, &error.path).to_string();
+            let value = value_at(&document, &error.path);
+            // Values that differ between hosts are often placeholders, which a command or cloud-init fills in.
+            let may_be_placeholder =
+                flaw != Flaw::Shape || (value.is_string() && error.why.starts_with("must be"));
             match flaw {
-                Flaw::Value if value.contains("{{") || value.contains("{%") => {}
-                Flaw::Value if is_edited => {
+                Flaw::Value if ["{{", "{%"].iter().any(|tag| value.to_string().contains(tag)) => {}
+                Flaw::MissingRange if stage != ConfigStage::Complete => {}
+                _ if flaw == Flaw::Doubt || reads_another => found.add(stage, Flaw::Doubt, path, &error.why),
+                _ if is_edited || (may_be_edited && may_be_placeholder) => {
                     found.add(
                         stage,
                         Flaw::Doubt,
@@ -180,8 +196,7 @@ impl K0sConfigSpec {
                 _ => found.add(stage, flaw, path, &error.why),
             }
         }
-        let ours = k0s::names::rendered_config_path(self.host().working_dir);
-        if self.k0s.is_some() && k0s::config_file(&self.words()).is_some_and(|file| file != ours) {
+        if self.k0s.is_some() && reads_another {
             let why =
                 format!("is written to {ours}, but k0s starts with the file that --config names in args");
             found.add(stage, Flaw::Doubt, format!("{spec}.k0s"), &why);
@@ -268,12 +283,23 @@ mod tests {
 
     #[test]
     fn a_value_that_the_host_fills_in_is_no_error() {
-        let errors = |address: &str, command: &str| {
-            let spec = json!({"version": "v1.36.3+k0s.0", "k0s": {"spec": {"api": {"address": address}}}, "preK0sCommands": [command]});
+        let errors = |api: Value, mut spec: Value| {
+            (spec["version"], spec["k0s"]) = (json!("v1.36.3+k0s.0"), json!({"spec": {"api": api}}));
             serde_json::from_value::<crate::K0sControllerConfigSpec>(spec).unwrap().errors().len()
         };
-        assert_eq!(errors("OWN_IP", "true"), 1);
-        assert_eq!(errors("OWN_IP", "sed -i s/OWN_IP/$ip/ /etc/k0s.yaml"), 0);
-        assert_eq!(errors("{{ ds.meta_data.local_ipv4 }}", "true"), 0);
+        for (api, expected) in [
+            (json!({"address": "{{ ds.meta_data.local_ipv4 }}"}), [0, 0, 0, 0]),
+            (json!({"address": "OWN_IP"}), [1, 0, 0, 0]),
+            (json!({"port": "PORT"}), [1, 0, 0, 0]),
+            (json!({"extraArgs": {"v": 2}}), [1, 1, 0, 0]),
+        ] {
+            let beside = [
+                json!({}),
+                json!({"preK0sCommands": ["/opt/set-ip.sh"]}),
+                json!({"preK0sCommands": ["sed -i s/OWN_IP/$ip/ /etc/k0s.yaml"]}),
+                json!({"args": ["--config=/etc/own.yaml"]}),
+            ];
+            assert_eq!(beside.map(|spec| errors(api.clone(), spec)), expected, "{api}");
+        }
     }
 }

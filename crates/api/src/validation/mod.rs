@@ -43,8 +43,23 @@ macro_rules! validate_spec {
     )*};
 }
 
-validate_spec!(K0sControlPlane, K0sControllerConfig, K0sWorkerConfig, RemoteMachine, JoinTokenRequest);
+validate_spec!(K0sControlPlane, K0sWorkerConfig, RemoteMachine, JoinTokenRequest);
 validate_spec!(crate::Snapshot);
+
+impl Validate for K0sControllerConfig {
+    fn errors(&self) -> Vec<ValidationError> {
+        let mut errors = self.spec.errors();
+        // A controller has joined with this configuration, which outweighs our checks of it (I-32).
+        if self.metadata.annotations.as_ref().is_some_and(|all| all.contains_key(crate::records::COPY_OF)) {
+            errors.retain(|error| !error.path.starts_with("spec.k0s."));
+        }
+        errors
+    }
+
+    fn errors_of_change(&self, former: &Self) -> Vec<ValidationError> {
+        self.spec.errors_of_change(&former.spec)
+    }
+}
 
 impl Validate for HostedCluster {
     fn errors(&self) -> Vec<ValidationError> {

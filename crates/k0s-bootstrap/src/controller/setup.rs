@@ -31,6 +31,7 @@ pub fn ours(
 ) -> anyhow::Result<Ours> {
     let machine = parts.machine.context("a controller needs a Machine")?;
     let mut config = spec.cluster_config()?;
+    config.leave_out_unreadable(spec.may_edit_config());
     let own_etcd = Storage::of(&config, &parts.words) == Storage::OwnEtcd;
     let is_old =
         parts.version.as_ref().is_some_and(|version| !Feature::EtcdMemberReliable.in_version(version));
@@ -50,7 +51,8 @@ pub fn ours(
     if let Some(path) = &config_path {
         // Users edit this file with sed, so it looks as in the Go implementation: compact JSON with sorted keys.
         let text = format!("{}\n", k0s::sorted(&config.to_value()));
-        ours.files.push(File::new(path, Permissions::PRIVATE, bootstrap_data::tags_in_json(&text)));
+        let template = Some(bootstrap_data::tags_in_json(&text)).filter(|it| parts.jinja.is_template(it));
+        ours.files.push(File::new(path, Permissions::PRIVATE, template.unwrap_or(text)));
     }
     ours.files.extend(key_files(data_dir, secrets.keys));
     ours.files.extend(secrets.token.map(|token| token_file(parts, token)));

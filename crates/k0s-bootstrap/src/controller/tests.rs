@@ -98,8 +98,8 @@ fn rule_6_what_cannot_work_is_refused_with_its_field() {
         (json!({"k0s": {"kind": "Pod"}}), "spec.k0s.kind: \"Pod\""),
         (json!({"k0s": {"spec": {"apy": {}}}}), "spec.k0s.spec.apy: k0s v1.34.1+k0s.0 does not know"),
         (
-            json!({"version": "v1.33.1", "k0s": {"spec": {"api": {"rawArgs": []}}}}),
-            "spec.k0s.spec.api.rawArgs",
+            json!({"version": "v1.33.1", "k0s": {"spec": {"scheduler": {"rawArgs": []}}}}),
+            "spec.k0s.spec.scheduler.rawArgs",
         ),
         (
             json!({"provisioner": {"customUserDataRef": {"secretRef": {"name": "../x", "key": "k"}}}}),

@@ -91,14 +91,14 @@ fn with(path: &str, value: &Value) -> Value {
 
 /// Our verdict and that of k0s, if they differ otherwise than the manual says.
 fn difference(path: &str, document: &Value, version: &Version) -> Option<String> {
-    let flaws = ClusterConfig::from_user(Some(document)).unwrap().flaws(version);
+    let mut config = ClusterConfig::from_user(Some(document)).unwrap();
+    let flaws = config.flaws(version);
+    config.leave_out_unreadable(false);
     let we_accept = flaws.iter().all(|(flaw, _)| *flaw == Flaw::Doubt);
-    let output = k0s(&["config", "validate", "--config=-"], &document.to_string());
+    let output = k0s(&["config", "validate", "--config=-"], &config.to_value().to_string());
     let said = String::from_utf8_lossy(&output.stderr);
     let agrees = if output.status.success() {
         we_accept
-            || (path.ends_with("/typo")
-                && ["/api/", "/storage/", "/network/"].iter().any(|it| path.contains(it)))
     } else {
         // The host's interfaces and the kubelet's own rules are not checked.
         let of_kubelet = path.contains("/workerProfiles/0/values") && !said.contains("unmarshal");
@@ -119,6 +119,14 @@ fn long_run_k0s7_real_k0s_gives_the_same_verdicts() {
     places("", &Type::Keys(DOCUMENT), &mut all);
     all.retain(|(path, _)| path.matches('/').count() > 1 || path == "/typo");
     let mut differences = Vec::new();
+    for (path, value) in [
+        ("/telemetry", json!({"enabled": false})),
+        ("/spec/api/sans", json!("a.example")),
+        ("/spec/api/sans", json!(["", 1, "a.example"])),
+        ("/spec/extensions/helm/charts/0/chartName", json!("b")),
+    ] {
+        differences.extend(difference(path, &with(path, &value), &version));
+    }
     for (path, of_its_type) in &all {
         for (values, random) in
             [of_its_type, &of_any_type].into_iter().zip(Sha256::digest(format!("{seed}{path}")))

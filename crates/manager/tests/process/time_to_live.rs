@@ -24,7 +24,7 @@ fn metadata(name: &str, time: &str) -> Value {
 
 /// k0s has no such field, so that the manager generates no keys for it.
 fn hosted(name: &str, time: &str) -> Value {
-    let spec = json!({"k0sConfig": {"spec": {"api": {"noSuchField": 1}}}});
+    let spec = json!({"k0sConfig": {"spec": {"scheduler": {"noSuchField": 1}}}});
     json!({"apiVersion": "k0smotron.io/v1beta2", "kind": "Cluster", "metadata": metadata(name, time), "spec": spec})
 }
 

@@ -62,8 +62,8 @@ pub const EXAMPLES: &[Example] = &[
     ),
     (
         Code::InvalidSpec,
-        |w| w.set("Cluster/c", "spec.k0sConfig.spec.api.sans", "a.test"),
-        |w| w.set("Cluster/c", "spec.k0sConfig.spec.api.sans", ["a.test"]),
+        |w| w.set("Cluster/c", "spec.k0sConfig.spec.api.rawArgs", "--v=2"),
+        |w| w.set("Cluster/c", "spec.k0sConfig.spec.api.rawArgs", ["--v=2"]),
     ),
     (
         Code::RolloutUnderWay,

@@ -147,7 +147,7 @@ fn generated(
         }
     }
     let mut whole = config.to_value();
-    // An earlier release may have recorded a spec with a section outside `spec`, with which k0s would not start.
+    // k0s would not start with a section outside `spec`.
     if let Some(sections) = whole.as_object_mut() {
         sections.retain(|name, _| matches!(name.as_str(), "apiVersion" | "kind" | "spec" | "status"));
     }

@@ -34,10 +34,7 @@ fn a_mistake_is_named_and_reaches_no_pod() {
             "k0sConfig: {spec: {api: {extraArgs: {audit-log-maxage: 30}}}}",
             "must be a string, not a number; put it in quotes",
         ),
-        ("k0sConfig: {api: {sans: [a.test]}}", "spec.k0sConfig.api: belongs below spec"),
-        ("k0sConfig: {spec: {api: {sans: a.test}}}", "sans: must be a list"),
         (&patch("spec: {api: {extraArgs: {profiling: false}}}"), "profiling: must be a string"),
-        (&patch("api: {}"), "belongs below spec"),
         (&patch("spec: {api: {rawArgs: [--oidc-client-id=a]}}"), "cannot set oidc-client-id"),
         ("controlPlaneFlags: [--enable-worker]", "--enable-worker"),
         ("externalAddress: '*.a.test'", "spec.externalAddress"),
@@ -64,7 +61,7 @@ fn a_value_that_a_patch_corrects_is_no_mistake() {
 fn a_cluster_is_maintained_although_an_earlier_release_has_recorded_a_mistake() {
     let mut seen = settled(ETCD);
     let before = effects(&plan(&seen));
-    seen.spec = with_spec(&format!("{ETCD}\nk0sConfig: {{api: {{}}}}")).spec;
+    seen.spec = with_spec(&format!("{ETCD}\nk0sConfig: {{spec: {{netwrok: {{}}}}}}")).spec;
     let (recorded, errors) = (seen.spec.clone(), validation::errors(&seen));
     accepted::follow(&mut seen, recorded, errors);
     assert_eq!(condition(&plan(&seen), "Reconciled").reason, "InvalidSpec");
@@ -81,6 +78,24 @@ fn a_setting_without_effect_is_named_and_holds_nothing_back() {
         let next = plan(&settled(&format!("{ETCD}\nk0sConfig: {{spec: {config}}}")));
         let reconciled = condition(&next, "Reconciled");
         assert!(reconciled.reason == "Reconciled" && reconciled.message.contains(expected), "{reconciled:?}");
+    }
+}
+
+#[test]
+fn what_has_always_been_ignored_gets_a_warning_and_reaches_no_pod() {
+    for (spec, expected) in [
+        (
+            "k0sConfig: {api: {sans: [a.test]}}",
+            "spec.k0sConfig.api: is ignored, because it belongs below spec",
+        ),
+        ("k0sConfig: {spec: {api: {sans: a.test}}}", "sans: is ignored, because it must be a list"),
+        (&patch("api: {}"), "belongs below spec"),
+    ] {
+        let spec = format!("{ETCD}\n{spec}");
+        let next = plan(&settled(&spec));
+        let reconciled = condition(&next, "Reconciled");
+        assert!(reconciled.reason == "Reconciled" && reconciled.message.contains(expected), "{reconciled:?}");
+        assert_eq!(file(&spec, ""), file(ETCD, ""));
     }
 }
 

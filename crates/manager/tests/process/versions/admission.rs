@@ -56,7 +56,7 @@ fn for_webhooks() -> Vec<(&'static str, Value)> {
         json!({"k0sConfigSpec": {"downloadSHA256": {"amd64": "abc"}}}),
         json!({"machineTemplate": {"infrastructureRef": {"apiVersion": "g.io/v1", "kind": "RemoteMachine", "name": "t"}}}),
         json!({"machineNaming": {"template": "CP-{{ .random }}"}}),
-        json!({"k0sConfigSpec": {"k0s": {"spec": {"api": {"noSuchField": 1}}}}}),
+        json!({"k0sConfigSpec": {"k0s": {"spec": {"scheduler": {"noSuchField": 1}}}}}),
         json!({"k0sConfigSpec": {"downloadURL": "oci://registry/k0s"}}),
         json!({"k0sConfigSpec": {"provisioner":
             {"type": "ignition", "ignition": {"variant": "fcos", "version": "1.7.0-experimental"}}}}),

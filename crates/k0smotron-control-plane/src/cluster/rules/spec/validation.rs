@@ -50,7 +50,14 @@ fn check_patched(wanted: &Wanted<'_>) -> Option<Result<(), ValidationError>> {
 /// The settings in `k0sConfig` that have no effect, or could not be checked.
 pub fn warnings(wanted: &Wanted<'_>) -> Vec<ValidationError> {
     let check = |_| wanted.spec.check_config(&wanted.config, &wanted.version, ConfigStage::Complete).warnings;
-    wanted.spec.k0s_config.as_ref().map(check).unwrap_or_default()
+    let mut all = wanted.spec.k0s_config.as_ref().map(check).unwrap_or_default();
+    if wanted.spec.is_customised()
+        && let Ok(Some((path, mut patched))) = sample::with_address(wanted, |it| config::patched(wanted, it))
+    {
+        let left_out = patched.leave_out_unreadable(false);
+        all.extend(left_out.iter().map(|why| ValidationError::new(&path, "", why.to_string())));
+    }
+    all
 }
 
 /// The desired state, or the errors that only this controller can find.
