@@ -16,7 +16,7 @@ use workload::WorkloadClusters;
 use crate::flags::{LogFormat, address};
 use crate::log;
 use crate::operator_flags::{health_addresses, is_for_controllers};
-use crate::run::{block_on, config, in_a_pod, own_namespace, stop_on_signal};
+use crate::run::{block_on, in_a_pod, own_namespace, stop_on_signal};
 use crate::webhook_flags::WebhookFlags;
 
 /// The second name.
@@ -88,7 +88,11 @@ async fn serve(flags: &Flags) -> anyhow::Result<()> {
     stop_on_signal(stop.clone())?;
     flags.proxy.apply()?;
     let metrics = Metrics::new();
-    let client = reconcile::client(config(flags.kubeconfig.as_deref())?, &metrics, &Fence::default())?;
+    let client = reconcile::client(
+        crate::connection::config(flags.kubeconfig.as_deref()).await?,
+        &metrics,
+        &Fence::default(),
+    )?;
     let context = Context::new(client.clone(), Scope::default(), metrics, stop.clone(), SHUTDOWN_GRACE);
     let extension = Extension::new(client.clone(), WorkloadClusters::new(&context, in_a_pod()));
     let (server, mut has_certificate) =

@@ -15,33 +15,49 @@ use crate::mode::Mode;
 /// Go renews its Lease at this interval.
 const LOOK_AGAIN: Duration = Duration::from_secs(2);
 
-/// Returns when no Go manager in this namespace runs a controller of this mode.
-pub async fn until_stopped(context: &Context, mode: Mode, namespace: &str) {
+const REMEDY: &str =
+    "scale its Deployment to 0, or set --leader-election-id if the two managers have different objects";
+
+/// Returns when the controllers may start. Those of a manager with a narrower scope start beside a Go manager, but take
+/// nothing over until that has stopped.
+pub async fn give_way(context: &Context, mode: Mode, namespace: &str) {
     let api = Api::<Lease>::namespaced(context.client().clone(), namespace);
+    let Some(holder) = active(&api, mode).await else { return };
+    let stopped = async move {
+        while active(&api, mode).await.is_some() {
+            clock::sleep(LOOK_AGAIN).await;
+        }
+    };
+    let scope = context.scope();
+    if scope.watch_filter.is_none() && scope.namespaces.is_empty() {
+        tracing::warn!(namespace, holder, "a Go manager is active, so no controller starts; {REMEDY}");
+        return stopped.await;
+    }
+    tracing::warn!(namespace, holder, "a Go manager is active, so no cluster is taken over; {REMEDY}");
+    context
+        .set_take_over_obstacle(Some(format!("a Go manager is active in namespace {namespace}; {REMEDY}")));
+    let later = context.clone();
+    context.spawn(async move {
+        if later.stop().run_until_cancelled(stopped).await.is_some() {
+            tracing::info!("the Go manager has stopped");
+            later.set_take_over_obstacle(None);
+        }
+    });
+}
+
+/// A Go manager that runs a controller of this mode.
+async fn active(api: &Api<Lease>, mode: Mode) -> Option<String> {
     let contested: Vec<_> = mode.overlapping().map(|mode| mode.lease("", &[])).collect();
-    let mut named = String::new();
     loop {
         match api.list(&ListParams::default()).await {
             Ok(leases) => {
                 let mut rivals = leases.iter().filter(|lease| contested.contains(&lease.name_any()));
-                let active = rivals
-                    .find_map(|it| Some((it.name_any(), takeover::lease::go_holder(it, clock::now())?)));
-                let Some((lease, holder)) = active else { return };
-                if named != holder {
-                    tracing::warn!(
-                        lease,
-                        namespace,
-                        holder,
-                        "a Go manager is active, so no controller starts; scale its Deployment to 0, or set \
-                         --leader-election-id here if the two manage different objects"
-                    );
-                    holder.clone_into(&mut named);
-                }
+                return rivals.find_map(|it| takeover::lease::go_holder(it, clock::now())).map(str::to_owned);
             }
             // A Role that names only our own Lease must keep working.
             Err(kube::Error::Api(status)) if status.code == 403 => {
-                tracing::warn!(namespace, "may not list Leases, so an active Go manager would go unnoticed");
-                return;
+                tracing::warn!("may not list Leases, so an active Go manager would go unnoticed");
+                return None;
             }
             Err(error) => tracing::warn!(%error, "cannot list the Leases yet"),
         }

@@ -7,6 +7,7 @@
 
 mod about;
 pub mod bundle;
+mod connection;
 mod core_api;
 pub mod diagnostics;
 pub mod extension;

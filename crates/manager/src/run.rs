@@ -1,6 +1,5 @@
 //! Runs the manager: client, health, webhooks, lease, controllers, and an orderly end.
 
-use std::path::Path;
 use std::process;
 use std::time::Duration;
 
@@ -71,7 +70,7 @@ async fn serve(flags: &Flags, level: Level) -> anyhow::Result<()> {
     let core_present = about::register(&metrics, &gates);
     let fence = Fence::default();
     flags.proxy.apply()?;
-    let config = config(flags.kubeconfig.as_deref())?;
+    let config = crate::connection::config(flags.kubeconfig.as_deref()).await?;
     let client = reconcile::client(config.clone(), &metrics, &fence)?;
     let namespaces = flags.namespaces();
     let scope = Scope { namespaces: namespaces.clone(), watch_filter: flags.filter() };
@@ -103,7 +102,7 @@ async fn serve(flags: &Flags, level: Level) -> anyhow::Result<()> {
             ready.yes();
             // Whoever names the Lease decides which managers exclude each other.
             if flags.lease_id().1.is_none() {
-                crate::go_manager::until_stopped(&context, flags.enable_controller, &namespace).await;
+                crate::go_manager::give_way(&context, flags.enable_controller, &namespace).await;
             }
             election.won().await;
         }
@@ -328,12 +327,6 @@ fn start_with_core(
 /// management cluster be reached by name.
 pub(crate) fn in_a_pod() -> bool {
     std::env::var_os("KUBERNETES_SERVICE_HOST").is_some()
-}
-
-pub(crate) fn config(kubeconfig: Option<&Path>) -> anyhow::Result<Config> {
-    // The flag defaults to the variable, which may list several files.
-    let flag = kubeconfig.filter(|path| std::env::var_os("KUBECONFIG").as_deref() != Some(path.as_os_str()));
-    reconcile::connection::of_process(flag, None).context("cannot use the kubeconfig; see --kubeconfig")
 }
 
 fn lease(flags: &Flags, namespaces: &[String]) -> anyhow::Result<LeaseOptions> {

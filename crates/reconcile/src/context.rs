@@ -52,6 +52,7 @@ struct Inner {
     sync_period: OnceLock<Duration>,
     job_image: OnceLock<String>,
     job_pull_secrets: OnceLock<Vec<String>>,
+    take_over_obstacle: Mutex<Option<String>>,
     /// The management cluster has none.
     budget: OnceLock<Arc<Budget>>,
     clusters: watch::Sender<Option<Cache<bool>>>,
@@ -132,6 +133,7 @@ impl Context {
             sync_period: OnceLock::new(),
             job_image: OnceLock::new(),
             job_pull_secrets: OnceLock::new(),
+            take_over_obstacle: Mutex::default(),
             budget: OnceLock::new(),
             clusters: watch::Sender::new(None),
             running: watch::Sender::new(0),
@@ -237,6 +239,16 @@ impl Context {
     /// The names from [`Context::set_job_pull_secrets`].
     pub fn job_pull_secrets(&self) -> &[String] {
         self.0.job_pull_secrets.get().map_or(&[], Vec::as_slice)
+    }
+
+    /// Sets or clears [`Self::take_over_obstacle`].
+    pub fn set_take_over_obstacle(&self, why: Option<String>) {
+        *lock(&self.0.take_over_obstacle) = why;
+    }
+
+    /// Why no object of another manager may be taken over now. A change triggers no reconcile.
+    pub fn take_over_obstacle(&self) -> Option<String> {
+        lock(&self.0.take_over_obstacle).clone()
     }
 
     pub(crate) fn sync_period(&self) -> Option<Duration> {

@@ -160,6 +160,7 @@ pub(super) fn itself(hosted: &Hosted, reconcile: &Reconcile<HostedCluster>) -> O
         other_finalizers,
         spec,
         errors: reconcile.errors.clone(),
+        take_over_obstacle: hosted.management.context.take_over_obstacle(),
         status: object.status.clone().unwrap_or_default(),
         requests: deleted.map(|_| requests_for(hosted, &origin.uid)).unwrap_or_default(),
         pushed,

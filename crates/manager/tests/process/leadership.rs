@@ -159,8 +159,24 @@ async fn t29_no_controller_starts_while_a_go_manager_holds_another_lease() -> Re
     let own_scope = ["--leader-elect", "--leader-election-id=apart", "--namespace=apart"];
     let _apart = bed.manager("apart", Bundle::Standalone, &[PLAIN, &own_scope].concat())?;
     eventually("one with a named Lease works", || async { Ok(bed.secrets("apart").await? > 0) }).await?;
+    bed.namespace("filtered").await?;
+    let labels = json!({"cluster.x-k8s.io/watch-filter": "x"});
+    let metadata = json!({"name": "a", "namespace": "filtered", "labels": labels});
+    bed.apply(
+        json!({"apiVersion": "k0smotron.io/v1beta2", "kind": "Cluster", "metadata": metadata, "spec": {}}),
+    )
+    .await?;
+    let filtered = bed.manager(
+        "filtered",
+        Bundle::Standalone,
+        &[PLAIN, &["--leader-elect", "--watch-filter=x"]].concat(),
+    )?;
+    eventually("one with a filter works", || async { Ok(bed.secrets("filtered").await? > 0) }).await?;
+    assert!(filtered.log().contains("no cluster is taken over"));
     assert_eq!(bed.secrets("of-go").await?, 0);
     bed.apply(lease(1)).await?;
+    eventually("that may take over", || async { Ok(filtered.log().contains("Go manager has stopped")) })
+        .await?;
     eventually("it works when that Lease has expired", || async { Ok(bed.secrets("of-go").await? > 0) })
         .await?;
     Ok(())

@@ -34,18 +34,30 @@ impl Proxies {
 
     /// The proxy that leads to this server, if any.
     pub fn to(&self, server: &Uri) -> anyhow::Result<Option<Uri>> {
-        let is_plain = server.scheme_str() == Some("http");
-        let port = server.port_u16().unwrap_or(if is_plain { 80 } else { 443 });
-        let host = server.host().unwrap_or_default().trim_matches(['[', ']']).to_lowercase();
+        let host = host(server);
         let is_loopback = host == "localhost" || ip(&host).is_some_and(|it| it.is_loopback());
-        if is_loopback || self.exempt.split(',').any(|entry| covers(entry.trim(), &host, port)) {
+        if is_loopback || self.exempts(server) {
             Ok(None)
-        } else if is_plain {
+        } else if is_plain(server) {
             self.http.as_deref().map(url).transpose().context("HTTP_PROXY")
         } else {
             self.https()
         }
     }
+
+    /// Whether `NO_PROXY` covers this URL.
+    pub fn exempts(&self, url: &Uri) -> bool {
+        let (host, port) = (host(url), url.port_u16().unwrap_or(if is_plain(url) { 80 } else { 443 }));
+        self.exempt.split(',').any(|entry| covers(entry.trim(), &host, port))
+    }
+}
+
+fn is_plain(url: &Uri) -> bool {
+    url.scheme_str() == Some("http")
+}
+
+fn host(url: &Uri) -> String {
+    url.host().unwrap_or_default().trim_matches(['[', ']']).to_lowercase()
 }
 
 /// The URL of a proxy as the client needs it. Errors do not quote it.

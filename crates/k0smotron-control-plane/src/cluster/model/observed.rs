@@ -56,6 +56,8 @@ pub struct Observed {
     pub followed: FollowedSpec,
     /// When to look whether one of `errors` is gone, if that is not watched.
     pub retry: Option<Timestamp>,
+    /// Why this manager takes nothing over now.
+    pub take_over_obstacle: Option<String>,
     /// The status that was written last.
     pub status: HostedClusterStatus,
     /// Its Services, including those of a former type.

@@ -62,6 +62,9 @@ pub fn plan(seen: &Observed) -> Option<ClusterPlan> {
 
 /// Everything that stands in the way is found before the first write (T-2).
 fn check(seen: &Observed) -> Result<Situation<'_>, String> {
+    if let Some(why) = &seen.take_over_obstacle {
+        return Err(why.clone());
+    }
     match (Extent::of(seen), &seen.hosting) {
         (Extent::Obstructed(obstacle), _) => return Err(obstacle.to_string()),
         (_, Hosting::Unusable(_, why)) => return Err(why.clone()),

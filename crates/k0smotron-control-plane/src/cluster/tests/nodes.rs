@@ -182,3 +182,16 @@ fn h98_a_quorum_in_one_place_is_named_if_there_are_others() {
     seen.placement.nodes = 1;
     assert_eq!(risk(&seen), None);
 }
+
+#[test]
+fn h3_an_invalid_spec_stops_no_repair() {
+    let mut seen = later(kill(spread(ETCD), "n0"), 400);
+    seen.followed = super::settled::last_valid(super::world::with_spec("version: none").errors);
+    assert!(effects(&plan(&seen))[0].starts_with("ForcePod(\"kmc-one-0"));
+    seen.pods.remove(0);
+    evict_first_member(&mut seen);
+    let mut two = three_members();
+    two.members.remove(0);
+    seen.members = Some(Reach::Yes(two));
+    assert!(effects(&plan(&reconciled(seen)))[0].starts_with("ForcePod(\"kmc-one-etcd-0"));
+}
