@@ -10,6 +10,7 @@ use workload::keys;
 
 use crate::model::{FINALIZER, Observed};
 use crate::rules::obstacles::{creation_obstacle, spec_obstacle, topology_obstacle};
+use crate::rules::repair::{self, Repair};
 use crate::rules::{adoption, endpoint, objects, recovery, refused, restore, tunnel, version};
 
 /// What is done next.
@@ -27,6 +28,8 @@ pub enum Step<'a> {
     GenerateCas,
     /// Record what the Go implementation has left.
     TakeOver,
+    /// Record the number of controllers that a repair restores, or remove that record.
+    RecordSize(Option<usize>),
     Members(membership::Step),
     Wait(Reason, String),
 }
@@ -39,7 +42,8 @@ pub enum Step<'a> {
 /// 4. A Machine has another owner: change nothing. One lacks our current owner reference or hook: adopt it.
 /// 5. The spec has no version: write one. Controllers run that we did not install: follow `adoption`. A Snapshot is
 ///    being restored: follow `recovery`. A new cluster has no CAs: generate them.
-/// 6. Do what the rules for members say, but neither create a Machine that could not work, nor delete one for it, nor
+/// 6. A controller is lost, and no Machine can be made from the spec: follow `repair`.
+/// 7. Do what the rules for members say, but neither create a Machine that could not work, nor delete one for it, nor
 ///    delete the one through whose tunnel client the cluster is managed. Do neither while a new endpoint is silent.
 pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     let has_finalizer = |name| observed.object.finalizers().iter().any(|one| one == name);
@@ -79,6 +83,9 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     if obstacle.is_none() && matches!(observed.keys.action, Some(keys::Action::GenerateCas(_))) {
         return Step::GenerateCas;
     }
+    if let Some(step) = repair(observed, facts) {
+        return step;
+    }
     let step = membership::decide(facts);
     let obstacle = match step {
         membership::Step::Wait(Cause::NoSpec) => obstacle,
@@ -103,6 +110,27 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
         .or_else(|| endpoint::obstacle(observed, &step))
         .or_else(|| Some((reconciled::WAITING_FOR_TUNNEL, tunnel::holds_back(observed, &step)?)));
     obstacle.map_or(Step::Members(step), |(reason, message)| Step::Wait(reason, message))
+}
+
+fn repair(observed: &Observed, facts: &Facts) -> Option<Step<'static>> {
+    let repair = Repair::of(observed, facts);
+    let size = repair.as_ref().and_then(|it| it.facts.replicas);
+    if size != repair::recorded_size(observed) {
+        return Some(Step::RecordSize(size));
+    }
+    let (step, (reason, finding)) = (repair.as_ref()?.step()?, repair?.finding);
+    let obstacle = match step {
+        membership::Step::Create(_) if let Some(why) = restore::missing_machine(facts) => {
+            Some((reconciled::MEMBER_WITHOUT_MACHINE, why))
+        }
+        _ if step.needs_new_machine()
+            && let Err(why) = observed.original.as_ref()? =>
+        {
+            Some((reason, format!("{finding}; {why}")))
+        }
+        _ => endpoint::obstacle(observed, &step),
+    };
+    Some(obstacle.map_or(Step::Members(step), |(reason, message)| Step::Wait(reason, message)))
 }
 
 fn ownership(observed: &Observed) -> Option<Step<'_>> {

@@ -49,6 +49,7 @@ use rules::label::HEALTH_CHECKS;
 const INIT_LOCKS: &str = "cluster.x-k8s.io/cluster-name,app.kubernetes.io/component=bootstrap";
 
 struct ControlPlanes {
+    context: Context,
     client: kube::Client,
     clusters: Cache<Cluster>,
     /// Of workers only the metadata is kept.
@@ -92,6 +93,7 @@ pub async fn run_with_etcd_image(
     let (tunnels, triggers) = tunnel::Watches::new(&context, triggers);
     let (sources, triggers) = content::Watches::new(&context, &primary, triggers);
     let controller = Arc::new(ControlPlanes {
+        context: context.clone(),
         client: context.client().clone(),
         clusters: context.typed(""),
         machines: context.cache(ApiResource::erase::<Machine>(&()), "", kept::machine),
@@ -163,6 +165,7 @@ impl Controller for ControlPlanes {
 
     const NAME: &'static str = "k0scontrolplane";
     const FIELD_MANAGER: FieldManager = FieldManager::new("k0smotron");
+    const SUMMARY: api::kstatus::Summary = api::kstatus::CONTROL_PLANE;
     const FINALIZER: Option<&'static str> = Some(FINALIZER);
     const FAILURE_CONDITION: Option<&'static str> = Some(reconciled::TYPE);
     const REPORTS_SLOW_STEPS: bool = true;

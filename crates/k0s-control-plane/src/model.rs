@@ -12,7 +12,7 @@ pub mod recovery;
 pub mod tunnel;
 
 pub use action::Action;
-pub use facts::{Content, Desired, HealthCheck, InitLock, LostQuorum, Part, Template};
+pub use facts::{Content, Desired, HealthCheck, InitLock, LostQuorum, Original, Part, Template};
 pub use machine::{OwnMachine, WORKER_ENABLED};
 pub use observed::{Observed, machines_of_go};
 

@@ -4,6 +4,7 @@ mod adoption;
 pub mod content;
 mod creation;
 mod new_endpoint;
+mod original;
 mod outage;
 mod recovery;
 pub mod refusal;
@@ -27,7 +28,7 @@ use crate::model::{Desired, GROUP, KIND, Observed, OwnMachine};
 use crate::rules::adoption::needed_keys;
 use crate::rules::recovery::hide_strangers;
 use crate::rules::tunnel::for_users;
-use crate::rules::{endpoint, objects};
+use crate::rules::{endpoint, objects, repair};
 
 /// Every read of a reconcile.
 pub async fn observe(
@@ -37,6 +38,7 @@ pub async fn observe(
     let object = &reconcile.object;
     let mut observed = Observed::new(object.clone(), reconcile.now);
     (observed.errors, observed.seed) = (reconcile.errors.clone(), reconcile.seed);
+    observed.take_over_obstacle = controller.context.take_over_obstacle();
     if let Some(owner) = cluster_api::cluster_owner(&object.metadata) {
         let cluster =
             reconcile.get_here(&controller.clusters, owner.name).await?.map(|entry| entry.fact.clone());
@@ -56,7 +58,7 @@ pub async fn observe(
         observed.template = creation::template(controller, reconcile).await;
         observed.content = controller.content.observe(reconcile, &observed.machines).await?;
     }
-    if let Served::Yes(checks) = controller.health_checks.now() {
+    if let Served::Yes(checks) = controller.health_checks.listed().await {
         let all = checks.list(&key.namespace, &[]);
         observed.health_checks =
             all.iter().map(|it| &it.fact).filter(|it| it.cluster == key.name).cloned().collect();
@@ -88,11 +90,13 @@ pub async fn observe(
     observed.lost_quorum = outage::lost_quorum(controller, &observed, &facts, &key).await?;
     let step = membership::decide(&facts);
     observed.tunnel.clients = tunnel::clients(controller, &observed, &step).await?;
-    if step.needs_new_machine() || observed.recovery.record.run_in(Phase::Checked).is_some() {
+    let is_repairing = observed.errors.is_empty() && repair::recorded_size(&observed).is_some();
+    if step.needs_new_machine() || is_repairing || observed.recovery.record.run_in(Phase::Checked).is_some() {
         observed.missing = creation::missing_reference(controller, &observed).await?;
         observed.adoption.lacks_cluster_config =
             Box::pin(adoption::lacks_cluster_config(controller, &observed, &key)).await?;
     }
+    Box::pin(original::observe(controller, reconcile, &mut observed, &facts)).await?;
     Ok(observed)
 }
 

@@ -14,13 +14,13 @@ use serde_json::json;
 
 use crate::decide::{Step, decide};
 use crate::model::annotations::{
-    CREATING, DANGLING, JOINING_SINCE, RETRIED_JOIN, RETRY_JOIN, UNHEALTHY_SINCE,
+    CREATING, DANGLING, JOINING_SINCE, REPAIR_TO, RETRIED_JOIN, RETRY_JOIN, UNHEALTHY_SINCE,
 };
 use crate::model::patch::{annotate, id, if_unchanged, record};
 use crate::model::recovery::Action::HandOver;
 use crate::model::{Action, Observed, OwnMachine, annotations};
 use crate::rules::{
-    adoption, certificates, config, content, endpoint, health_paths, in_place, label, machine_template,
+    adoption, certificates, config, content, copy, endpoint, health_paths, in_place, label, machine_template,
     objects, ranges, recovery, restore, tunnel, up_to_date,
 };
 use crate::status::Report;
@@ -42,6 +42,9 @@ pub fn plan(observed: &Observed) -> OwnPlan {
             guard: Guard::Version(observed.object.resource_version().unwrap_or_default()),
             patch: json!({ "spec": { "version": version } }),
         }],
+        Step::RecordSize(size) => {
+            vec![record(observed, &json!({ REPAIR_TO: size.map(|it| it.to_string()) }))]
+        }
         Step::GenerateCas => Vec::from_iter(observed.keys.action.clone().map(Action::Keys).map(Effect::Act)),
         Step::Members(step) => {
             plan.events.extend(event(step).map(|reason| Event::normal(reason, &message)));
@@ -105,6 +108,9 @@ pub fn plan(observed: &Observed) -> OwnPlan {
 /// The take-over itself writes no status, because the cluster may answer only through a tunnel that is not in use yet.
 fn before_take_over(mut plan: OwnPlan, observed: &Observed, facts: &Facts, reason: Reason) -> OwnPlan {
     plan.disruptive = !plan.effects.is_empty();
+    if observed.take_over_obstacle.is_some() {
+        plan.next = reconcile::Next::In(std::time::Duration::from_mins(1));
+    }
     if plan.disruptive {
         plan.events = take_over::events(observed);
     } else {
@@ -143,12 +149,19 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
     Some(match step {
         Step::Settled | Step::Wait(_) => Vec::new(),
         Step::Create(begun) => {
-            let name = begun.clone().unwrap_or_else(|| objects::new_name(observed));
+            let original = observed.original.as_ref().and_then(|it| it.as_ref().ok());
+            let name = begun
+                .clone()
+                .unwrap_or_else(|| objects::new_name(original.map_or(observed, |it| &it.observed)));
+            let all = match original {
+                Some(original) => copy::objects(original, facts, &name),
+                None => objects::of_machine(observed, facts, &name),
+            };
             let generation = observed.object.metadata.generation.unwrap_or_default();
             let record = begun
                 .is_none()
                 .then(|| record(observed, &json!({ CREATING: format!("{name}@{generation}") })));
-            let missing = objects::of_machine(observed, facts, &name)?.into_iter().filter(|object| {
+            let missing = all?.into_iter().filter(|object| {
                 let kind = object.types.as_ref().map(|types| &types.kind);
                 observed.parts.iter().all(|part| Some(&part.id.resource.kind) != kind)
             });

@@ -29,6 +29,9 @@ pub fn step(observed: &Observed, facts: &Facts) -> Option<Step<'static>> {
     if !is_due(observed) {
         return None;
     }
+    if let Some(why) = &observed.take_over_obstacle {
+        return Some(Step::Wait(reconciled::NOT_TAKEN_OVER, why.clone()));
+    }
     if let Some((reason, message)) = spec_obstacle(observed) {
         return Some(Step::Wait(reason, message));
     }

@@ -9,6 +9,7 @@ mod layers;
 mod providers;
 mod ranges;
 mod recovery;
+mod repair;
 mod restored;
 mod stored_formats;
 mod take_over;

@@ -84,6 +84,7 @@ pub fn next(observed: &Observed, facts: &Facts) -> Next {
     let is_out = facts.initialized && !facts.deleting && observed.workload.why_not().is_some();
     let polls = [
         observed.missing.as_ref().map(|_| LOOK_FOR_REFERENCES),
+        observed.original.as_ref().map(|_| LOOK_FOR_REFERENCES),
         observed.is_adopting().then_some(LOOK_FOR_REFERENCES),
         observed.new_endpoint_problem.as_ref().map(|_| LOOK_AT_OUTAGE),
         is_out.then_some(LOOK_AT_OUTAGE),

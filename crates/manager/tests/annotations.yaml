@@ -21,6 +21,10 @@ sections:
     place: Annotation on a K0sControlPlane or a `k0smotron.io` Cluster
     value: the target k0s version
     effect: Allows a rollback to an older minor version. **Kubernetes does not support downgrades; back up first.**
+  - name: k0smotron.io/legacy-jinja
+    place: Annotation on a Cluster API Cluster
+    value: "`true`"
+    effect: New hosts get the [Jinja rules of early 3.0 builds](../bootstrap-data.md#legacy-rules).
   - name: k0smotron.io/shell-arguments
     place: Annotation on a Cluster API Cluster; a take-over from Go sets it
     value: "`true` or `false`"
@@ -254,6 +258,7 @@ records:
 - k0smotron.io/config-hash
 - k0smotron.io/control-plane-worker-enabled
 - k0smotron.io/conversion-dropped-service.
+- k0smotron.io/copy-of
 - k0smotron.io/created-from
 - k0smotron.io/creating
 - k0smotron.io/dangling
@@ -292,6 +297,7 @@ records:
 - k0smotron.io/pooled-machine
 - k0smotron.io/reached-through
 - k0smotron.io/referenced-content
+- k0smotron.io/repair-to
 - k0smotron.io/reported-addresses
 - k0smotron.io/restore
 - k0smotron.io/restore-record

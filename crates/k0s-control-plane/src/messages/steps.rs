@@ -28,6 +28,13 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
         Step::AddFinalizer => "adding the finalizer".to_owned(),
         Step::Adopt(machine) => format!("adopting Machine {}", machine.name_any()),
         Step::SetVersion(version) => format!("setting spec.version to {version}"),
+        Step::RecordSize(Some(size)) => {
+            format!("restoring {size} controllers, although the spec is not followed")
+        }
+        Step::RecordSize(None) => "ending a repair".to_owned(),
+        Step::Members(Members::Create(_)) if let Some(Ok(original)) = &observed.original => {
+            format!("creating a copy of Machine {}, because the spec is not followed", original.machine)
+        }
         Step::GenerateCas => "generating the CAs".to_owned(),
         Step::TakeOver => "taking over from the Go manager".to_owned(),
         Step::Members(step) => match step {

@@ -79,3 +79,11 @@ pub struct Content {
     /// What the bootstrap Secrets record, by the name of the Machine.
     pub rendered: BTreeMap<String, ContentDigests>,
 }
+
+/// A controller that is copied.
+#[derive(Clone)]
+pub struct Original {
+    pub machine: String,
+    /// The observation as it would be if the spec asked for that controller.
+    pub observed: Box<super::Observed>,
+}

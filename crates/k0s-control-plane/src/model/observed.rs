@@ -13,8 +13,8 @@ use reconcile::Entry;
 use workload::{PushState, Reach, keys};
 
 use super::{
-    Content, Desired, HealthCheck, InitLock, LostQuorum, OwnMachine, Part, Template, adoption, recovery,
-    tunnel,
+    Content, Desired, HealthCheck, InitLock, LostQuorum, Original, OwnMachine, Part, Template, adoption,
+    recovery, tunnel,
 };
 
 /// The facts of a reconcile.
@@ -55,6 +55,10 @@ pub struct Observed {
     pub new_endpoint_problem: Option<String>,
     pub lost_quorum: Option<LostQuorum>,
     pub push: PushState,
+    /// What a lost controller is replaced by while the spec is unusable. It is read only when that is due.
+    pub original: Option<Result<Original, String>>,
+    /// Why this manager takes nothing over now.
+    pub take_over_obstacle: Option<String>,
 }
 
 impl Observed {
@@ -86,6 +90,8 @@ impl Observed {
             new_endpoint_problem: None,
             lost_quorum: None,
             push: PushState::default(),
+            original: None,
+            take_over_obstacle: None,
         }
     }
 

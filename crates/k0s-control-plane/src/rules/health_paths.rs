@@ -62,7 +62,9 @@ pub fn add_to_host(spec: &mut K0sConfigSpec, config: &ClusterConfig) {
             quote_posix(&names::binary(host.install_dir())),
             quote_posix(&names::rendered_config_path(host.working_dir)),
         );
-        spec.pre_k0s_commands.push(command);
+        if !spec.pre_k0s_commands.contains(&command) {
+            spec.pre_k0s_commands.push(command);
+        }
     }
 }
 

@@ -10,6 +10,7 @@ use kube::api::DynamicObject;
 use reconcile::Event;
 use serde_json::Value;
 
+use crate::model::annotations::TEMPLATE;
 use crate::model::{HealthCheck, Observed, OwnMachine};
 
 pub const VALUES: [&str; 2] = ["", "true"];
@@ -46,9 +47,28 @@ fn of_machine(machine: &OwnMachine) -> Option<&'static str> {
 pub fn value(observed: &Observed) -> &'static str {
     let metadata = observed.object.spec.machine_template.metadata.as_ref();
     let chosen = metadata.and_then(|it| known(it.labels.get(LABEL_CONTROL_PLANE)?));
-    let newest = observed.machines.iter().filter_map(|it| Some((it.created(), of_machine(it)?))).max();
+    let labelled = observed.machines.iter().filter_map(|it| Some((it, of_machine(it)?)));
+    match labelled.max_by_key(|(machine, value)| (machine.created(), *value)) {
+        // Earlier releases ignored the label in the template, so there it counts only once it changes.
+        Some((newest, value)) => chosen.filter(|_| chosen != of_its_template(newest)).unwrap_or(value),
+        None => chosen.unwrap_or_else(|| first_value(observed)),
+    }
+}
+
+fn of_its_template(machine: &OwnMachine) -> Option<&'static str> {
+    let template: Value = serde_json::from_str(machine.annotation(TEMPLATE)?).ok()?;
+    known(template["metadata"]["labels"][LABEL_CONTROL_PLANE].as_str()?)
+}
+
+fn first_value(observed: &Observed) -> &'static str {
+    /// Their providers find controllers by the empty value.
+    const KINDS: [&str; 4] = ["DockerMachine", "DevMachine", "HCloud", "Hetzner"];
     let in_topology = observed.cluster.as_ref().is_some_and(|it| it.topology_version().is_some());
-    chosen.or(newest.map(|(_, value)| value)).unwrap_or(if in_topology { "" } else { "true" })
+    let is_needed = |value: &str| observed.health_checks.iter().any(|check| check.values == [value]);
+    let host = observed.object.spec.infrastructure_ref();
+    let needs_empty =
+        is_needed("") || host.is_some_and(|(it, _)| KINDS.iter().any(|kind| it.kind.starts_with(kind)));
+    if in_topology && (needs_empty || !is_needed("true")) { "" } else { "true" }
 }
 
 /// One for each MachineHealthCheck that knows only the other value.

@@ -10,6 +10,7 @@ use super::Report;
 use super::conditions::unless;
 use crate::messages::{of_cause, of_trouble};
 use crate::rules::in_place;
+use crate::rules::repair::Repair;
 
 /// Why an unhealthy Machine is still there.
 pub struct Deferral {
@@ -84,7 +85,12 @@ impl Report<'_> {
     }
 
     pub(super) fn deferral(&self, machine: &MachineFact) -> Deferral {
-        match may_remediate(self.facts, self.members.as_ref(), machine) {
+        let repair = Repair::of(self.observed, self.facts);
+        match may_remediate(
+            repair.as_ref().map_or(self.facts, |it| &it.facts),
+            self.members.as_ref(),
+            machine,
+        ) {
             Ok(_) => Deferral { for_good: false, why: self.message.clone() },
             Err(cause) => Deferral {
                 for_good: matches!(cause, Cause::OnlyController(_) | Cause::RetriesExhausted(_)),

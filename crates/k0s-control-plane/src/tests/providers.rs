@@ -79,6 +79,30 @@ fn i20_the_label_is_empty_in_a_new_topology_and_otherwise_stays() {
 }
 
 #[test]
+fn i20_a_new_topology_gets_the_value_that_its_health_checks_need() {
+    for (named, kind, value) in [
+        (&["true"][..], "RemoteMachineTemplate", "true"),
+        (&["true", ""], "RemoteMachineTemplate", ""),
+        (&["true"], "DockerMachineTemplate", ""),
+    ] {
+        let mut observed =
+            with_spec(0, json!({"machineTemplate": {"spec": {"infrastructureRef": {"kind": kind}}}}));
+        edit_cluster(&mut observed, json!({"topology": {"version": "v1.36.3"}}));
+        let check = |it| json!({"metadata": {}, "spec": {"selector": {"matchLabels": {LABEL: it}}}});
+        observed.health_checks =
+            named.iter().map(|it| HealthCheck::of(&from_value(check(it)).unwrap())).collect();
+        assert_eq!(next_labels(&observed), [value; 3]);
+    }
+}
+
+#[test]
+fn i20_a_label_in_the_template_that_an_earlier_release_has_ignored_stays_ignored() {
+    let mut observed = with_spec(1, json!({"machineTemplate": {"metadata": {"labels": {LABEL: ""}}}}));
+    machine(&mut observed, 0).labels_mut().insert(LABEL.into(), "true".into());
+    assert_eq!(next_labels(&observed), ["true"; 3]);
+}
+
+#[test]
 fn i20_the_template_chooses_the_label_but_cannot_remove_it() {
     let with = |value| json!({"machineTemplate": {"metadata": {"labels": {LABEL: value}}}});
     let mut observed = with_controllers(3);

@@ -58,6 +58,7 @@ fn t21_a_change_under_way_is_named_and_nothing_is_written() {
         assert_eq!((plan.step, plan.effects.len(), plan.independent.len()), ("NotTakenOver", 0, 0));
         assert!(plan.message.contains(text) && plan.status.is_some(), "{}", plan.message);
     };
+    names("Go is active", |it| it.take_over_obstacle = Some("Go is active".into()));
     names("m0 is being deleted", delete_first);
     names("m2 is not provisioned", |it| machine(it, 2).spec.provider_id = None);
     names("spec.replicas is 5", |it| edit(it, json!({"replicas": 5})));

@@ -23,6 +23,7 @@ async fn unhealthy_controllers_are_replaced_and_healthy_ones_are_not() -> Result
     a_lost_host_is_replaced_although_it_is_never_cleaned(&mut world).await?;
     a_deleted_infrastructure_machine_leads_to_one_replacement(&mut world).await?;
     the_limit_of_retries_survives_a_restart(&mut world).await?;
+    i32_an_unusable_spec_stops_no_repair(&mut world).await?;
     drop(world);
     a_cache_without_infrastructure_machines_and_configs_makes_no_machine_unhealthy(&server).await
 }
@@ -76,6 +77,27 @@ async fn the_limit_of_retries_survives_a_restart(world: &mut World<'_>) -> Resul
         .await?;
     world.settles(3).await?;
     assert_eq!(world.actor.hosts.len(), 6);
+    Ok(())
+}
+
+async fn i32_an_unusable_spec_stops_no_repair(world: &mut World<'_>) -> Result<()> {
+    let template = |name: &str| json!({"infrastructureRef": {"name": name}});
+    world.edit(json!({"replicas": 5, "k0sConfigSpec": {"k0s": {"spec": {"netwrok": {}}}}})).await?;
+    world.actor.hosts[2].k0s_runs = false;
+    has_been_unhealthy_for(world, 2, 10).await?;
+    world.reaches(&[Gone, Gone, Gone, Voting, Gone, Voting, Voting]).await?;
+    world.says("Reconciled", &["InvalidSpec", "netwrok"]).await?;
+
+    world.edit(json!({"k0sConfigSpec": {"k0s": null}, "machineTemplate": template("typo")})).await?;
+    world.objects.delete("Machine", &world.machine(3)).await?;
+    world.reaches(&[Gone, Gone, Gone, Gone, Gone, Voting, Voting, Voting]).await?;
+
+    world.edit(json!({"replicas": 3, "machineTemplate": template("hosts")})).await?;
+    let object = world.settles(3).await?;
+    assert_eq!(
+        (world.actor.hosts.len(), object["metadata"]["annotations"].get("k0smotron.io/repair-to")),
+        (8, None)
+    );
     Ok(())
 }
 

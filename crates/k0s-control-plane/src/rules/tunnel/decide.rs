@@ -172,6 +172,13 @@ pub fn obstacle(observed: &Observed) -> Option<String> {
     }
 }
 
+/// Whether that obstacle is a change of the spec.
+pub fn refuses_spec(observed: &Observed) -> bool {
+    let of_spec =
+        [reasons::PORT_REFUSED, reasons::NEEDS_NODE, reasons::STILL_NEEDED, reasons::CHANGE_REFUSED];
+    matches!(decide(observed), Step::Refuse(reason, _) if of_spec.contains(&reason))
+}
+
 /// The Machine that this step deletes, if the managers need the tunnel. The first controller of a cluster that has never
 /// answered has no successor to wait for.
 pub fn deleted_behind_tunnel<'a>(observed: &'a Observed, step: &membership::Step) -> Option<&'a OwnMachine> {
