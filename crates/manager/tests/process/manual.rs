@@ -10,6 +10,7 @@ use testbed::control_plane::{ControlPlaneOptions, install_with_local_webhooks};
 use testbed::manual::{GENERATED, Page, ensure_current};
 
 use crate::bed::{Bed, Manager, account, eventually};
+use crate::example_files::in_repository;
 
 /// Features that always cause a warning: the text in a manifest, and a part of the warning.
 const ALWAYS_WARNED: [(&str, &str); 2] = [
@@ -56,8 +57,27 @@ async fn p_38_its_manifests_pass_a_strict_dry_run_and_its_page_of_metrics_is_cur
         dry_run(&bed, &one.replace("\nspec:\n", "\nspec:\n  misspelt: 1\n")).unwrap_err().to_string();
     ensure!(refusal.contains("misspelt"), "{refusal}");
 
+    let released = in_repository("crates/manager/tests/released").display().to_string();
+    bed.server.kubectl(&["create", "--dry-run=server", "--validate=strict", "-f", &released])?;
+    an_overlay_sets_image_and_user(&bed)?;
+
     ensure_current("docs/reference/metrics.md", &page_of_metrics(&manager).await?)?;
     assert_eq!(bed.forbidden(&account(Bundle::Everything))?, Vec::<String>::new());
+    Ok(())
+}
+
+fn an_overlay_sets_image_and_user(bed: &Bed) -> Result<()> {
+    let overlay = tempfile::tempdir()?;
+    std::os::unix::fs::symlink(in_repository("install"), overlay.path().join("install"))?;
+    let (name, _) = IMAGE.rsplit_once(':').context("no tag")?;
+    let text = format!(
+        "resources: [install/standalone]\ncomponents: [install/fixed-user]\nimages: [{{name: {name}, newName: mirror/k}}]"
+    );
+    std::fs::write(overlay.path().join("kustomization.yaml"), text)?;
+    let built = bed.server.kubectl(&["kustomize", &overlay.path().display().to_string()])?;
+    for line in [" image: mirror/k:v", " runAsUser: 65532", " readOnlyRootFilesystem: true"] {
+        ensure!(built.contains(line), "the manager lacks {line}");
+    }
     Ok(())
 }
 
