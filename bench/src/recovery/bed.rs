@@ -18,14 +18,17 @@ use testbed::cluster::nodes::{Node, ZONES};
 use crate::bed_args::BedArgs;
 use crate::peer::Implementation;
 
+tokio::task_local! {
+    /// What the current event has measured: subject, figure and target.
+    pub static FIGURES: RefCell<Vec<[String; 3]>>;
+}
+
 pub struct Bed {
     pub cluster: Cluster,
     pub admin: Client,
     pub k0s: K0s,
     pub manager: Implementation,
     pub progress: Progress,
-    /// What the current event has measured: subject, figure and target.
-    pub figures: RefCell<Vec<[String; 3]>>,
 }
 
 impl Bed {
@@ -45,7 +48,7 @@ impl Bed {
         };
         cluster.share_cpu_with_this_process()?;
         let (admin, progress) = (cluster.client().await?, Progress::start());
-        let this = Self { cluster, admin, k0s: k0s.clone(), manager, progress, figures: RefCell::default() };
+        let this = Self { cluster, admin, k0s: k0s.clone(), manager, progress };
         let record = this.cluster.dir().join("recovery-images");
         let (before, mut now) = (fs::read_to_string(&record).unwrap_or_default(), String::new());
         for image in images {
@@ -99,7 +102,7 @@ impl Bed {
     /// Adds a row to the table.
     pub fn report(&self, what: &str, figure: impl Display, target: &str) {
         self.progress.log(&format!("=> {what}: {figure}"));
-        self.figures.borrow_mut().push([what.into(), figure.to_string(), target.into()]);
+        FIGURES.with(|rows| rows.borrow_mut().push([what.into(), figure.to_string(), target.into()]));
     }
 
     pub fn report_time(&self, what: &str, time: Duration, target: &str) {

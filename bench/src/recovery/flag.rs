@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::Result;
+use anyhow::{Context, Result};
 use e2e::wait::eventually;
 use serde_json::{Value, json};
 
@@ -15,17 +15,20 @@ const LEFT: Duration = Duration::from_secs(45);
 
 pub async fn mistype(bed: &Bed, event: &str) -> Result<()> {
     let subject = Subject::start(bed, event, Some(["a", "a"]), json!({})).await?;
-    let set = |api: Value| subject.patch(&json!({"k0sConfig": {"spec": {"api": api}}}));
+    let set = async |api: Value| subject.patch(&json!({"k0sConfig": {"spec": {"api": api}}})).await;
+    set(json!({"extraArgs": {FLAG: "https://id.example.com"}})).await?;
     let began = Instant::now();
-    set(json!({"extraArgs": {FLAG: "https://id.example.com"}}))?;
     let what = "a condition names the flag";
     match eventually(what, || async { Ok(subject.seen.borrow().first(FLAG).is_some()) }).await {
         Ok(()) => bed.report_time(what, began.elapsed(), ""),
         Err(_) => bed.report(what, "never", ""),
     }
     tokio::time::sleep(LEFT).await;
-    bed.report_time("longest time without API", subject.until_writes_go_on().await?.longest, "30 s");
-    set(Value::Null)?;
+    let outage = subject.writes_go_on_within(LEFT).await;
+    let outage =
+        outage.with_context(|| format!("no API {} s after the change", began.elapsed().as_secs()))?;
+    bed.report_time("longest time without API", outage.longest, "30 s");
+    set(Value::Null).await?;
     bed.report_time("the same after the correction", subject.until_writes_go_on().await?.longest, "");
     subject.finish(false).await
 }

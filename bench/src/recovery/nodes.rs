@@ -17,6 +17,8 @@ use super::subject::Subject;
 const DRAIN: Duration = Duration::from_mins(15);
 /// A node stays NotReady at least this long, so that the manager has acted when it returns.
 const AWAY: Duration = Duration::from_mins(1);
+/// Kubernetes evicts the pods of a dead node after five minutes, and does nothing more.
+const PAST_EVICTION: Duration = Duration::from_mins(7);
 
 #[derive(Clone, Copy)]
 enum Fault {
@@ -77,7 +79,7 @@ async fn die_and_return(subject: &Subject<'_>, node: &Node, fault: Fault, target
         bed.report_time(&format!("{what} of {}{leading}: NotReady", node.name()), noticed - began, "");
         bed.report_time(
             "writes go on after NotReady",
-            subject.until_writes_go_on().await?.end - noticed,
+            subject.writes_go_on_within(PAST_EVICTION).await?.end - noticed,
             target,
         );
         tokio::time::sleep_until((noticed + AWAY).into()).await;

@@ -59,7 +59,7 @@ async fn in_zone(bed: &Bed, event: &str, zone: &str, store: &S3, registry: &str)
     let mut subject = Subject::start(bed, event, Some([zone, zone]), json!({})).await?;
     let (secret, backup) = backup_to(store, &subject.namespace)?;
     apply(&bed.admin, &[secret, pull_secret(registry, &subject.namespace)]).await?;
-    subject.patch(&json!({"backup": backup}))?;
+    subject.patch(&json!({"backup": backup})).await?;
     // A restore is meant to lose later writes.
     subject.stop_writer().await?;
     let maps = Api::<ConfigMap>::namespaced(subject.client.clone(), "default");

@@ -6,9 +6,10 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result, ensure};
 use e2e::demo::{self, condition};
 use e2e::lived_in::{Census, furnish_pods};
-use e2e::wait::{TIMEOUT, answer, eventually};
+use e2e::wait::{answer, eventually};
 use e2e::writer::Writer;
 use k8s_openapi::api::core::v1::Secret;
+use kube::api::{Patch, PatchParams};
 use kube::config::{KubeConfigOptions, Kubeconfig};
 use kube::{Api, Client, Config};
 use serde_json::{Value, json};
@@ -72,7 +73,7 @@ impl<'a> Subject<'a> {
             ours("Cluster", NAME, &spec),
             ours("JoinTokenRequest", "worker", &json!({"clusterName": NAME})),
         ];
-        apply(&bed.admin, &objects).await?;
+        answer("the webhooks admit the cluster", || apply(&bed.admin, &objects)).await?;
         let seen = witness::follow(bed.admin.clone(), namespace.clone(), bed.progress.clone());
         let secret = async |name: &str, key: &str| {
             let secret = Api::<Secret>::namespaced(bed.admin.clone(), &namespace).get(name).await?;
@@ -81,7 +82,9 @@ impl<'a> Subject<'a> {
         let token = answer("there is a join token", || secret("worker", "token")).await?;
         let network = Network::scratch().await?;
         e2e::machines::join_worker(&network, "worker", &bed.k0s, &token).await?.detach();
-        let kubeconfig = Kubeconfig::from_yaml(&secret(&format!("{NAME}-kubeconfig"), "value").await?)?;
+        let name = format!("{NAME}-kubeconfig");
+        let kubeconfig =
+            Kubeconfig::from_yaml(&answer("there is a kubeconfig", || secret(&name, "value")).await?)?;
         let mut config = Config::from_custom_kubeconfig(kubeconfig, &KubeConfigOptions::default()).await?;
         // With one connection, the writer would notice the death of only one replica.
         config.headers.push((http::header::CONNECTION, http::HeaderValue::from_static("close")));
@@ -100,13 +103,23 @@ impl<'a> Subject<'a> {
         self.bed.cluster.kubectl(&[&["-n", &self.namespace], args].concat())
     }
 
-    pub fn patch(&self, spec: &Value) -> Result<()> {
-        let patch = json!({"spec": spec}).to_string();
-        self.kubectl(&["patch", "clusters.k0smotron.io", NAME, "--type=merge", "-p", &patch]).map(drop)
+    /// A webhook may be on a node that another event has killed.
+    pub async fn patch(&self, spec: &Value) -> Result<()> {
+        let api = Api::<api::HostedCluster>::namespaced(self.bed.admin.clone(), &self.namespace);
+        let (params, patch) = (PatchParams::default(), Patch::Merge(json!({"spec": spec})));
+        answer("the change is admitted", || async {
+            Ok(api.patch_metadata(NAME, &params, &patch).await.map(drop)?)
+        })
+        .await
     }
 
     /// Waits until writes succeed steadily. The outage is that since the last call.
     pub async fn until_writes_go_on(&self) -> Result<Outage> {
+        // Long enough for two of Kubernetes' compactions.
+        self.writes_go_on_within(Duration::from_mins(10)).await
+    }
+
+    pub async fn writes_go_on_within(&self, limit: Duration) -> Result<Outage> {
         let (began, writer) = (Instant::now(), self.writer.as_ref().context("the writer has stopped")?);
         let mut outage = Outage { longest: Duration::ZERO, end: began };
         while outage.end.elapsed() < STEADY {
@@ -115,12 +128,7 @@ impl<'a> Subject<'a> {
             if gap > GAP {
                 outage.end = Instant::now();
             }
-            // Long enough for Kubernetes' own eviction and compaction, which take five minutes each.
-            ensure!(
-                began.elapsed() < 2 * TIMEOUT,
-                "writes still fail after ten minutes: {:?}",
-                writer.first_error()
-            );
+            ensure!(began.elapsed() < limit, "writes still fail after {limit:?}: {:?}", writer.first_error());
             tokio::time::sleep(Duration::from_millis(250)).await;
         }
         Ok(outage)

@@ -49,7 +49,7 @@ pub async fn fill_with_updates(bed: &Bed, event: &str) -> Result<()> {
     // If it were left full, compaction would make room.
     fill(&subject, 5, Duration::ZERO).await?;
     let began = Instant::now();
-    subject.patch(&size("3Gi"))?;
+    subject.patch(&size("3Gi")).await?;
     eventually("the file system has grown", || async {
         tokio::time::sleep(Duration::from_secs(3)).await;
         let table = subject.kubectl(&["exec", &format!("kmc-{NAME}-etcd-0"), "--", "df", "-Pm"])?;
@@ -87,6 +87,8 @@ async fn fill(subject: &Subject<'_>, objects: usize, full_for: Duration) -> Resu
                 api.replace(&name, &params, &object).await
             }
         };
+        // The client would repeat a write to a crashed etcd for many minutes.
+        let write = async { anyhow::Ok(tokio::time::timeout(Duration::from_secs(30), write).await??) };
         match tokio::join!(write, tokio::time::sleep(PACE)).0.map_err(|error| error.to_string()) {
             Err(error) if error.contains("database space exceeded") => {
                 refused.get_or_insert(last);
