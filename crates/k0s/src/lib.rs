@@ -14,6 +14,7 @@ mod config_fields;
 mod controller_flags;
 mod controllers;
 mod download;
+mod duration;
 mod etcd_member;
 mod features;
 mod fixed;
@@ -45,6 +46,7 @@ pub use controllers::{
     CONTROLLER_LEASE_PREFIX, ControlNodeFact, Controllers, LEADER_LEASE, LeaseFact, Liveness, MemberFact,
 };
 pub use download::{ARCHITECTURES, Binary, Checksums, Download, DownloadError, binaries};
+pub use duration::{LONGEST_DURATION, parse_duration};
 pub use etcd_member::LeaveLevel;
 pub use features::Feature;
 pub use fixed::fixed;

@@ -346,28 +346,11 @@ fn repository(text: &str) -> anyhow::Result<String> {
 
 /// Parses a duration as Go writes it: `15s`, `1m30s`, `250ms`.
 pub(crate) fn go_duration(text: &str) -> anyhow::Result<Duration> {
-    let mut total = Duration::ZERO;
-    let mut rest = text;
-    while !rest.is_empty() {
-        let digits = rest.find(|c: char| !c.is_ascii_digit() && c != '.').unwrap_or(rest.len());
-        let letters = rest[digits..].find(|c: char| c.is_ascii_digit()).map_or(rest.len(), |at| digits + at);
-        let Ok(number) = rest[..digits].parse::<f64>() else {
-            bail!("invalid duration {text:?}; use for example 15s or 1m30s")
-        };
-        let unit = match &rest[digits..letters] {
-            "ms" => 0.001,
-            "s" => 1.0,
-            "m" => 60.0,
-            "h" => 3600.0,
-            unit => bail!("invalid duration {text:?}: the unit {unit:?} is not one of ms, s, m, h"),
-        };
-        total += Duration::from_secs_f64(number * unit);
-        rest = &rest[letters..];
-    }
-    if text.is_empty() {
-        bail!("the duration is empty; use for example 15s");
-    }
-    Ok(total)
+    // The clock can add that much to any time.
+    let parsed = k0s::parse_duration(text).and_then(|it| it.min(k0s::LONGEST_DURATION).try_into().ok());
+    parsed.with_context(|| {
+        format!("invalid duration {text:?}; use for example 15s or 1m30s, from 0 to 2562047h")
+    })
 }
 
 #[cfg(test)]
@@ -465,6 +448,15 @@ mod tests {
     fn durations_are_parsed_as_in_go() {
         assert_eq!(go_duration("1m30s").unwrap(), Duration::from_secs(90));
         assert_eq!(go_duration("250ms").unwrap(), Duration::from_millis(250));
-        assert!(go_duration("15").is_err());
+        for (text, is_valid) in [
+            ("0", true),
+            ("500us", true),
+            ("9999999h", true),
+            ("15", false),
+            ("-1s", false),
+            ("99999999999999999999h", false),
+        ] {
+            assert_eq!(parse(&[&format!("--sync-period={text}")]).is_ok(), is_valid, "{text}");
+        }
     }
 }

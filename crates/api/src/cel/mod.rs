@@ -31,7 +31,7 @@ pub(crate) const VERSION: &str = r"^v?[0-9]+\\.[0-9]+\\.[0-9]+(-[0-9A-Za-z.]+)?(
 
 /// A pattern and not `duration()`, whose error the API server would show instead of our message.
 const IS_DURATION: &str =
-    "self == '' || self == '0' || self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')";
+    "self == '' || self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nu\u{b5}\u{3bc}m]?s|m|h))+)$')";
 
 /// Appends a rule to a schema.
 fn append(schema: &mut Value, rule: Value) {

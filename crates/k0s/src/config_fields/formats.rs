@@ -39,14 +39,5 @@ pub fn is_tag(text: &str) -> bool {
 
 /// Whether Go reads this as a duration.
 pub fn is_duration(text: &str) -> bool {
-    let text = text.strip_prefix(['+', '-']).unwrap_or(text);
-    let in_number = |letter: char| letter.is_ascii_digit() || letter == '.';
-    let is_unit = |unit| ["", "ns", "us", "\u{b5}s", "\u{3bc}s", "ms", "s", "m", "h"].contains(&unit);
-    text == "0"
-        || (text.starts_with(in_number)
-            && !text.ends_with(in_number)
-            && text.split(in_number).all(is_unit)
-            && text
-                .split(char::is_alphabetic)
-                .all(|number| number.is_empty() || number.parse::<f64>().is_ok()))
+    crate::parse_duration(text).is_some()
 }
