@@ -227,6 +227,12 @@ impl HostedControlPlaneSpec {
         Some((schedule, non_empty(job.rule.as_ref()).unwrap_or(DEFRAG_RULE)))
     }
 
+    /// The times of that schedule.
+    pub fn defragmentation_times(&self) -> Option<Result<crate::Schedule, cluster_api::ValidationError>> {
+        let zone = self.etcd()?.defrag_job.as_ref()?.time_zone.as_deref();
+        Some(crate::Schedule::read("spec.storage.etcd.defragJob", self.defragmentation()?.0, zone))
+    }
+
     /// Size and storage class of each NATS volume.
     pub fn nats_volume(&self) -> (Quantity, Option<&str>) {
         volume(self.nats_persistence())

@@ -129,10 +129,20 @@ pub struct Rollout {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct RolloutWindow {
-    /// When the window opens, in cron notation (UTC).
+    /// When the window opens, as for a CronJob.
     #[schemars(length(min = 1))]
     pub schedule: String,
+    /// The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time_zone: Option<String>,
     /// Minutes for which the window stays open.
     #[schemars(range(min = 1))]
     pub duration_minutes: i32,
+}
+
+impl RolloutWindow {
+    /// When it opens.
+    pub fn openings(&self) -> Result<crate::Schedule, cluster_api::ValidationError> {
+        crate::Schedule::read("spec.rollout.window", &self.schedule, self.time_zone.as_deref())
+    }
 }

@@ -120,15 +120,19 @@ pub struct VolumeRequest {
 
 /// Regular defragmentation of etcd.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
 pub struct DefragJob {
     /// Whether it is enabled. Default false.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = false))]
     pub enabled: Option<bool>,
-    /// When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less than an hour. Default `0 12 * * *`.
+    /// When it runs, as for a CronJob. Each cluster adds a fixed delay of less than an hour. Default `0 12 * * *`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(extend("default" = "0 12 * * *"))]
     pub schedule: Option<String>,
+    /// The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time_zone: Option<String>,
     /// A member is defragmented if this expression is true for it. It may use `dbSize`, `dbSizeInUse`, `dbSizeFree`,
     /// `dbQuota` and `dbQuotaUsage`.
     #[serde(default, skip_serializing_if = "Option::is_none")]

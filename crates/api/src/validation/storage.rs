@@ -3,29 +3,23 @@
 use cluster_api::ValidationError;
 
 use super::text;
+use crate::DatabaseSize;
 use crate::defaults::{Backend, PersistenceType};
 use crate::hosted::{ExternalEtcd, HostedControlPlaneSpec, StorageType};
-use crate::{DatabaseSize, Schedule};
 
 const EXTERNAL: &str = "spec.storage.etcd.external";
 
 pub(super) fn errors(spec: &HostedControlPlaneSpec) -> Vec<ValidationError> {
-    let mut errors = Vec::new();
+    let backend = spec.backend();
+    let window = spec.rollout.as_ref().and_then(|rollout| Some(rollout.window.as_ref()?.openings()));
+    let schedules = [spec.defragmentation_times().filter(|_| backend == Backend::Members), window];
+    let mut errors: Vec<_> = schedules.into_iter().filter_map(|it| it?.err()).collect();
     let mut error =
         |path: &str, value: &str, remedy: &str| errors.push(ValidationError::new(path, value, remedy));
-    let backend = spec.backend();
-    if let Some((schedule, rule)) = spec.defragmentation().filter(|_| backend == Backend::Members) {
-        if let Err(why) = schedule.parse::<Schedule>() {
-            error("spec.storage.etcd.defragJob.schedule", schedule, &why);
-        }
-        if let Err(why) = DatabaseSize::default().meets(rule) {
-            error("spec.storage.etcd.defragJob.rule", rule, &why);
-        }
-    }
-    if let Some(window) = spec.rollout.as_ref().and_then(|rollout| rollout.window.as_ref())
-        && let Err(why) = window.schedule.parse::<Schedule>()
+    if let Some((_, rule)) = spec.defragmentation().filter(|_| backend == Backend::Members)
+        && let Err(why) = DatabaseSize::default().meets(rule)
     {
-        error("spec.rollout.window.schedule", &window.schedule, &why);
+        error("spec.storage.etcd.defragJob.rule", rule, &why);
     }
     if let Some(why) = spec.loss_by_hibernation().filter(|_| spec.hibernates()) {
         error("spec.hibernate", "true", &format!("{why}; remove it"));

@@ -3,7 +3,7 @@
 //! The manager does it instead of a CronJob, because only it knows whether members are changing or restarting. A manager
 //! that has restarted asks the members again, and those that are done no longer meet the rule or have nothing to gain.
 
-use api::{DatabaseSize, Schedule};
+use api::DatabaseSize;
 use jiff::{SignedDuration, Timestamp};
 use sha2::{Digest as _, Sha256};
 
@@ -42,7 +42,7 @@ pub enum Defragment {
 /// When the current or next defragmentation begins.
 pub fn start(seen: &Observed) -> Option<Timestamp> {
     let runs = seen.storage().runs_etcd() && !hibernation::applies(seen) && !kept::has_cron_job(seen);
-    let schedule: Schedule = seen.spec.defragmentation().filter(|_| runs)?.0.parse().ok()?;
+    let schedule = seen.spec.defragmentation_times().filter(|_| runs)?.ok()?;
     let last = seen.status.etcd.as_ref().and_then(|etcd| Some(etcd.last_defragmentation.as_ref()?.0));
     let [first, second, ..] = <[u8; 32]>::from(Sha256::digest(&seen.origin.uid));
     let share = f64::from(u16::from_be_bytes([first, second])) / 65536.0;

@@ -96,8 +96,9 @@ pub fn has_cron_job(seen: &Observed) -> bool {
 /// Whether that ends now. It knows nothing of restarts, and our client Service would select its pods.
 pub fn cron_job_ends(seen: &Observed) -> bool {
     let settings = recognition::record(seen.etcd.as_ref()).and_then(|record| record.cron_job);
+    let zone = seen.spec.etcd().and_then(|etcd| etcd.defrag_job.as_ref()?.time_zone.as_ref());
     settings.is_some_and(|(schedule, rule)| {
-        !seen.sets().all(is) || seen.spec.defragmentation() != Some((&schedule, &rule))
+        zone.is_some() || !seen.sets().all(is) || seen.spec.defragmentation() != Some((&schedule, &rule))
     })
 }
 
