@@ -154,7 +154,8 @@ impl Identities {
     /// Reads the output of one or more runs of `age-keygen`.
     pub fn parse(file: &[u8]) -> Result<Self, Failure> {
         let text = Hidden::of_secret(file);
-        let lines = text.expose().lines().map(str::trim).zip(1_usize..);
+        let lines = text.expose().lines().flat_map(|it| it.trim().split('\r'));
+        let lines = lines.map(|it| it.trim_start_matches('\u{feff}').trim()).zip(1_usize..);
         let lines = lines.filter(|(line, _)| !line.is_empty() && !line.starts_with('#'));
         if lines.clone().nth(MOST_IDENTITIES).is_some() {
             let detail =

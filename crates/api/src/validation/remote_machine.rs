@@ -50,7 +50,7 @@ impl Validate for RemoteMachineSpec {
             ));
         }
         for (index, key) in self.host_keys.iter().enumerate() {
-            let fingerprint = key.strip_prefix("SHA256:").is_some_and(|rest| rest.len() >= 43);
+            let fingerprint = key.trim_start().strip_prefix("SHA256:").is_some_and(|rest| rest.len() >= 43);
             let line = key.split_whitespace().count() >= 2;
             if !fingerprint && !line {
                 errors.push(ValidationError::new(

@@ -66,20 +66,16 @@ pub(crate) fn pins_of(
     }
     let mut allowed = BTreeSet::new();
     for (index, key) in keys.iter().enumerate() {
-        let key = key.trim();
-        if key.starts_with("SHA256:") {
-            allowed.insert(key.trim_end_matches('=').to_owned());
-        } else {
-            let parsed = PublicKey::from_openssh(key).map_err(|_| {
-                HostKeysError(format!(
-                    "{spec}.hostKeys[{index}] is neither a fingerprint (SHA256:...) nor a public key line (ssh-ed25519 AAAA...)"
-                ))
-            })?;
-            allowed.insert(fingerprint(&parsed));
-        }
+        allowed.extend(pasted(key, address, port).ok_or_else(|| {
+            HostKeysError(format!(
+                "{spec}.hostKeys[{index}] is neither a fingerprint (SHA256:...), a public key line (ssh-ed25519 AAAA...) nor the \
+                 output of ssh-keyscan or ssh-keygen -l"
+            ))
+        })?);
     }
     let mut revoked = BTreeSet::new();
-    for (index, line) in known_hosts.unwrap_or_default().lines().enumerate() {
+    let lines = known_hosts.unwrap_or_default().replace("\r\n", "\n");
+    for (index, line) in lines.split(['\r', '\n']).enumerate() {
         let mut words = line.split_whitespace().peekable();
         let list = if words.next_if_eq(&"@revoked").is_some() { &mut revoked } else { &mut allowed };
         let (Some(hosts), Some(algorithm), Some(key)) = (words.next(), words.next(), words.next()) else {
@@ -107,6 +103,35 @@ pub(crate) fn pins_of(
         )));
     }
     Ok(allowed)
+}
+
+/// The fingerprints in one entry of `hostKeys`; `None` if it has none. A scan of one host counts whatever name it used,
+/// because the entry is in that host's spec.
+fn pasted(entry: &str, address: &str, port: u16) -> Option<Vec<String>> {
+    let lines = entry.trim_start_matches('\u{feff}').split(['\r', '\n']).map(str::trim);
+    let revoked = lines.clone().filter_map(|it| host_and_fingerprint(it.strip_prefix("@revoked")?));
+    let revoked: BTreeSet<_> = revoked.map(|(_, key)| key).collect();
+    let lines: Vec<_> =
+        lines.filter(|it| !it.starts_with(['#', '@'])).filter_map(host_and_fingerprint).collect();
+    let first = lines.first()?.0;
+    let is_of_one_host = lines.iter().all(|(host, _)| *host == first);
+    let own = lines
+        .into_iter()
+        .filter(|(host, _)| is_of_one_host || host.is_none_or(|it| names(it, address, port)));
+    Some(own.map(|(_, key)| key).filter(|key| !revoked.contains(key)).collect())
+}
+
+fn host_and_fingerprint(line: &str) -> Option<(Option<&str>, String)> {
+    let words: Vec<_> = line.split_whitespace().take(4).collect();
+    let key =
+        |at: usize| Some(fingerprint(&PublicKey::from_openssh(&words.get(at..at + 2)?.join(" ")).ok()?));
+    let hash = |at: usize| {
+        Some(words.get(at).filter(|it| it.starts_with("SHA256:"))?.trim_end_matches(['=', '.']).to_owned())
+    };
+    let alone = key(0).or_else(|| hash(0)).map(|it| (None, it));
+    // ssh-keyscan and `ssh-keygen -lF` begin with the host. `ssh-keygen -l` has it, or a comment, after the fingerprint.
+    let after_host = || Some((words.first().copied(), key(1).or_else(|| hash(2))?));
+    alone.or_else(after_host).or_else(|| Some((words.get(2).copied(), hash(1)?)))
 }
 
 pub(super) fn fingerprint(key: &PublicKey) -> String {
@@ -179,6 +204,29 @@ mod tests {
         let fingerprint = by_line.first().unwrap().clone();
         assert!(fingerprint.starts_with("SHA256:"));
         assert_eq!(pins(&[fingerprint], None, "h", 22).unwrap(), by_line);
+    }
+
+    #[test]
+    fn the_output_of_openssh_can_be_pasted() {
+        let (plain, other) = (pins(&[KEY.into()], None, "h", 22).unwrap(), KEY.replace("IeZJ", "IeZK"));
+        let hash = plain.first().unwrap();
+        for entry in [
+            format!("[alias]:2222 {KEY}"),
+            format!("# h:22 SSH-2.0-OpenSSH_9.2\r\nh\t{KEY} \r\n"),
+            format!("neighbour {other}\nh {KEY}"),
+            format!("h {other}\nh {KEY}\n@revoked * {other}"),
+            format!("256 {hash} root@h (ED25519)"),
+            format!("256 SHA256:other neighbour (RSA)\n256 {hash} h (ED25519)"),
+            format!("# Host h found: line 1\nh ED25519 {hash}"),
+            format!(" {hash}. "),
+            format!("{KEY} SHA256:comment"),
+        ] {
+            assert_eq!(pins(std::slice::from_ref(&entry), None, "h", 22).unwrap(), plain, "{entry}");
+        }
+        assert_eq!(pins(&[], Some(&format!("# h\rh {KEY}\r")), "h", 22).unwrap(), plain);
+        for marker in ["#", "@revoked", "@cert-authority h"] {
+            assert!(pins(&[format!("{marker} {KEY}")], None, "h", 22).is_err(), "{marker}");
+        }
     }
 
     #[test]

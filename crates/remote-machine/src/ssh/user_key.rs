@@ -63,8 +63,7 @@ impl UserKey {
             .map(|line| Certificate::from_openssh(line.trim()))
             .transpose()
             .map_err(|_| UserKeyError("the certificate is not an OpenSSH user certificate".into()))?;
-        // Copied texts may have line ends of Windows and surrounding blanks. No format needs them.
-        let text = Zeroizing::new(text.trim().replace('\r', "") + "\n");
+        let text = Zeroizing::new(as_saved(text));
         // Keys with the same digest share a login on a jump host, so it is not shortened.
         let certified = certificate.as_ref().and_then(|it| it.to_bytes().ok()).unwrap_or_default();
         let digest =
@@ -84,6 +83,18 @@ impl UserKey {
     pub fn digest(&self) -> &str {
         &self.digest
     }
+}
+
+/// Undoes what copying does to a key: blanks around lines, empty lines, and line ends that were converted, escaped or
+/// turned into spaces.
+fn as_saved(pasted: &str) -> String {
+    let (mut text, mut is_in_marker) = (String::with_capacity(pasted.len() + 1), false);
+    for word in pasted.split("\\n").flat_map(|it| it.split("\\r")).flat_map(str::split_whitespace) {
+        is_in_marker = (is_in_marker || matches!(word, "-----BEGIN" | "-----END")) && !word.ends_with('-');
+        text.push_str(word);
+        text.push(if is_in_marker || matches!(word, "Proc-Type:" | "DEK-Info:") { ' ' } else { '\n' });
+    }
+    text
 }
 
 fn kind(text: &str, passphrase: Option<&str>) -> Result<Kind, UserKeyError> {
@@ -152,4 +163,15 @@ fn der(text: &str) -> Zeroizing<Vec<u8>> {
             .collect(),
     );
     Zeroizing::new(STANDARD.decode(body.as_bytes()).unwrap_or_default())
+}
+
+#[test]
+fn r_28_a_key_is_read_however_it_was_pasted() {
+    use russh::keys::ssh_key::{LineEnding, private::Ed25519Keypair};
+    let saved = PrivateKey::from(Ed25519Keypair::from_seed(&[7; 32])).to_openssh(LineEnding::LF).unwrap();
+    assert_eq!(as_saved(&saved), *saved);
+    for end in ["  \n", "\r", "\t\r\n    ", "\n\n", "\u{a0}\n", " ", "\\n", "\\r\\n"] {
+        let pasted = UserKey::parse(&saved.replace('\n', end), None, None).unwrap();
+        assert_eq!(pasted, UserKey::parse(&saved, None, None).unwrap(), "{end:?}");
+    }
 }
