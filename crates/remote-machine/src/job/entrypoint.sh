@@ -10,7 +10,8 @@ to_host() { eval "$SCP"' ${SSH_PORT:+-P "$SSH_PORT"} "$1" "$SCP_HOST:$2"'; }
 digest() {
   report='' last='' before=''
   while IFS= read -r line || [ -n "$line" ]; do
-    line=${line%"$cr"}
+    # Each terminal adds one, and sudo has its own.
+    while [ "${line%"$cr"}" != "$line" ]; do line=${line%"$cr"}; done
     case $line in
       *"k0smotron-report: "*) report="$report$nl${line#*k0smotron-report: }" ;;
       *k0smotron-exit:*) code=${line##*:} ;;
@@ -28,7 +29,8 @@ step() {
 }
 main() {
   # scp has no sudo, so the batch goes to a private directory. A pod that was killed may have left one.
-  message=$(printf '%s\n' "rm -rf $STAGE.* 2> /dev/null; d=\$(mktemp -d $STAGE.XXXXXX) && echo \"k0smotron-report: \$d\"" |
+  # With ssh -tt, standard input never ends and is echoed, so the line exits and does not spell the mark of a report.
+  message=$(printf '%s\n' "rm -rf $STAGE.* 2> /dev/null; d=\$(mktemp -d $STAGE.XXXXXX) && echo k0smotron-report': '\"\$d\"; exit" |
     step sshCommand on_host sh) || return
   dir=${message#"report$nl"}
   case $dir in "$STAGE".??????) ;; *) return 1 ;; esac

@@ -130,6 +130,23 @@ async fn r41_a_second_pod_continues_the_run_and_the_clean_up_leaves_nothing() {
 }
 
 #[tokio::test]
+async fn r41_a_command_that_forces_a_terminal_bootstraps_and_cleans_the_host() {
+    let host = Host::start();
+    host.add_k0s();
+    host.add_user("admin", true);
+    host.sh("su admin -c 'sudo -n true'");
+    let (mut pod, job) = (Pod::new(&host, "admin"), job_of("a", worker("")));
+    pod.remote.spec.provision_job.as_mut().unwrap().ssh_command.as_mut().unwrap().push_str(" -tt");
+    let all = async {
+        batch::log_in(&pod, &job.working_dir, &job.payload.files).await.unwrap();
+        assert_eq!(batch::provision(&pod, &job).await.unwrap().host.operating_system, "linux");
+        assert_eq!(batch::clean_up(&pod, &undo(&job)).await.unwrap(), CleanedUp::Clean(Vec::new()));
+    };
+    tokio::time::timeout(Duration::from_mins(2), all).await.unwrap();
+    host.nothing_left().await;
+}
+
+#[tokio::test]
 async fn r42_a_host_that_refuses_the_job_or_is_in_use_stays_as_it_was_unless_forced() {
     let host = Host::start();
     host.add_k0s();
