@@ -19,7 +19,7 @@ pub struct Options {
     /// The cluster
     name: Target,
     /// The name of the Snapshot; by default the cluster's name with a random suffix
-    #[arg(long, value_name = "SNAPSHOT")]
+    #[arg(long, value_name = "SNAPSHOT", value_parser = crate::find::snapshot_name)]
     to: Option<String>,
     /// How long to wait until the Snapshot is Ready
     #[arg(long, default_value = "30m", value_parser = api::time_to_live::parse)]
@@ -62,8 +62,10 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
         let describe = management.command("describe", cluster);
         format!("Snapshot {name} is still under way after {:?}; see `{describe}`", options.timeout)
     })??;
-    let [bucket, path] = ["/spec/stored/s3/bucket", "/spec/stored/path"].map(|it| text(&stored, it));
-    output::note(&format!("Stored and read back: s3://{bucket}/{path} ({})", size(&stored)));
+    let s3: api::backup::S3 =
+        serde_json::from_value(stored["spec"]["stored"]["s3"].clone()).unwrap_or_default();
+    let place = s3.place(text(&stored, "/spec/stored/path"));
+    output::note(&format!("Stored and read back: {place} ({})", size(&stored)));
     output::result(&format!("{name}\n"))
 }
 

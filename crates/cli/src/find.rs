@@ -9,6 +9,8 @@ use serde_json::Value;
 use crate::management::{Management, kind, refusal};
 use crate::object::owner;
 
+const OUR_GROUP: &str = "k0smotron.io";
+
 /// `NAME`, or `KIND/NAME` as in kubectl.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Target {
@@ -29,10 +31,12 @@ impl FromStr for Target {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let (kind, name) = text.split_once('/').unwrap_or(("", text));
-        let is_hosted = match &*kind.to_lowercase() {
-            "" | "cluster" | "clusters" => None,
-            "kmc" | "cluster.k0smotron.io" | "clusters.k0smotron.io" => Some(true),
-            "cl" | "cluster.cluster.x-k8s.io" | "clusters.cluster.x-k8s.io" => Some(false),
+        let is_hosted = match [(["kmc", "cluster"], OUR_GROUP), (["cl", "cluster"], "cluster.x-k8s.io")]
+            .map(|(names, group)| means(kind, &names, group))
+        {
+            [true, true] => None,
+            [true, false] => Some(true),
+            [false, true] => Some(false),
             _ => {
                 return Err(format!(
                     "the kind {kind:?} is unknown; use kmc, cl, or only the name of the cluster"
@@ -45,6 +49,26 @@ impl FromStr for Target {
         }
         Ok(Self { name: name.to_owned(), is_hosted })
     }
+}
+
+/// The name of a Snapshot, also from the output of `kubectl get -o name`.
+pub fn snapshot_name(text: &str) -> Result<String, String> {
+    let (kind, name) = text.trim().split_once('/').unwrap_or(("", text.trim()));
+    let short = api::kinds::Kind::named("Snapshot").map_or(&[][..], |it| it.short_names);
+    let is_snapshot = means(kind, &["snapshot"], OUR_GROUP) || means(kind, short, OUR_GROUP);
+    is_snapshot
+        .then(|| name.to_owned())
+        .ok_or_else(|| format!("the kind {kind:?} is not that of a Snapshot; use only its name"))
+}
+
+/// Whether kubectl's `TYPE[.VERSION][.GROUP]` can mean this kind. The group may be cut short.
+fn means(typed: &str, names: &[&str], group: &str) -> bool {
+    let typed = typed.to_lowercase();
+    let (name, rest) = typed.split_once('.').unwrap_or((&typed, ""));
+    let rest = ["v1beta1.", "v1beta2."].iter().find_map(|it| rest.strip_prefix(it)).unwrap_or(rest);
+    typed.is_empty()
+        || (group.starts_with(rest)
+            && names.iter().any(|it| *it == name || Some(*it) == name.strip_suffix('s')))
 }
 
 /// The objects with that name. There is at least one.
@@ -109,6 +133,23 @@ mod tests {
 
     fn forbidden() -> Result<Option<Value>> {
         Err(kube::Error::Api(Box::new(kube::core::Status { code: 403, ..Default::default() })).into())
+    }
+
+    #[test]
+    fn kinds_are_spelt_as_for_kubectl() {
+        for kind in ["", "snapshot.k0smotron.io/", "Snapshots/", "snapshots.v1beta2.k0smotron.io/"] {
+            assert_eq!(snapshot_name(&format!("{kind}nightly")).unwrap(), "nightly");
+        }
+        assert!(
+            snapshot_name("snapshot.longhorn.io/nightly").is_err() && snapshot_name("kmc/nightly").is_err()
+        );
+        let kinds =
+            ["Cluster.v1beta1.k0smotron.io/a", "clusters.k0smotron/a", "cl.cluster.x-k8s.io/a", "clusters/a"];
+        assert_eq!(
+            kinds.map(|it| it.parse::<Target>().unwrap().is_hosted),
+            [Some(true), Some(true), Some(false), None]
+        );
+        assert!("cluster.postgresql.cnpg.io/a".parse::<Target>().is_err());
     }
 
     #[test]

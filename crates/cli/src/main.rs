@@ -26,8 +26,10 @@ mod support;
 mod token;
 mod up;
 
+use std::ffi::OsString;
 use std::process::ExitCode;
 
+use clap::error::{ContextKind, ContextValue};
 use clap::{Parser, Subcommand};
 
 use management::Management;
@@ -81,13 +83,31 @@ async fn main() -> ExitCode {
     if program.is_some_and(|name| name.starts_with(CONVERTER)) {
         words.insert(1, "convert".into());
     }
-    match Box::pin(run(Arguments::parse_from(words))).await {
+    match Box::pin(run(parse(&words).unwrap_or_else(|error| error.exit()))).await {
         Ok(code) => code,
         Err(error) => {
             output::note(&format!("Error: {}", output::cause(&error)));
             ExitCode::FAILURE
         }
     }
+}
+
+/// Where a command takes one cluster, kubectl's `KIND NAME` is read as `KIND/NAME`.
+fn parse(words: &[OsString]) -> Result<Arguments, clap::Error> {
+    Arguments::try_parse_from(words).or_else(|error| {
+        let Some(ContextValue::String(surplus)) = error.get(ContextKind::InvalidArg) else {
+            return Err(error);
+        };
+        let joined = |at: usize| {
+            let target = format!("{}/{surplus}", words[at - 1].to_str()?);
+            target
+                .parse::<find::Target>()
+                .ok()
+                .filter(|_| words[at] == **surplus && !surplus.starts_with('-'))?;
+            Arguments::try_parse_from([&words[..at - 1], &[target.into()], &words[at + 1..]].concat()).ok()
+        };
+        (1..words.len()).find_map(joined).ok_or(error)
+    })
 }
 
 async fn run(Arguments { management, command }: Arguments) -> anyhow::Result<ExitCode> {
@@ -111,4 +131,13 @@ async fn run(Arguments { management, command }: Arguments) -> anyhow::Result<Exi
 #[test]
 fn the_arguments_are_consistent() {
     <Arguments as clap::CommandFactory>::command().debug_assert();
+}
+
+#[test]
+fn a_kind_may_stand_before_the_name() {
+    let read =
+        |line: &str| parse(&line.split(' ').map(OsString::from).collect::<Vec<_>>()).map(|it| it.command);
+    let command = read("plugin --as admin kubeconfig kmc shop -n lab").unwrap();
+    assert!(matches!(command, Command::Kubeconfig { name } if name == find::Target::hosted("shop")));
+    assert!(read("plugin kubeconfig pod shop").is_err() && read("plugin kubeconfig kmc --typo").is_err());
 }

@@ -1,6 +1,7 @@
 //! The management cluster, as the user's kubeconfig leads to it.
 
-use std::path::PathBuf;
+mod options;
+
 use std::pin::pin;
 use std::time::Duration;
 
@@ -11,39 +12,17 @@ use kube::runtime::watcher;
 use kube::{Api, Client, Resource};
 use reconcile::connection;
 use serde_json::{Value, json};
+use tower::BoxError;
 use tower::timeout::TimeoutLayer;
+use tower::util::MapErrLayer;
+
+pub use options::Options;
 
 /// How long the beginning of an answer may take. The API server waits up to 30 s for a webhook.
 const ANSWER: Duration = Duration::from_secs(40);
 const CONNECTION: Duration = Duration::from_secs(10);
 /// The delay before a watch that has failed is started again.
 const WATCH_AGAIN: Duration = Duration::from_secs(1);
-
-#[derive(clap::Args)]
-#[command(next_help_heading = "Management cluster")]
-#[group(id = "management")]
-pub struct Options {
-    /// The kubeconfig, instead of the one that kubectl uses
-    #[arg(long, global = true)]
-    kubeconfig: Option<PathBuf>,
-    /// The context in the kubeconfig
-    #[arg(long, global = true)]
-    context: Option<String>,
-    /// The namespace, instead of that of the context
-    #[arg(long, short, global = true)]
-    namespace: Option<String>,
-}
-
-impl Options {
-    /// The flags with which another command reaches the same cluster and namespace. Without them, a line that the user
-    /// copies could delete an object of the same name in the default cluster.
-    fn flags(&self, namespace: &str) -> String {
-        let kubeconfig = self.kubeconfig.as_ref().map(|path| format!("--kubeconfig={}", path.display()));
-        let context = self.context.as_ref().map(|name| format!("--context={name}"));
-        let all = kubeconfig.iter().chain(&context).map(String::as_str).chain(["-n", namespace]);
-        all.map(bootstrap_data::quote_posix).collect::<Vec<_>>().join(" ")
-    }
-}
 
 #[derive(Clone)]
 pub struct Management {
@@ -73,11 +52,21 @@ pub fn refusal(error: &anyhow::Error) -> Option<u16> {
 
 impl Management {
     pub fn connect(options: &Options) -> Result<Self> {
-        let mut config = connection::of_process(options.kubeconfig.as_deref(), options.context.as_deref())
-            .context("cannot use the kubeconfig; see --kubeconfig and --context")?;
+        let (mut config, context) =
+            options.config().context("cannot use the kubeconfig; see --kubeconfig and --context")?;
         config.connect_timeout = Some(CONNECTION);
         let namespace = options.namespace.clone().unwrap_or_else(|| config.default_namespace.clone());
-        let client = connection::builder(config)?.with_layer(&TimeoutLayer::new(ANSWER)).build();
+        let limit =
+            options.request_timeout.map_or(ANSWER, |it| if it.is_zero() { Duration::MAX } else { it });
+        let server =
+            config.cluster_url.authority().and_then(|it| it.as_str().rsplit('@').next()).unwrap_or_default();
+        let context = context.map(|name| format!(" (context {name})")).unwrap_or_default();
+        let failure = format!("no answer from the server {server}{context}");
+        let named = move |error: BoxError| BoxError::from(anyhow::Error::from_boxed(error).context(failure));
+        let client = connection::builder(config)?
+            .with_layer(&TimeoutLayer::new(limit))
+            .with_layer(&MapErrLayer::new(named))
+            .build();
         Ok(Self { client, flags: options.flags(&namespace), namespace })
     }
 
@@ -160,12 +149,4 @@ impl Management {
     pub fn kubectl(&self, verb: &str, names: &str) -> String {
         format!("kubectl {verb} {} {names}", self.flags)
     }
-}
-
-#[test]
-fn suggested_commands_reach_the_cluster_that_the_user_has_chosen() {
-    let mut options = Options { kubeconfig: None, context: None, namespace: None };
-    assert_eq!(options.flags("n"), "-n n");
-    (options.kubeconfig, options.context) = (Some("my file".into()), Some("lab".into()));
-    assert_eq!(options.flags("n"), "'--kubeconfig=my file' --context=lab -n n");
 }

@@ -30,7 +30,7 @@ pub struct Options {
     /// The cluster
     name: Target,
     /// The Snapshot; `describe` shows the newest ones
-    #[arg(long, value_name = "SNAPSHOT")]
+    #[arg(long, value_name = "SNAPSHOT", value_parser = crate::find::snapshot_name)]
     from: String,
     /// Replace the cluster's data without asking
     #[arg(long, short)]

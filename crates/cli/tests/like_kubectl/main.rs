@@ -48,6 +48,26 @@ const CASES: &[(&str, (&str, &str), bool)] = &[
         false,
     ),
 ];
+/// Flags, a replacement in the kubeconfig, and a part of both errors. Without one, the request is allowed.
+const FLAGS: &[(&str, (&str, &str), &str)] = &[
+    ("--as=guest --as-uid=1", SAME, "User \"guest\" cannot"),
+    ("--as guest --as-group=a --as-group system:masters", SAME, ""),
+    ("--request-timeout=30 --disable-compression --cache-dir=c --token=", SAME, ""),
+    ("--request-timeout=0", SAME, ""),
+    ("--insecure-skip-tls-verify", ("name: 127.0.0.1", "name: wrong"), ""),
+    ("--insecure-skip-tls-verify=false", ("name: 127.0.0.1", "name: wrong"), "certificate"),
+    ("--tls-server-name=127.0.0.1", ("name: 127.0.0.1", "name: wrong"), ""),
+    ("-s https://127.0.0.1:PORT", ("name: 127.0.0.1", "name: wrong"), ""),
+    ("--cluster=c --user=u", ("current-context: c", ""), ""),
+    ("--user=stranger", SAME, "stranger"),
+    ("--token=wrong", ("user: u}", "}"), "Unauthorized"),
+    (
+        "--kubeconfig=empty --server=https://127.0.0.1:PORT --certificate-authority=ca.crt --client-certificate=admin.crt --client-key=admin.key",
+        SAME,
+        "",
+    ),
+    ("", ("0.0.0.0:PORT", "127.0.0.1:0"), "server 127.0.0.1:0"),
+];
 const EXEC: &str =
     "exec: {apiVersion: client.authentication.k8s.io/v1beta1, command: /bin/cat, args: [exec], env: null}";
 const SAME: (&str, &str) = ("", "");
@@ -87,11 +107,14 @@ async fn the_plugin_accepts_what_kubectl_accepts() -> Result<()> {
         (Path::new(env!("CARGO_BIN_EXE_kubectl-k0smotron")), ["kubeconfig", "kmc/a"], "no cluster a"),
     ];
     let mut wrong = Vec::new();
-    for (variables, (from, to), by_proxy) in CASES {
+    let cases = CASES.iter().map(|(variables, change, by_proxy)| (*variables, "", change, *by_proxy, ""));
+    let with_flags = FLAGS.iter().map(|(flags, change, refusal)| ("", *flags, change, false, *refusal));
+    for (variables, flags, (from, to), by_proxy, refusal) in cases.chain(with_flags) {
         std::fs::write(dir.join("config"), filled(&KUBECONFIG.replace(from, to)))?;
         for (program, args, answer) in programs {
             let mut command = Command::new(program);
             command
+                .args(filled(flags).split_whitespace())
                 .args(args)
                 .current_dir(&dir)
                 .env_clear()
@@ -100,8 +123,8 @@ async fn the_plugin_accepts_what_kubectl_accepts() -> Result<()> {
             command.envs(filled(variables).split(' ').filter_map(|it| it.split_once('=')));
             let error = String::from_utf8(command.output().await?.stderr)?;
             let was_used = used.swap(false, Ordering::SeqCst);
-            if !error.contains(answer) || was_used != *by_proxy {
-                wrong.push(format!("{args:?} with {variables:?} {to:?}, proxy {was_used}: {error}"));
+            if !error.contains(if refusal.is_empty() { answer } else { refusal }) || was_used != by_proxy {
+                wrong.push(format!("{args:?} {flags} with {variables:?} {to:?}, proxy {was_used}: {error}"));
             }
         }
     }

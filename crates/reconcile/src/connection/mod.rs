@@ -61,6 +61,16 @@ pub fn with_proxy_variables(file: Kubeconfig, context: Option<&str>) -> anyhow::
 
 /// The cluster of this file, else of `KUBECONFIG` or `~/.kube/config`, else the one in which this pod runs.
 pub fn of_process(path: Option<&Path>, context: Option<&str>) -> anyhow::Result<Config> {
+    match kubeconfig_of_process(path)? {
+        None if context.is_none() => {
+            Config::incluster().context("there is no ~/.kube/config, and no service account of a pod")
+        }
+        file => with_proxy_variables(file.unwrap_or_default(), context),
+    }
+}
+
+/// Those files, merged; `None` if none is named and the usual one does not exist.
+pub fn kubeconfig_of_process(path: Option<&Path>) -> anyhow::Result<Option<Kubeconfig>> {
     let paths: Vec<PathBuf> = if let Some(path) = path {
         vec![path.to_owned()]
     } else if let Some(list) = std::env::var_os("KUBECONFIG").filter(|it| !it.is_empty()) {
@@ -72,8 +82,8 @@ pub fn of_process(path: Option<&Path>, context: Option<&str>) -> anyhow::Result<
         let usual = std::env::home_dir().map(|home| home.join(".kube").join("config"));
         usual.into_iter().filter(|it| it.exists()).collect()
     };
-    if paths.is_empty() && context.is_none() {
-        return Config::incluster().context("there is no ~/.kube/config, and no service account of a pod");
+    if paths.is_empty() {
+        return Ok(None);
     }
     let mut merged = Kubeconfig::default();
     for path in paths {
@@ -82,7 +92,7 @@ pub fn of_process(path: Option<&Path>, context: Option<&str>) -> anyhow::Result<
         file.current_context = set(file.current_context);
         merged = merged.merge(file)?;
     }
-    with_proxy_variables(merged, context)
+    Ok(Some(merged))
 }
 
 /// The certificates in PEM text, as [`Config::root_cert`] holds them.
