@@ -73,6 +73,10 @@ fn labels(kind: &Kind) -> Map<String, Value> {
 
 fn crd_version(kind: &Kind, version: Version) -> Value {
     let mut schema = schema(kind, version);
+    // The defaults of the storage version apply to every read.
+    if version == Version::V1Beta2 {
+        crate::kstatus::add_default(kind, &mut schema);
+    }
     // With two copies of their descriptions, a CRD would not fit into the annotation that `kubectl apply` writes.
     schema::finish_kubernetes_types(&mut schema, version == Version::V1Beta2);
     let mut crd_version = json!({

@@ -23,6 +23,7 @@ pub mod hosted;
 mod image;
 pub mod join_token_request;
 pub mod kinds;
+pub mod kstatus;
 pub mod pooled_remote_machine;
 pub mod quantity;
 pub mod reasons;

@@ -24,7 +24,7 @@ fn differences(released: &BTreeMap<String, released::Row>, root: &Value) -> Vec<
             let name = path.rsplit('.').next().unwrap();
             let required = schema["required"].as_array().is_some_and(|all| all.contains(&json!(name)));
             let Some(row) = unseen.remove(&path) else {
-                if required || field.get("default").is_some() {
+                if required || !without_reconciling(field["default"].clone()).is_null() {
                     found.push(format!("{path} is new, but is required or has a default"));
                 }
                 continue;
@@ -37,6 +37,16 @@ fn differences(released: &BTreeMap<String, released::Row>, root: &Value) -> Vec<
     found
 }
 
+/// The one addition to a released default: the status of a new object tells GitOps tools to wait.
+fn without_reconciling(mut default: Value) -> Value {
+    let Some(Value::Array(conditions)) = default.get_mut("conditions") else { return default };
+    conditions.retain(|it| it["type"] != "Reconciling");
+    if conditions.is_empty() {
+        default.as_object_mut().unwrap().remove("conditions");
+    }
+    if default == json!({}) { Value::Null } else { default }
+}
+
 fn of_field(row: &[String], ours: &Value, required: bool) -> Vec<String> {
     let parse = |text: &String| serde_json::from_str::<Value>(text).unwrap_or_default();
     let (default, constraints, mut found) = (parse(&row[2]), parse(&row[3]), Vec::new());
@@ -46,7 +56,7 @@ fn of_field(row: &[String], ours: &Value, required: bool) -> Vec<String> {
     if required && row[1] != "yes" && default.is_null() {
         found.push("is required".to_owned());
     }
-    if ours["default"] != default {
+    if without_reconciling(ours["default"].clone()) != default {
         found.push(format!("has default {} instead of {default}", ours["default"]));
     }
     for (key, value) in ours.as_object().unwrap() {

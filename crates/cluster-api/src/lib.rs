@@ -11,6 +11,7 @@
 pub mod cluster;
 pub mod conditions;
 pub mod contract;
+pub mod kstatus;
 pub mod machine;
 pub mod names;
 mod object;

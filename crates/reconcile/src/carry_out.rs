@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use cluster_api::conditions;
+use cluster_api::kstatus::STALLED;
 use kube::ResourceExt;
 use serde_json::Value;
 
@@ -219,7 +220,11 @@ impl<C: Controller> Driver<C> {
             return if failed { Ok(()) } else { self.clear_failure(key, live, writer).await };
         };
         let mut wanted = serde_json::to_value(wanted).context("cannot serialise the status")?;
-        if failed {
+        let summary = crate::kstatus::summary(&C::SUMMARY, &plan.conditions);
+        if summary.as_ref().is_some_and(|it| it.type_ == STALLED) && live["observedGeneration"].is_number() {
+            // kstatus reads no condition while this lags.
+            set(&mut wanted, "observedGeneration", entry.generation().into());
+        } else if failed {
             // The spec of this generation does not have its full effect yet.
             set(
                 &mut wanted,
@@ -232,6 +237,7 @@ impl<C: Controller> Driver<C> {
             if C::REPORTS_PAUSE && !all.iter().any(|condition| condition.type_ == conditions::PAUSED) {
                 all.push(pause::condition(None));
             }
+            all.extend(summary);
             set(&mut wanted, "conditions", status::conditions(&all, live, entry.generation(), clock::now()));
         }
         self.write_status(key, live, &wanted, writer).await

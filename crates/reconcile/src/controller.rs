@@ -4,6 +4,7 @@ use std::fmt::Debug;
 use std::future::Future;
 use std::sync::Arc;
 
+use cluster_api::kstatus::Summary;
 use cluster_api::{Validate, ValidationError};
 use jiff::Timestamp;
 use kube::Resource;
@@ -66,6 +67,8 @@ pub trait Controller: Send + Sync + 'static {
     /// message is the error. The default is `Reconciled`. If the status belongs to another controller, there is no
     /// default, and this controller has to set the condition back itself.
     const FAILURE_CONDITION: Option<&'static str> = None;
+    /// How the driver derives the conditions `Reconciling` and `Stalled`.
+    const SUMMARY: Summary = Summary::NONE;
 
     /// Whether the driver reports a pause in the condition `Paused`, and other obstacles in conditions too. It must not
     /// if the status of this kind belongs to another controller.

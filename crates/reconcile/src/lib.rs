@@ -24,6 +24,7 @@ mod failures;
 mod fence;
 mod field_manager;
 mod health;
+mod kstatus;
 mod last_error;
 mod lease;
 mod listen;

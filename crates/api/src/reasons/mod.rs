@@ -3,7 +3,7 @@
 //! Controllers use the constants, for example [`cluster::etcd_healthy::QUORUM_LOST`]. [`ALL`] contains the same for
 //! programs that explain a reason to users.
 
-use cluster_api::{Reason, conditions, reason};
+use cluster_api::{Reason, conditions, kstatus, reason};
 
 /// What the conditions and events of one kind can say.
 #[derive(Clone, Copy, Debug)]
@@ -151,6 +151,16 @@ const EVERY_KIND: KindReasons = KindReasons {
             tells: "Whether the controller could do its work; a JoinTokenRequest reports that in \
                     JoinTokenSecretCreated, and a bootstrap config in DataSecretAvailable.",
             reasons: &[reason::APPLY_FAILED, reason::INVALID_SPEC],
+        },
+        ConditionType {
+            name: kstatus::RECONCILING,
+            tells: "Present while work on the spec goes on, unless the condition Ready says so; it repeats the condition that is open.",
+            reasons: &[kstatus::NOT_OBSERVED],
+        },
+        ConditionType {
+            name: kstatus::STALLED,
+            tells: "Present while that work needs a person; it repeats the condition with the cause.",
+            reasons: &[reason::INVALID_SPEC],
         },
     ],
     events: &[reason::WATCH_MISSING, reason::RESTORED, reason::RECONCILE_FAILED],

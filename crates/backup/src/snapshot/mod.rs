@@ -6,6 +6,7 @@ mod node_job;
 pub mod observe;
 pub mod plan;
 pub mod record;
+pub mod remote_etcd;
 pub mod slots;
 pub mod source;
 
@@ -85,6 +86,7 @@ impl Controller for Taker {
 
     const NAME: &'static str = "snapshot";
     const FIELD_MANAGER: FieldManager = FieldManager::new("k0smotron-backup");
+    const SUMMARY: api::kstatus::Summary = api::kstatus::SNAPSHOT;
     const FINALIZER: Option<&'static str> = None;
     const IS_AWAITED: bool = false;
 

@@ -63,6 +63,7 @@ impl Controller for Controllers {
 
     const NAME: &'static str = "k0scontrollerconfig";
     const FIELD_MANAGER: FieldManager = host::FIELD_MANAGER;
+    const SUMMARY: api::kstatus::Summary = api::kstatus::CONFIG;
     const FINALIZER: Option<&'static str> = None;
     const FAILURE_CONDITION: Option<&'static str> = Some(data_secret_available::TYPE);
 

@@ -58,6 +58,7 @@ impl Controller for Workers {
 
     const NAME: &'static str = "k0sworkerconfig";
     const FIELD_MANAGER: FieldManager = host::FIELD_MANAGER;
+    const SUMMARY: api::kstatus::Summary = api::kstatus::CONFIG;
     const FINALIZER: Option<&'static str> = None;
     const FAILURE_CONDITION: Option<&'static str> = Some(data_secret_available::TYPE);
 

@@ -116,6 +116,7 @@ impl Controller for Clusters {
 
     const NAME: &'static str = "cluster";
     const FIELD_MANAGER: FieldManager = FieldManager::OPERATOR;
+    const SUMMARY: api::kstatus::Summary = api::kstatus::HOSTED;
     const FINALIZER: Option<&'static str> = Some(labels::FINALIZER);
     const FAILURE_CONDITION: Option<&'static str> = Some(reconciled::TYPE);
 

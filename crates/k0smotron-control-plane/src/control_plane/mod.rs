@@ -97,6 +97,7 @@ impl Controller for ControlPlanes {
 
     const NAME: &'static str = "k0smotroncontrolplane";
     const FIELD_MANAGER: FieldManager = FieldManager::OPERATOR;
+    const SUMMARY: api::kstatus::Summary = api::kstatus::HOSTED_CONTROL_PLANE;
     const FINALIZER: Option<&'static str> = Some("k0smotron.controlplane.cluster.x-k8s.io");
 
     async fn observe(&self, reconcile: &Reconcile<K0smotronControlPlane>) -> anyhow::Result<Observed> {

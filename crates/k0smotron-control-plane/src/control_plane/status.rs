@@ -10,6 +10,7 @@ use api::reasons::control_plane::{
 use api::shared::VersionCount;
 use cluster_api::Reason;
 use cluster_api::conditions::{self, find};
+use cluster_api::kstatus::{NOT_OBSERVED, RECONCILING, STALLED};
 use k0s::in_notation;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1;
 use reconcile::{Condition, ConditionStatus};
@@ -177,7 +178,24 @@ pub fn conditions(observed: &Observed, step: &Step) -> Vec<Condition> {
     {
         all.extend(find(hosted, type_).map(|it| Condition::copied(type_, false, &*it.reason, &*it.message)));
     }
+    all.extend(summary(observed).filter(|_| *step == Step::Declare));
     all
+}
+
+/// What the `k0smotron.io` Cluster tells GitOps tools, once it has seen the current spec.
+fn summary(observed: &Observed) -> Option<Condition> {
+    let hosted = observed.hosted.as_ref().filter(|hosted| hosted.ours)?;
+    let own = |type_| {
+        find(&hosted.status.conditions, type_)
+            .map(|it| Condition::copied(type_, true, &*it.reason, &*it.message))
+    };
+    own(RECONCILING).or_else(|| {
+        if hosted.is_behind && hosted.status.observed_generation.is_some() {
+            Some(Condition::new(RECONCILING, true, NOT_OBSERVED, NOT_OBSERVED.meaning))
+        } else {
+            own(STALLED)
+        }
+    })
 }
 
 fn available(observed: &Observed, step: &Step, hosted: &[v1::Condition]) -> Condition {
@@ -247,4 +265,15 @@ fn in_progress(type_: &'static str, of: Option<&v1::Condition>, reasons: (Reason
         Some(condition) => Condition::new(type_, true, reasons.0, &*condition.message),
         None => Condition::new(type_, false, reasons.1, ""),
     }
+}
+
+#[test]
+fn a_verdict_on_the_former_spec_is_not_repeated() {
+    let stalled = serde_json::json!({"observedGeneration": 1, "conditions": [{"type": STALLED, "status": "True", "reason": "RolloutStalled", "message": "", "lastTransitionTime": "2026-01-01T00:00:00Z"}]});
+    let types = [false, true].map(|is_behind| {
+        let status = serde_json::from_value(stalled.clone()).unwrap();
+        let hosted = super::observe::HostedFacts { ours: true, is_behind, status, ..Default::default() };
+        summary(&Observed { hosted: Some(hosted), ..Observed::default() }).unwrap().type_
+    });
+    assert_eq!(types, [STALLED, RECONCILING]);
 }

@@ -65,6 +65,7 @@ impl Controller for JoinTokens {
 
     const NAME: &'static str = "jointokenrequest";
     const FIELD_MANAGER: FieldManager = FieldManager::OPERATOR;
+    const SUMMARY: api::kstatus::Summary = api::kstatus::TOKEN;
     const FINALIZER: Option<&'static str> = Some(FINALIZER);
     const FAILURE_CONDITION: Option<&'static str> = Some(join_token_secret_created::TYPE);
 

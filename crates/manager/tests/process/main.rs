@@ -3,6 +3,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, reason = "a test")]
 
 mod alerts;
+mod argo_cd;
 mod bed;
 mod dashboard;
 mod data_size;

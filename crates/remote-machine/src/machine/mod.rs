@@ -107,6 +107,7 @@ impl Controller for RemoteMachines {
 
     const NAME: &'static str = "remotemachine";
     const FIELD_MANAGER: FieldManager = FieldManager::OPERATOR;
+    const SUMMARY: api::kstatus::Summary = api::kstatus::REMOTE_MACHINE;
     const FINALIZER: Option<&'static str> = Some(names::FINALIZER);
 
     async fn observe(&self, reconcile: &Reconcile<RemoteMachine>) -> anyhow::Result<Observed> {

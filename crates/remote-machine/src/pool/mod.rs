@@ -119,6 +119,7 @@ impl Controller for Pools {
 
     const NAME: &'static str = "pooledremotemachine";
     const FIELD_MANAGER: FieldManager = FieldManager::OPERATOR;
+    const SUMMARY: api::kstatus::Summary = api::kstatus::BY_READY;
     const FINALIZER: Option<&'static str> = None;
 
     async fn observe(&self, reconcile: &Reconcile<PooledRemoteMachine>) -> anyhow::Result<late::Seen> {
