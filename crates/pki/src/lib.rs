@@ -23,6 +23,7 @@ mod pinned;
 mod secret;
 mod service_account;
 mod text;
+mod trust;
 
 pub use ca::{Ca, CaKind, generate_ca};
 pub use certificate::{CertificateTemplate, San, Usage};
@@ -38,6 +39,7 @@ pub use pinned::{generate_pinned, generate_token};
 pub use secret::SecretBytes;
 pub use service_account::{check_service_account, generate_service_account};
 pub use text::{secret_document, secret_text};
+pub use trust::{is_for_host, server_verifier};
 
 /// A certificate (or, for service accounts, a public key) with its private key, both in PEM format.
 #[derive(Clone, Debug, PartialEq, Eq)]

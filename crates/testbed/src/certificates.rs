@@ -46,6 +46,15 @@ pub fn write_private(path: &Path, text: &str) -> Result<()> {
     Ok(file.persist(path).map(drop)?)
 }
 
+/// Writes `tls.crt` and `tls.key` as tutorials do, which marks the certificate as a CA. `names` are like `DNS:a,IP:::1`.
+pub fn self_signed(dir: &Path, names: &str) -> Result<Pair> {
+    let arguments = format!(
+        "req -x509 -newkey rsa:2048 -nodes -subj /CN=server -addext subjectAltName={names} -keyout tls.key -out tls.crt"
+    );
+    crate::run::output(std::process::Command::new("openssl").args(arguments.split(' ')).current_dir(dir))?;
+    Pair::read(dir, "tls")
+}
+
 /// A key pair for signing service account tokens. The public key takes the place of the certificate.
 pub fn service_account() -> Result<Pair> {
     let key = KeyPair::generate()?;

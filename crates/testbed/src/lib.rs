@@ -50,6 +50,7 @@ pub mod registry;
 pub mod run;
 mod run_dir;
 pub mod s3;
+pub mod squid;
 pub mod sshd;
 pub mod timeout;
 pub mod traefik;

@@ -1,4 +1,6 @@
-//! An S3 server for a test: SeaweedFS, which checks every signature.
+//! An S3 server for a test: SeaweedFS or MinIO, which check every signature.
+
+mod minio;
 
 use std::fs;
 use std::net::{IpAddr, SocketAddr};
@@ -25,6 +27,8 @@ pub const READER_ACCESS_KEY: &str = "TESTBEDREADER";
 pub const READER_SECRET_KEY: &str = "secret/of+the-test-bed-reader";
 /// The region of all buckets.
 pub const REGION: &str = "us-east-1";
+/// The host name of MinIO. Only a [`crate::squid::Squid`] resolves it.
+pub const DOMAIN: &str = "objects.test";
 /// Tests do not get this user, whose uploads would create a missing bucket.
 const ADMIN: &str = "TESTBEDADMIN";
 
@@ -49,6 +53,8 @@ pub struct S3 {
     address: IpAddr,
     ports: Vec<Port>,
     ca: String,
+    /// The URL for requests of the test itself.
+    own_url: String,
 }
 
 impl S3 {
@@ -92,7 +98,9 @@ impl S3 {
             .args(PORTS.iter().zip(&ports).map(|(flag, port)| format!("-{flag}={}", port.number())))
             .args(files.map(|(flag, file)| format!("-{flag}={}", dir.path().join(file).display())))
             .start(dir.path())?;
-        let server = Self { process, dir, address, ports, ca: ca.certificate() };
+        // SeaweedFS always listens on loopback too, which also works between two management clusters.
+        let own_url = format!("http://127.0.0.1:{}", ports[0].number());
+        let server = Self { process, dir, address, ports, ca: ca.certificate(), own_url };
         let began = Instant::now();
         while let Err(error) = server.put("testbed-ready", "ready", b"ready") {
             server.process.check()?;
@@ -149,14 +157,15 @@ impl S3 {
         output(shell.args(["shell", &master]).env("TMPDIR", self.dir.path()).stdin(file.reopen()?))
     }
 
-    /// SeaweedFS always listens on loopback too, which also works between two management clusters.
     fn request(&self, path: &str, arguments: &[&str]) -> Result<Vec<u8>> {
         let out = Command::new("curl")
             .args(["--silent", "--show-error", "--fail", "--noproxy", "*", "--max-time", "120"])
             .args(["--aws-sigv4", &format!("aws:amz:{REGION}:s3"), "--user", &format!("{ADMIN}:{ADMIN}")])
             .args(["--header", "x-amz-content-sha256: UNSIGNED-PAYLOAD"])
+            .arg("--cacert")
+            .arg(self.dir.path().join("tls.crt"))
             .args(arguments)
-            .arg(format!("http://127.0.0.1:{}/{path}", self.ports[0].number()))
+            .arg(format!("{}/{path}", self.own_url))
             .output()?;
         ensure!(out.status.success(), "{path}: {}", String::from_utf8_lossy(&out.stderr));
         Ok(out.stdout)

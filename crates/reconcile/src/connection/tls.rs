@@ -4,6 +4,8 @@
 //! It leaves the comparison to the server if the key does not tell its public half. The client library takes no TLS
 //! settings, so the provider of the process is the only place to arrange that.
 
+mod pinned;
+
 use std::cell::Cell;
 use std::sync::Arc;
 
@@ -18,7 +20,8 @@ use rustls::{SignatureAlgorithm, SignatureScheme};
 use tower::BoxError;
 use tower::util::BoxService;
 
-type Builder = ClientBuilder<BoxService<Request<Body>, Response<Box<DynBody>>, BoxError>>;
+type Service = BoxService<Request<Body>, Response<Box<DynBody>>, BoxError>;
+type Builder = ClientBuilder<Service>;
 
 thread_local! {
     /// Set while a client with such a certificate is built. All other keys are still compared.
@@ -33,10 +36,10 @@ pub fn install_crypto() {
 /// A client for these settings, to which layers can be added.
 pub fn builder(config: Config) -> kube::Result<Builder> {
     install_crypto();
-    match ClientBuilder::try_from(config.clone()) {
+    match pinned::builder(config.clone()) {
         Err(error) if error.to_string().contains("UnsupportedCertVersion") => {
             IS_VERSION_1.set(true);
-            let builder = ClientBuilder::try_from(config);
+            let builder = pinned::builder(config);
             IS_VERSION_1.set(false);
             builder
         }

@@ -9,6 +9,7 @@ mod outage;
 mod outside;
 mod referred;
 mod restored;
+mod self_signed;
 mod shared;
 mod toy;
 mod unreadable;
