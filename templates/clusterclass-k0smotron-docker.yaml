@@ -166,6 +166,7 @@ spec:
         required: [encryptionSecretName, s3]
         properties:
           schedule: {type: string}
+          timeZone: {type: string}
           keep: {type: integer, minimum: 1}
           encryptionSecretName: {type: string, minLength: 1}
           s3:
@@ -174,7 +175,7 @@ spec:
             properties:
               bucket: {type: string, minLength: 1}
               prefix: {type: string}
-              endpoint: {type: string, pattern: "^https?://"}
+              endpoint: {type: string, pattern: "^(https?://|[^/]+(/[^/]+)*/?$)"}
               region: {type: string}
               secretName: {type: string, minLength: 1}
   - name: restore

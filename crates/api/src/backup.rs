@@ -14,10 +14,13 @@ pub const REPLACE_CAS: &str = "k0smotron.io/replace-cas";
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Backup {
-    /// When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+    /// When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
     /// ones up to five minutes after their time. Default: on request only.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub schedule: Option<String>,
+    /// The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub time_zone: Option<String>,
     /// How many scheduled and final Snapshots are kept. Older ones are deleted with their files. Default 14.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schemars(range(min = 1))]
@@ -38,13 +41,14 @@ pub struct S3 {
     /// Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub prefix: Option<String>,
-    /// URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS.
+    /// URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub endpoint: Option<String>,
-    /// Region of the bucket. Default `us-east-1`.
+    /// Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub region: Option<String>,
-    /// A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-    /// `ca.crt`.
+    /// A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+    /// to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+    /// `conditionalWrites`.
     pub secret_name: String,
 }

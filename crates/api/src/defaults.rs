@@ -12,6 +12,7 @@ mod hosted;
 mod join_token_request;
 mod remote_machine;
 mod routing;
+mod s3;
 mod tunnel;
 
 pub use backup::BackupSource;

@@ -34,10 +34,12 @@ fn each_wrong_field_of_a_backup_is_named() {
                 "https://s3.example.com/",
                 "http://[::1]:9000",
                 "http://[::1]",
+                "s3.example.com",
                 "https://example.com/v1/s3"
             ]),
             json!([
-                "s3.example.com",
+                "s3://b",
+                "u:hunter2@example.com",
                 "https://",
                 "https://u:hunter2@example.com",
                 "http://a:99999",
@@ -101,7 +103,13 @@ fn only_etcd_and_sqlite_that_a_job_can_read_are_backed_up() {
         let found = text(from_value::<HostedControlPlaneSpec>(spec).unwrap().backup_source());
         assert!(found.starts_with(expected), "{found}");
     }
+    let listens = |urls| json!({"etcd": {"extraArgs": {"listen-client-urls": urls}}});
     for (flag, storage, expected) in [
+        ("--debug", listens("https://0.0.0.0:2379"), "etcd"),
+        ("--debug", listens("https://127.0.0.1:2379,https://[::]:12379"), "etcd"),
+        ("--debug", listens("https://localhost:2379,https://[::1]:2379"), "The controllers have no kubelet"),
+        ("--debug", listens("https://127.0.0.1:2379,http://0.0.0.0:2381"), "The controllers have no kubelet"),
+        ("--debug", kine.clone(), "The controllers have no kubelet"),
         ("--enable-worker", json!({}), "etcd"),
         ("--enable-worker", kine, "sqlite"),
         ("--single", json!({}), "etcd"),
@@ -114,5 +122,88 @@ fn only_etcd_and_sqlite_that_a_job_can_read_are_backed_up() {
         let spec: K0sControlPlaneSpec =
             from_value(json!({"k0sConfigSpec": config, "machineTemplate": {}})).unwrap();
         assert!(text(spec.backup_source()).starts_with(expected), "{config}");
+    }
+}
+
+fn warnings(kind: &str, spec: &Value) -> String {
+    let entry = api::admission::ENTRIES.iter().find(|entry| entry.kind == kind).unwrap();
+    let object = serde_json::value::to_raw_value(&json!({"metadata": {"name": "c"}, "spec": spec})).unwrap();
+    entry.review(&object, None, api::kinds::Version::V1Beta2).warnings.concat()
+}
+
+fn at(endpoint: &str) -> api::backup::S3 {
+    from_value(with(s3(), "endpoint", &json!(endpoint))).unwrap()
+}
+
+#[test]
+fn an_endpoint_that_names_the_bucket_gets_a_warning_and_reports_the_real_place() {
+    for (endpoint, place, advice) in [
+        ("", "s3://b/f", None),
+        ("http://b:9000", "s3://b/f", None),
+        ("http://b.minio.svc:9000", "s3://b/f", None),
+        (
+            "http://127.0.0.1:8333/b",
+            "s3://b/b/f",
+            Some("write http://127.0.0.1:8333, and begin s3.prefix with b/"),
+        ),
+        ("example.com/v1/b/old/", "s3://b/old/b/f", Some("write https://example.com/v1, and")),
+        (
+            "https://b.fra1.example.com",
+            "https://b.fra1.example.com/b/f",
+            Some("write https://fra1.example.com"),
+        ),
+        ("https://example.com/bb", "https://example.com/bb/b/f", None),
+    ] {
+        assert_eq!(at(endpoint).place("f"), place);
+        let found =
+            warnings("Cluster", &json!({"backup": {"encryptionSecretName": "k", "s3": at(endpoint)}}));
+        assert!(
+            advice.map_or(!found.contains("s3.endpoint"), |it| found.contains(it)),
+            "{endpoint}: {found}"
+        );
+    }
+}
+
+#[test]
+fn an_endpoint_from_a_console_is_stored_as_earlier_releases_read_it() {
+    for (host, region) in [
+        ("fsn1.example.com:9000", None),
+        ("s3.amazonaws.com", None),
+        ("s3-external-1.amazonaws.com", None),
+        ("s3.dualstack.eu-west-1.amazonaws.com/", Some("eu-west-1")),
+        ("s3-us-gov-west-1.amazonaws.com", Some("us-gov-west-1")),
+        ("bucket.vpce-1.s3.cn-north-1.vpce.amazonaws.com.cn", Some("cn-north-1")),
+        ("minio-1.elb.eu-west-1.amazonaws.com", None),
+    ] {
+        let stored = at(host).spelled_out();
+        assert!(stored.is_same_bucket(&at(host)));
+        assert_eq!((stored.endpoint, stored.region.as_deref()), (Some(format!("https://{host}")), region));
+    }
+}
+
+#[test]
+fn a_backup_that_cannot_work_or_may_do_harm_gets_a_warning() {
+    let backup = json!({"encryptionSecretName": "k", "s3": s3()});
+    let etcd = json!({"extraArgs": {"listen-client-urls": "http://0.0.0.0:2379"}});
+    let config = json!({"k0s": {"spec": {"storage": {"etcd": etcd}}}});
+    let found = warnings(
+        "K0sControlPlane",
+        &json!({"backup": backup, "k0sConfigSpec": config, "machineTemplate": {}}),
+    );
+    assert!(found.contains("no kubelet") && found.contains("can read and change all data"), "{found}");
+    for (storage, warns) in [("kine", true), ("etcd", false)] {
+        let spec = json!({"backup": backup, "storage": {"type": storage}, "persistence": {"type": "pvc"},
+            "podTemplate": {"spec": {"runtimeClassName": "gvisor"}}});
+        assert_eq!(warnings("Cluster", &spec).contains("locks of sqlite"), warns);
+    }
+}
+
+proptest::proptest! {
+    #![proptest_config(proptest::test_runner::Config { rng_seed: proptest::test_runner::RngSeed::Fixed(1), ..Default::default() })]
+
+    #[test]
+    fn spelling_an_endpoint_out_moves_no_file(text in r"(https?://)?(b\.)?\w{1,3}(\.x\.y)?(:443)?(/b|/\w{0,2}){0,3}") {
+        proptest::prop_assert_eq!(at(&text).spelled_out().place("f"), at(&text).place("f"));
+        proptest::prop_assert!(at(&text).place("f").ends_with("/b/f"));
     }
 }

@@ -2,7 +2,7 @@
 
 use api::Snapshot;
 use api::backup::Backup;
-use api::snapshot::{FINAL, KEEP, SCHEDULED, SETTINGS};
+use api::snapshot::{FINAL, KEEP, SCHEDULED, SETTINGS, Stored};
 use kube::ResourceExt as _;
 use snapshot_access::is_ready;
 
@@ -60,12 +60,18 @@ fn is_automatic(snapshot: &Snapshot) -> bool {
         && snapshot.metadata.deletion_timestamp.is_none()
 }
 
+/// The path of an expired file under the present settings, whose endpoint may lead into another folder of the bucket.
+pub fn present_path(backup: &Backup, stored: &Stored) -> Option<String> {
+    stored.s3.key(&stored.path).strip_prefix(&backup.s3.key("")).map(str::to_owned)
+}
+
 /// Users can write `spec.stored`, so it must name a file that this cluster would store for this very name (S-6).
 fn has_own_file(subject: &Subject, backup: &Backup, data_id: &str, snapshot: &Snapshot) -> bool {
     let Some(stored) = snapshot.spec.stored.as_ref().filter(|_| is_ready(snapshot)) else { return false };
     let beginning =
         format!("{}{}-", backup.s3.folder(&subject.namespace, &subject.cluster), snapshot.name_any());
-    let suffix = stored.path.strip_prefix(&beginning).and_then(|rest| rest.strip_suffix(".age"));
+    let key = stored.s3.key(&stored.path);
+    let suffix = key.strip_prefix(&backup.s3.key(&beginning)).and_then(|rest| rest.strip_suffix(".age"));
     stored.data_id == data_id
         && stored.s3.is_same_bucket(&backup.s3)
         && suffix.is_some_and(|suffix| suffix.chars().all(|c| c.is_ascii_hexdigit()))

@@ -115,7 +115,8 @@ pub(crate) fn own<'a>(
 
 /// Whether a file is where these settings would store one.
 pub(crate) fn is_in_place(stored: &Stored, backup: &Backup) -> bool {
-    stored.s3.is_same_bucket(&backup.s3) && stored.s3.folder("", "") == backup.s3.folder("", "")
+    let [former, present] = [&stored.s3, &backup.s3].map(|s3| s3.key(&s3.folder("", "")));
+    stored.s3.is_same_bucket(&backup.s3) && former == present
 }
 
 fn of_latest(backup: &Backup, cluster: &str, all: &[&Snapshot]) -> Condition {

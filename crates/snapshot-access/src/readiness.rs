@@ -5,15 +5,12 @@
 //! 3. It is not overdue.
 //! 4. It was taken with the present store, credentials and key.
 
-use std::time::Duration;
-
 use api::Snapshot;
 use api::backup::{Backup, S3};
 use api::reasons::snapshot::{backup_ready as reasons, ready};
 use jiff::{SignedDuration, Timestamp};
 use kube::ResourceExt as _;
 use reconcile::{Condition, ConditionStatus, Key, clock};
-use snapshot_format::Method;
 
 use crate::control_plane::{is_in_place, own};
 use crate::verdicts::{Question, Verdict};
@@ -78,8 +75,7 @@ impl Snapshots {
             (self.store(namespace, s3).await?, self.identities(namespace, encryption_secret).await?);
         Ok(store.and_then(|store| {
             let key = identities?.file_key(TAKEN_WITH).map_err(|failure| failure.to_string())?;
-            let url = store.url(Method::Get, "any", Timestamp::UNIX_EPOCH, Duration::ZERO);
-            let digest = key.copy_key(&[url.expose(), store.ca().unwrap_or_default()].concat());
+            let digest = key.copy_key(store.settings().expose());
             Ok(format!("{:.16}", digest.expose()))
         }))
     }

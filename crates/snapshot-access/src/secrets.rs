@@ -53,6 +53,7 @@ impl Snapshots {
             )));
         };
         let data = secret.data.unwrap_or_default();
+        let s3 = s3.spelled_out();
         let bucket =
             Bucket { name: &s3.bucket, endpoint: s3.own_endpoint(), region: Some(s3.effective_region()) };
         let store = Store::new(bucket, |key| data.get(key).map(|value| &*value.0));

@@ -6,6 +6,7 @@
 mod failure;
 mod hidden;
 mod keys;
+mod proxy;
 mod report;
 mod store;
 pub mod task;

@@ -1,11 +1,14 @@
 //! Places in a bucket, and signed URLs for them.
+//!
+//! How to connect is in the Secret rather than the spec. So it also applies to stored Snapshots, which never change, and an
+//! older CRD cannot prune it. No setting there moves a file.
 
 use std::time::{Duration, SystemTime};
 
 use jiff::Timestamp;
 use rusty_s3::{Credentials, S3Action as _, UrlStyle};
 
-use crate::{Cause, Failure, Hidden};
+use crate::{Cause, Failure, Hidden, proxy};
 
 /// Stores without regions expect this one in signatures.
 const DEFAULT_REGION: &str = "us-east-1";
@@ -38,7 +41,11 @@ pub struct Store {
     bucket: rusty_s3::Bucket,
     access_key: Hidden,
     secret_key: Hidden,
+    session_token: Option<Hidden>,
     ca: Option<String>,
+    proxy: Option<Hidden>,
+    machine_proxy: Option<Hidden>,
+    conditional_writes: bool,
 }
 
 impl Store {
@@ -52,22 +59,65 @@ impl Store {
         let region = bucket.region.filter(|it| !it.is_empty()).unwrap_or(DEFAULT_REGION);
         let domain = if region.starts_with("cn-") { "amazonaws.com.cn" } else { "amazonaws.com" };
         let aws = format!("https://s3.{region}.{domain}");
-        let (endpoint, style) = match bucket.endpoint.filter(|it| !it.is_empty()) {
-            Some(endpoint) => (endpoint, UrlStyle::Path),
-            // The wildcard in the certificate of AWS covers only one label.
-            None if bucket.name.contains('.') => (aws.as_str(), UrlStyle::Path),
-            None => (aws.as_str(), UrlStyle::VirtualHost),
+        let choice = |key: &str, [no, yes]: [&str; 2]| match value(key) {
+            None => Ok(None),
+            Some(it) if it.expose().eq_ignore_ascii_case(no) => Ok(Some(false)),
+            Some(it) if it.expose().eq_ignore_ascii_case(yes) => Ok(Some(true)),
+            Some(_) => {
+                Err(Failure::new(Cause::InvalidSetting, format!("the key {key} must be {no} or {yes}")))
+            }
         };
+        let own = bucket.endpoint.filter(|it| !it.is_empty());
+        // The wildcard in the certificate of AWS covers only one label.
+        let by_default = own.is_none() && !bucket.name.contains('.');
+        let style = match (choice("addressing", ["path", "virtual"])?.unwrap_or(by_default), own) {
+            (false, _) => UrlStyle::Path,
+            (true, None) => UrlStyle::VirtualHost,
+            (true, Some(endpoint)) => virtual_style(endpoint, bucket.name)?,
+        };
+        let proxy_in = |key| value(key).map(|text| proxy::parse(key, &text)).transpose();
+        let proxy = proxy_in("proxy")?.flatten();
         let invalid =
             || Failure::new(Cause::InvalidStore, "the bucket's address is not an http or https URL");
-        let endpoint = endpoint.parse().map_err(|_| invalid())?;
+        let endpoint = own.unwrap_or(&aws).parse().map_err(|_| invalid())?;
         let bucket = rusty_s3::Bucket::new(endpoint, style, bucket.name.to_owned(), region.to_owned());
         Ok(Self {
             bucket: bucket.map_err(|_| invalid())?,
             access_key: required("AWS_ACCESS_KEY_ID")?,
             secret_key: required("AWS_SECRET_ACCESS_KEY")?,
             ca: value("ca.crt").map(|pem| format!("{}\n", pem.expose())),
+            session_token: value("AWS_SESSION_TOKEN"),
+            machine_proxy: proxy_in("machineProxy")?.unwrap_or_else(|| proxy.clone()),
+            proxy,
+            conditional_writes: choice("conditionalWrites", ["false", "true"])?.unwrap_or(true),
         })
+    }
+
+    /// The same store, once it has refused a conditional write.
+    #[must_use]
+    pub fn without_conditional_writes(self) -> Self {
+        Self { conditional_writes: false, ..self }
+    }
+
+    /// The proxy for Jobs in the management cluster.
+    pub fn proxy(&self) -> Option<&Hidden> {
+        self.proxy.as_ref()
+    }
+
+    /// The proxy for controllers on machines.
+    pub fn machine_proxy(&self) -> Option<&Hidden> {
+        self.machine_proxy.as_ref()
+    }
+
+    /// A text that changes with the address, the credentials and the route. Snapshots store its digest. Temporary
+    /// credentials do not count, because they change all the time.
+    pub fn settings(&self) -> Hidden {
+        let access = match self.session_token {
+            Some(_) => Hidden::new(format!("{} {}", self.bucket.base_url(), self.bucket.region())),
+            None => self.url(Method::Get, "any", Timestamp::UNIX_EPOCH, Duration::ZERO),
+        };
+        let [here, there] = [self.proxy(), self.machine_proxy()].map(|it| it.map_or("", Hidden::expose));
+        Hidden::new([here, access.expose(), self.ca().unwrap_or_default(), there].concat())
     }
 
     /// The CAs that the user trusts for this store, as PEM.
@@ -77,16 +127,55 @@ impl Store {
 
     /// A URL that allows one method on one file.
     pub fn url(&self, method: Method, path: &str, signed_at: Timestamp, valid: Duration) -> Hidden {
-        let credentials = Credentials::new(self.access_key.expose(), self.secret_key.expose());
+        self.sign(method, false, path, signed_at, valid)
+    }
+
+    /// A URL that writes a file only if there is none. The condition is signed, so its holder cannot leave it out.
+    pub fn url_to_create(&self, path: &str, signed_at: Timestamp, valid: Duration) -> Hidden {
+        self.sign(Method::Put, self.conditional_writes, path, signed_at, valid)
+    }
+
+    fn sign(
+        &self,
+        method: Method,
+        if_absent: bool,
+        path: &str,
+        signed_at: Timestamp,
+        valid: Duration,
+    ) -> Hidden {
+        let (key, secret) = (self.access_key.expose(), self.secret_key.expose());
+        let credentials = match &self.session_token {
+            Some(token) => Credentials::new_with_token(key, secret, token.expose()),
+            None => Credentials::new(key, secret),
+        };
         let credentials = Some(&credentials);
         // The signer has another major version of jiff, with the same range.
         let signed_at = SystemTime::from(signed_at).try_into().unwrap_or_default();
         Hidden::new(match method {
             Method::Get => self.bucket.get_object(credentials, path).sign_with_time(valid, &signed_at),
-            Method::Put => self.bucket.put_object(credentials, path).sign_with_time(valid, &signed_at),
+            Method::Put => {
+                let mut put = self.bucket.put_object(credentials, path);
+                if if_absent {
+                    put.headers_mut().insert("if-none-match", "*");
+                }
+                put.sign_with_time(valid, &signed_at)
+            }
             Method::Delete => self.bucket.delete_object(credentials, path).sign_with_time(valid, &signed_at),
         })
     }
+}
+
+/// A host that begins with the bucket is virtual already, and its files must stay where they are.
+fn virtual_style(endpoint: &str, bucket: &str) -> Result<UrlStyle, Failure> {
+    let address = endpoint.split_once("://").unwrap_or_default().1.trim_end_matches('/');
+    if address.starts_with(&format!("{bucket}.")) {
+        return Ok(UrlStyle::Path);
+    }
+    if address.contains(['/', '[']) || !address.contains(char::is_alphabetic) {
+        let detail = "the key addressing must be path, because s3.endpoint has an IP address or a path";
+        return Err(Failure::new(Cause::InvalidSetting, detail));
+    }
+    Ok(UrlStyle::VirtualHost)
 }
 
 /// Where a new snapshot is stored. The uid keeps a later Snapshot of the same name from overwriting it.
@@ -110,3 +199,6 @@ pub fn copy_path(path: &str, nonce: &str) -> String {
 fn stem(path: &str) -> &str {
     path.strip_suffix(".age").unwrap_or(path)
 }
+
+#[cfg(test)]
+mod tests;

@@ -20,6 +20,8 @@ pub enum Storage {
 pub struct Task {
     /// The CAs of the store, as PEM, if the public ones do not apply.
     pub ca: Option<String>,
+    /// The URL of the proxy that leads to the store.
+    pub proxy: Option<Hidden>,
     /// A directory that ends with the Job.
     pub scratch: PathBuf,
     /// The revision at which a restored database continues.
@@ -63,6 +65,13 @@ pub enum Database {
         /// The URL of each member.
         endpoints: Vec<String>,
         /// The directory with `ca.crt`, `tls.crt` and `tls.key`.
+        certificates: PathBuf,
+    },
+    /// The etcd of controllers on other hosts, whose certificates are valid only for loopback.
+    RemoteEtcd {
+        /// Hosts with ports. Several may lead to one member, and some to none.
+        addresses: Vec<String>,
+        /// As for [`Self::Etcd`].
         certificates: PathBuf,
     },
     /// The file of sqlite.

@@ -9,7 +9,7 @@ pub const TASK_KEY: &str = "task.json";
 pub const SCRATCH: &str = "/job/scratch";
 pub const DATA: &str = "/job/data";
 pub const CERTIFICATES: &str = "/job/certificates";
-const TASK: &str = "/job/task";
+pub const TASK: &str = "/job/task";
 const TOOLS: &str = "/job/tools";
 
 /// The init container that provides etcd's tools.
@@ -135,6 +135,8 @@ impl Pod {
                 }
                 self.run_on_controller(node);
             }
+            // Its certificates are beside the task.
+            Source::RemoteEtcd { .. } => {}
             Source::NodeSqlite { node, path } => {
                 self.mount("data", DATA, of_host(directory_and_file(path).0, "Directory"));
                 self.run_on_controller(node);

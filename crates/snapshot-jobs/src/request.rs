@@ -13,7 +13,7 @@ use sha2::{Digest as _, Sha256};
 use snapshot_format::task::{Action, Database, Stored, Target, Task};
 use snapshot_format::{Hidden, Method, Store, manifest_path};
 
-use crate::pod::{self, CERTIFICATES, DATA, SCRATCH, TASK_KEY};
+use crate::pod::{self, CERTIFICATES, DATA, SCRATCH, TASK, TASK_KEY};
 use crate::{File, LABEL, Placement, Source, Work};
 
 /// Enough to upload and download the largest file at 3 MiB/s.
@@ -53,6 +53,15 @@ pub struct Objects {
     pub secret: DynamicObject,
     /// The Job.
     pub job: DynamicObject,
+}
+
+impl Objects {
+    /// Adds the PEM files with which the Job reads [`Source::RemoteEtcd`].
+    pub fn add_etcd_client(&mut self, ca: &[u8], certificate: &[u8], key: &[u8]) {
+        for (name, content) in [("ca.crt", ca), ("tls.crt", certificate), ("tls.key", key)] {
+            self.secret.data["data"][name] = BASE64_STANDARD.encode(content).into();
+        }
+    }
 }
 
 impl std::fmt::Debug for Objects {
@@ -106,7 +115,9 @@ impl Request<'_> {
 
     /// What the Secret tells the program.
     pub fn task(&self, work: &Work<'_>) -> Task {
+        let is_on_controller = matches!(work, Work::Take { source, .. } if source.is_on_controller());
         Task {
+            proxy: if is_on_controller { self.store.machine_proxy() } else { self.store.proxy() }.cloned(),
             ca: self.store.ca().map(ToOwned::to_owned),
             scratch: SCRATCH.into(),
             // No database writes once a microsecond, so no client has seen this revision. A fixed distance from the
@@ -118,6 +129,7 @@ impl Request<'_> {
 
     fn action(&self, work: &Work<'_>) -> Action {
         let url = |method, path: &str| self.store.url(method, path, self.signed_at, URL_LIFETIME);
+        let create = |path: &str| self.store.url_to_create(path, self.signed_at, URL_LIFETIME);
         let stored = |file: File<'_>| Stored {
             get: url(Method::Get, file.path),
             key: file.key.clone(),
@@ -135,13 +147,13 @@ impl Request<'_> {
             Work::Take { ref source, path, key, recipient } => Action::Take {
                 database: database(source),
                 recipients: vec![key.recipient().to_owned(), recipient.to_owned()],
-                put: url(Method::Put, path),
+                put: create(path),
                 probe: url(Method::Get, &format!("{path}.absent")),
                 read_back: (!source.is_on_controller()).then(|| (url(Method::Get, path), key.clone())),
             },
             Work::ReadBack { file } => Action::ReadBack { file: stored(file) },
             Work::StoreManifest { path, manifest } => {
-                Action::Store { put: url(Method::Put, &manifest_path(path)), text: Hidden::new(manifest) }
+                Action::Store { put: create(&manifest_path(path)), text: Hidden::new(manifest) }
             }
             Work::Delete { paths } => {
                 Action::Delete { urls: paths.iter().map(|path| url(Method::Delete, path)).collect() }
@@ -167,6 +179,9 @@ fn database(source: &Source) -> Database {
     match source {
         Source::HostedEtcd { endpoints, .. } => etcd(endpoints.clone()),
         Source::NodeEtcd { .. } => etcd(vec!["https://127.0.0.1:2379".to_owned()]),
+        Source::RemoteEtcd { addresses } => {
+            Database::RemoteEtcd { addresses: addresses.clone(), certificates: TASK.into() }
+        }
         Source::HostedSqlite { path, .. } => sqlite(path),
         Source::NodeSqlite { path, .. } => sqlite(pod::directory_and_file(path).1),
     }

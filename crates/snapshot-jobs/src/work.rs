@@ -36,6 +36,8 @@ pub enum Source {
     HostedSqlite { volume: Volume, path: String, node: Option<String> },
     /// The etcd of a controller, with the certificates in the data directory of k0s.
     NodeEtcd { node: String, data_dir: String },
+    /// The etcd of controllers without kubelets, at these hosts and ports. It needs [`crate::Objects::add_etcd_client`].
+    RemoteEtcd { addresses: Vec<String> },
     /// The file at an absolute path of a controller.
     NodeSqlite { node: String, path: String },
 }
@@ -86,7 +88,10 @@ impl Work<'_> {
     pub(crate) fn needs_etcd_tools(&self) -> bool {
         match self {
             Self::Take { source, .. } => {
-                matches!(source, Source::HostedEtcd { .. } | Source::NodeEtcd { .. })
+                matches!(
+                    source,
+                    Source::HostedEtcd { .. } | Source::NodeEtcd { .. } | Source::RemoteEtcd { .. }
+                )
             }
             Self::ReadBack { file } | Self::Check { file, .. } | Self::Copy { file, .. } => {
                 file.storage == Storage::Etcd

@@ -6,9 +6,9 @@ use std::path::{Path, PathBuf};
 use snapshot_format::task::{Action, Database, Stored, Target, Task};
 use snapshot_format::{Cause, Failure, FileKey, Hidden, Report, Storage};
 
-use crate::bucket::{Bucket, Existing};
+use crate::bucket::Bucket;
 use crate::disk::At as _;
-use crate::{Result, archive, etcd, openssl, sqlite, volume};
+use crate::{Result, archive, etcd, openssl, relay, sqlite, volume};
 
 struct Job<'a> {
     task: &'a Task,
@@ -20,7 +20,7 @@ struct Job<'a> {
 }
 
 pub fn run(task: &Task) -> Result<Report> {
-    let bucket = Bucket::new(task.ca.as_deref())?;
+    let bucket = Bucket::new(task.ca.as_deref(), task.proxy.as_ref())?;
     let job =
         Job { task, bucket, plain: task.scratch.join("database"), outgoing: task.scratch.join("upload") };
     let report = |file: &Stored| Report { sha256: file.sha256.clone(), size: file.size, etcd_version: None };
@@ -31,7 +31,11 @@ pub fn run(task: &Task) -> Result<Report> {
         Action::ReadBack { file } => job.read_back(file).map(|()| report(file)),
         Action::Store { put, text } => {
             fs::write(&job.outgoing, text.expose()).at(&job.outgoing)?;
-            job.bucket.upload(&job.outgoing, put, Existing::Replace).map(|()| Report::default())
+            match job.bucket.upload(&job.outgoing, put) {
+                Err(failure) if failure.cause != Cause::FileExists => Err(failure),
+                // A file there is from an earlier Job with the same text.
+                _ => Ok(Report::default()),
+            }
         }
         Action::Delete { urls } => {
             urls.iter().try_for_each(|url| job.bucket.delete(url)).map(|()| Report::default())
@@ -61,15 +65,15 @@ impl Job<'_> {
             Database::Etcd { endpoints, certificates } => {
                 (Storage::Etcd, etcd::save(endpoints, certificates, &self.plain)?)
             }
+            Database::RemoteEtcd { addresses, certificates } => (
+                Storage::Etcd,
+                relay::to_etcd(addresses, |endpoints| etcd::save(endpoints, certificates, &self.plain))?,
+            ),
             Database::Sqlite(path) => sqlite::save(path, &self.plain).map(|()| (Storage::Sqlite, None))?,
         };
         let report = archive::encrypt(&self.plain, recipients, &self.outgoing)?;
         fs::remove_file(&self.plain).at(&self.plain)?;
-        // A Job in a workload cluster is part of its own snapshot, and may run again after a restore.
-        let existing = if read_back.is_some() { Existing::Replace } else { Existing::Keep };
-        self.bucket
-            .upload(&self.outgoing, put, existing)
-            .map_err(|failure| self.bucket.explain(failure, probe))?;
+        self.bucket.upload(&self.outgoing, put).map_err(|failure| self.bucket.explain(failure, probe))?;
         fs::remove_file(&self.outgoing).at(&self.outgoing)?;
         if let Some((get, key)) = read_back {
             self.read_back(&Stored { get, key, sha256: report.sha256.clone(), size: report.size, storage })?;
@@ -144,6 +148,6 @@ impl Job<'_> {
             etcd::append_hash(&self.plain)?;
         }
         let report = openssl::encrypt(&self.plain, key, &self.outgoing)?;
-        self.bucket.upload(&self.outgoing, put, Existing::Replace).map(|()| report)
+        self.bucket.upload(&self.outgoing, put).map(|()| report)
     }
 }

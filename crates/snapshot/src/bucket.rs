@@ -11,10 +11,11 @@ use rustls::pki_types::pem::PemObject as _;
 use snapshot_format::task::Stored;
 use snapshot_format::{Cause, Failure, Hidden};
 use ureq::http::{Response, StatusCode};
-use ureq::tls::{Certificate, RootCerts, TlsConfig};
-use ureq::{Agent, Body};
+use ureq::unversioned::resolver::DefaultResolver;
+use ureq::{Agent, Body, Proxy};
 
 use crate::disk::{self, At as _};
+use crate::route::Route;
 use crate::{Result, archive, refusal};
 
 /// S3 expects its clients to repeat a request now and then.
@@ -25,30 +26,27 @@ const LONGEST_SILENCE: Duration = Duration::from_mins(2);
 /// The code of an error is near its beginning.
 const LONGEST_ERROR: u64 = 4096;
 
-/// What an upload does to a file at its place.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub enum Existing {
-    Keep,
-    Replace,
-}
-
 pub struct Bucket(Agent);
 
 impl Bucket {
-    /// Trusts the public CAs and these.
-    pub fn new(ca: Option<&str>) -> Result<Self> {
-        let mut roots: Vec<_> =
+    /// Trusts the public CAs and these. Without a proxy, the variables apply that admission may have added to the pod.
+    pub fn new(ca: Option<&str>, proxy: Option<&Hidden>) -> Result<Self> {
+        let roots: Vec<_> =
             CertificateDer::pem_slice_iter(ca.unwrap_or_default().as_bytes()).flatten().collect();
         if ca.is_some() && roots.is_empty() {
             return Err(Failure::new(Cause::UntrustedCertificate, "ca.crt has no certificate in PEM format"));
         }
-        roots.extend(rustls_native_certs::load_native_certs().certs);
-        let roots: Vec<_> = roots.iter().map(|der| Certificate::from_der(der).to_owned()).collect();
-        let tls = TlsConfig::builder()
-            .unversioned_rustls_crypto_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()))
-            .root_certs(RootCerts::new_with_certs(&roots));
+        let verifier = pki::server_verifier(roots, rustls_native_certs::load_native_certs().certs);
+        let tls = rustls::ClientConfig::builder_with_provider(Arc::new(
+            rustls::crypto::aws_lc_rs::default_provider(),
+        ))
+        .with_safe_default_protocol_versions()
+        .map_err(|error| Failure::new(Cause::Unexpected, error.to_string()))?;
+        let tls = tls.dangerous().with_custom_certificate_verifier(verifier).with_no_client_auth();
+        let proxy = proxy.map(|url| Proxy::new(url.expose())).transpose();
+        let proxy = proxy.map_err(|_| Failure::new(Cause::ProxyRefused, "the proxy's URL is malformed"))?;
         let config = Agent::config_builder()
-            .tls_config(tls.build())
+            .proxy(proxy.or_else(Proxy::try_from_env))
             .http_status_as_error(false)
             // A signature holds for one host.
             .max_redirects(0)
@@ -57,17 +55,17 @@ impl Bucket {
             .timeout_await_100(Some(TIME_TO_CONNECT))
             .timeout_per_read(Some(LONGEST_SILENCE))
             .timeout_per_write(Some(LONGEST_SILENCE));
-        Ok(Self(config.build().new_agent()))
+        Ok(Self(Agent::with_parts(config.build(), Route(Arc::new(tls)), DefaultResolver::default())))
     }
 
     /// One request, so that an interrupted upload leaves nothing in the bucket.
-    pub fn upload(&self, file: &Path, url: &Hidden, existing: Existing) -> Result<()> {
+    pub fn upload(&self, file: &Path, url: &Hidden) -> Result<()> {
         disk::check_limit(disk::size(file)?)?;
         eprintln!("uploading");
-        let send = |existing| -> Result<_> {
+        let send = || -> Result<_> {
             // Otherwise a store that refuses would close the connection while we write, and its reason would be lost.
             let mut request = self.0.put(url.expose()).header("expect", "100-continue");
-            if existing == Existing::Keep {
+            if is_conditional(url) {
                 request = request.header("if-none-match", "*");
             }
             Ok(request.send(File::open(file).at(file)?))
@@ -75,16 +73,14 @@ impl Bucket {
         let mut attempts = 0;
         retry(|| {
             attempts += 1;
-            let answer = match send(existing)? {
-                // Not every store has conditional writes.
-                Ok(answer) if answer.status() == StatusCode::NOT_IMPLEMENTED => send(Existing::Replace)?,
+            let answer = match send()? {
                 // An earlier attempt may have lost only its answer. Reading the file back will tell.
                 Ok(answer) if answer.status() == StatusCode::PRECONDITION_FAILED && attempts > 1 => {
                     return Ok(());
                 }
                 answer => answer,
             };
-            accepted("upload", answer).map(drop)
+            self.accepted("upload", answer).map(drop)
         })
     }
 
@@ -98,7 +94,7 @@ impl Bucket {
             Cause::StoreFailed => (Cause::BucketFull, "probably full"),
             _ => return failure,
         };
-        match accepted("upload", self.0.get(probe.expose()).call()) {
+        match self.accepted("upload", self.0.get(probe.expose()).call()) {
             Err(found) if found.cause == Cause::BucketMissing => found,
             Err(found) if found.cause == Cause::FileMissing => Failure::new(
                 cause,
@@ -113,7 +109,7 @@ impl Bucket {
         eprintln!("downloading");
         retry(|| {
             archive::decrypt(
-                accepted("download", self.0.get(file.get.expose()).call())?.into_reader(),
+                self.accepted("download", self.0.get(file.get.expose()).call())?.into_reader(),
                 file,
                 to,
             )
@@ -121,11 +117,38 @@ impl Bucket {
     }
 
     pub fn delete(&self, url: &Hidden) -> Result<()> {
-        match retry(|| accepted("deletion", self.0.delete(url.expose()).call()).map(drop)) {
+        match retry(|| self.accepted("deletion", self.0.delete(url.expose()).call()).map(drop)) {
             Err(failure) if failure.cause == Cause::FileMissing => Ok(()),
             result => result,
         }
     }
+
+    fn accepted(
+        &self,
+        request: &str,
+        answer: std::result::Result<Response<Body>, ureq::Error>,
+    ) -> Result<Body> {
+        let proxy = self.0.config().proxy();
+        let request =
+            &proxy.map_or_else(|| request.to_owned(), |it| format!("{request} with the proxy {}", it.host()));
+        let (head, body) = answer.map_err(|error| refusal::of_connection(request, &error))?.into_parts();
+        if head.status.is_success() {
+            return Ok(body);
+        }
+        let mut text = Vec::new();
+        // The status alone says enough if the body breaks off.
+        let _ = body.into_reader().take(LONGEST_ERROR).read_to_end(&mut text);
+        let (status, text) = (head.status.as_u16(), String::from_utf8_lossy(&text));
+        if proxy.is_some() && matches!(status, 403 | 407) && !text.contains("<Code>") {
+            return Err(refusal::of_proxy(request, status));
+        }
+        Err(refusal::of_answer(request, status, &text))
+    }
+}
+
+/// Whether the URL is valid only with `If-None-Match`.
+fn is_conditional(url: &Hidden) -> bool {
+    url.expose().split('&').any(|it| it.starts_with("X-Amz-SignedHeaders=") && it.contains("if-none-match"))
 }
 
 fn retry(mut attempt: impl FnMut() -> Result<()>) -> Result<()> {
@@ -139,15 +162,4 @@ fn retry(mut attempt: impl FnMut() -> Result<()>) -> Result<()> {
         std::thread::sleep(pause);
     }
     attempt()
-}
-
-fn accepted(request: &str, answer: std::result::Result<Response<Body>, ureq::Error>) -> Result<Body> {
-    let (head, body) = answer.map_err(|error| refusal::of_connection(request, &error))?.into_parts();
-    if head.status.is_success() {
-        return Ok(body);
-    }
-    let mut text = Vec::new();
-    // The status alone says enough if the body breaks off.
-    let _ = body.into_reader().take(LONGEST_ERROR).read_to_end(&mut text);
-    Err(refusal::of_answer(request, head.status.as_u16(), &String::from_utf8_lossy(&text)))
 }

@@ -18,6 +18,8 @@ const HASH_SIZE: u64 = 32;
 pub fn save(endpoints: &[String], certificates: &Path, to: &Path) -> Result<Option<String>> {
     let etcdctl = |endpoint: &str| {
         let mut command = Command::new("etcdctl");
+        // Admission may have given the pod a proxy.
+        command.env("NO_PROXY", "*");
         command.arg(format!("--endpoints={endpoint}")).arg("--dial-timeout=10s");
         for (flag, file) in [("--cacert", "ca.crt"), ("--cert", "tls.crt"), ("--key", "tls.key")] {
             command.arg(flag).arg(certificates.join(file));

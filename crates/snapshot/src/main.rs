@@ -11,6 +11,8 @@ mod disk;
 mod etcd;
 mod openssl;
 mod refusal;
+mod relay;
+mod route;
 mod sqlite;
 mod volume;
 

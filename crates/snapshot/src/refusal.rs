@@ -2,14 +2,25 @@
 
 use snapshot_format::{Cause, Failure};
 
+/// The content of an XML element, if it is a single word.
+fn word<'a>(body: &'a str, element: &str) -> Option<&'a str> {
+    let (word, _) = body.split_once(&format!("<{element}>"))?.1.split_once("</")?;
+    ((1..50).contains(&word.len()) && word.chars().all(|it| it.is_ascii_alphanumeric() || it == '-'))
+        .then_some(word)
+}
+
 pub fn of_answer(request: &str, status: u16, body: &str) -> Failure {
-    let code = body.split_once("<Code>").and_then(|(_, rest)| Some(rest.split_once("</Code>")?.0));
-    let code = code.filter(|code| code.len() < 50 && code.chars().all(|it| it.is_ascii_alphabetic()));
-    let code = code.unwrap_or("without an S3 error");
+    let code = word(body, "Code").unwrap_or("without an S3 error");
+    let region = word(body, "Region").filter(|_| code.starts_with("Authorization"));
+    let region = region.map(|it| format!(", and expects the region {it}")).unwrap_or_default();
     let is_untimely = ["has expired", "not valid yet", "not yet valid"].iter().any(|it| body.contains(it));
     let (cause, what) = match (status, code) {
         (_, "NoSuchBucket") => (Cause::BucketMissing, "the bucket does not exist"),
         (_, "NoSuchKey") => (Cause::FileMissing, "the file is not in the bucket"),
+        (_, "InvalidObjectState") => (Cause::Archived, "the file is in an archive storage class"),
+        (_, "ExpiredToken" | "InvalidToken" | "InvalidTokenId" | "TokenRefreshRequired") => {
+            (Cause::SessionEnded, "the session token is missing, wrong or expired")
+        }
         (401, _) | (_, "InvalidAccessKeyId" | "SignatureDoesNotMatch") => {
             (Cause::WrongCredentials, "the store does not accept the credentials")
         }
@@ -23,7 +34,8 @@ pub fn of_answer(request: &str, status: u16, body: &str) -> Failure {
         }
         (403, _) => (Cause::AccessDenied, "access is denied"),
         (500, _) => (Cause::StoreFailed, "the store reports an error"),
-        (408 | 429 | 501.., _) | (_, "RequestTimeout") => {
+        (408 | 429 | 502.., _)
+        | (_, "RequestTimeout" | "ConditionalRequestConflict" | "OperationAborted") => {
             (Cause::StoreUnavailable, "the store is busy or down")
         }
         (400, _) if body.contains("Content-MD5") => {
@@ -31,10 +43,24 @@ pub fn of_answer(request: &str, status: u16, body: &str) -> Failure {
         }
         _ => (Cause::InvalidStore, "the store rejects the request"),
     };
-    Failure::new(cause, format!("the {request} failed: {what} (HTTP {status} {code})"))
+    Failure::new(cause, format!("the {request} failed: {what}{region} (HTTP {status} {code})"))
+}
+
+pub fn of_proxy(request: &str, status: u16) -> Failure {
+    let (cause, what) = match status {
+        401 | 407 => (Cause::ProxyRefused, "wants another user or password"),
+        500.. => (Cause::StoreUnavailable, "cannot reach the store"),
+        _ => (Cause::ProxyRefused, "refuses"),
+    };
+    Failure::new(cause, format!("the {request} failed: the proxy {what} (HTTP {status})"))
 }
 
 pub fn of_connection(request: &str, error: &ureq::Error) -> Failure {
+    if let ureq::Error::ConnectProxyFailed(why) = error
+        && let Some(status) = why.split([' ', '/']).find_map(|word| word.parse().ok())
+    {
+        return of_proxy(request, status);
+    }
     let tls = match error {
         ureq::Error::Rustls(error) => Some(error),
         ureq::Error::Io(error) => error.get_ref().and_then(|inner| inner.downcast_ref()),
@@ -42,6 +68,11 @@ pub fn of_connection(request: &str, error: &ureq::Error) -> Failure {
     };
     let (cause, what) = match (tls, error) {
         (Some(rustls::Error::InvalidCertificate(why)), _) => {
+            let why = match why.to_string() {
+                why if why.contains("CaUsedAsEndEntity") => "it is self-signed, and not in ca.crt".to_owned(),
+                why if why.contains("UnsupportedCertVersion") => "it has no subjectAltName".to_owned(),
+                why => why,
+            };
             (Cause::UntrustedCertificate, format!("the store's certificate is not trusted ({why})"))
         }
         (Some(why), _) => {
@@ -67,6 +98,12 @@ mod tests {
     }
 
     #[test]
+    fn the_expected_region_is_named() {
+        let body = "<Code>AuthorizationQueryParametersError</Code><Region>eu-west-1</Region>";
+        assert!(of_answer("upload", 400, body).detail.contains("expects the region eu-west-1"));
+    }
+
+    #[test]
     fn an_answer_gives_its_cause_and_none_of_its_text() {
         for (status, code, cause) in [
             (403, "QuotaExceeded", Cause::BucketFull),
@@ -76,6 +113,9 @@ mod tests {
             (400, "AuthorizationQueryParametersError", Cause::InvalidStore),
             (503, "SlowDown", Cause::StoreUnavailable),
             (403, "RequestTimeTooSkewed", Cause::Expired),
+            (403, "InvalidObjectState", Cause::Archived),
+            (409, "ConditionalRequestConflict", Cause::StoreUnavailable),
+            (400, "ExpiredToken", Cause::SessionEnded),
             (413, "", Cause::TooLarge),
             (404, "/file?X-Amz-Signature=1", Cause::InvalidStore),
         ] {

@@ -3,6 +3,7 @@
 //! Promises: only what has never worked or would lose data is refused, and only if the former object did not have the same
 //! error. A change that leaves the spec as it is passes. What cannot be judged passes with a warning.
 
+mod backup;
 mod data_loss;
 mod limits;
 mod rules;

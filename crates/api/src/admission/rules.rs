@@ -66,6 +66,7 @@ fn hosted(
         _ => {}
     }
     all.extend(data_loss::warnings(spec));
+    all.extend(super::backup::hosted(spec));
     all
 }
 
@@ -113,6 +114,7 @@ impl Admitted for K0sControlPlane {
             .into_iter()
             .chain(spec.config_warnings().iter().map(ToString::to_string))
             .chain(others)
+            .chain(super::backup::on_machines(spec))
             .collect()
     }
 

@@ -3,10 +3,10 @@
 use cluster_api::Reason;
 
 use super::{Backend, PersistenceType, non_empty};
-use crate::backup::{Backup, S3};
+use crate::backup::Backup;
 use crate::reasons::snapshot::ready::{NO_KUBELET, UNSUPPORTED_STORAGE};
 use crate::snapshot::Database;
-use crate::{HostedControlPlaneSpec, K0sControlPlaneSpec, Schedule};
+use crate::{HostedControlPlaneSpec, K0sConfigSpec, K0sControlPlaneSpec, Schedule};
 
 /// The database of which Snapshots can be taken, or the reason and message that say why there is none.
 pub type BackupSource = Result<Database, (Reason, &'static str)>;
@@ -22,39 +22,7 @@ impl Backup {
 
     /// The schedule; `None` if it is missing or malformed.
     pub fn times(&self) -> Option<Schedule> {
-        non_empty(self.schedule.as_ref())?.parse().ok()
-    }
-}
-
-impl S3 {
-    /// The URL of the store, unless that is AWS.
-    pub fn own_endpoint(&self) -> Option<&str> {
-        non_empty(self.endpoint.as_ref())
-    }
-
-    /// Whether both name one bucket, however they spell its endpoint.
-    pub fn is_same_bucket(&self, other: &Self) -> bool {
-        let spelled = |s3: &Self| {
-            let (scheme, rest) =
-                s3.own_endpoint()?.trim_end_matches('/').split_once("://").unwrap_or_default();
-            let (authority, path) = rest.split_once('/').unwrap_or((rest, ""));
-            let host = authority.trim_end_matches(if scheme == "https" { ":443" } else { ":80" });
-            Some(format!("{scheme}://{}/{path}", host.to_lowercase()))
-        };
-        self.bucket == other.bucket && spelled(self) == spelled(other)
-    }
-
-    /// The region for which requests are signed.
-    pub fn effective_region(&self) -> &str {
-        non_empty(self.region.as_ref()).unwrap_or("us-east-1")
-    }
-
-    /// What the paths of a cluster's files begin with. It ends with a slash.
-    pub fn folder(&self, namespace: &str, cluster: &str) -> String {
-        match self.prefix.as_deref().unwrap_or_default().trim_matches('/') {
-            "" => format!("{namespace}/{cluster}/"),
-            prefix => format!("{prefix}/{namespace}/{cluster}/"),
-        }
+        Schedule::read("spec.backup", non_empty(self.schedule.as_ref())?, self.time_zone.as_deref()).ok()
     }
 }
 
@@ -110,10 +78,36 @@ impl K0sControlPlaneSpec {
 
     /// What a Snapshot would copy.
     pub fn backup_source(&self) -> BackupSource {
+        const CLOSED: &str = "The controllers have no kubelet that could run a Job; let etcd accept clients with a \
+            certificate by setting spec.k0sConfigSpec.k0s.spec.storage.etcd.extraArgs.listen-client-urls to \
+            https://0.0.0.0:2379 and spec.rollout.after to the present time, or add --enable-worker to \
+            spec.k0sConfigSpec.args. Either replaces the controllers";
         const BY_HAND: &str = "The controllers have no kubelet that could run a Job; add --enable-worker to \
                                spec.k0sConfigSpec.args, or remove spec.backup and run `k0s backup --save-path DIR` on \
                                a controller";
-        let database = self.database().ok_or((UNSUPPORTED_STORAGE, OWN_TOOLS))?;
-        k0s::is_workerish(&self.k0s_config_spec.words()).then_some(database).ok_or((NO_KUBELET, BY_HAND))
+        match self.database().ok_or((UNSUPPORTED_STORAGE, OWN_TOOLS))? {
+            database if k0s::is_workerish(&self.k0s_config_spec.words()) => Ok(database),
+            Database::Etcd if self.k0s_config_spec.open_etcd_port().is_some() => Ok(Database::Etcd),
+            Database::Etcd => Err((NO_KUBELET, CLOSED)),
+            Database::Sqlite => Err((NO_KUBELET, BY_HAND)),
+        }
+    }
+}
+
+impl K0sConfigSpec {
+    /// The port at which other hosts reach etcd with a client certificate, if the user has opened one.
+    pub fn open_etcd_port(&self) -> Option<u16> {
+        self.etcd_port_beyond_loopback("https://")
+    }
+
+    pub(crate) fn etcd_port_beyond_loopback(&self, scheme: &str) -> Option<u16> {
+        let config = self.cluster_config().ok()?;
+        let urls =
+            config.flags_of("storage.etcd").filter(|it| it.name == "listen-client-urls").last()?.value?;
+        urls.split(',').find_map(|url| {
+            let (host, port) = url.trim().strip_prefix(scheme)?.rsplit_once(':')?;
+            let address = host.trim_matches(['[', ']']).parse::<std::net::IpAddr>();
+            port.parse().ok().filter(|_| host.is_empty() || address.is_ok_and(|it| !it.is_loopback()))
+        })
     }
 }

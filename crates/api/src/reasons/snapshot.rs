@@ -44,7 +44,7 @@ reasons! {
         NO_KUBELET "NoKubelet" {
             meaning: "The controllers have no kubelet, so no Job can read their database.",
             next: "No snapshot is taken.",
-            remedy: "Add --enable-worker to the arguments of the controllers, or run `k0s backup` on one of them.",
+            remedy: "Open etcd's client port as the message says, or add --enable-worker to the arguments of the controllers.",
         }
         DATABASE_UNAVAILABLE "DatabaseUnavailable" {
             meaning: "The cluster is hibernated or being restored, or its database did not start in time.",

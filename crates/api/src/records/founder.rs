@@ -10,6 +10,8 @@ pub const PASSPHRASE: &str = "passphrase";
 pub const SHA256: &str = "sha256";
 /// The key with the CA of the store; empty if hosts trust it anyway.
 pub const CA: &str = "ca.crt";
+/// The key with the URL of the proxy that leads to the store; missing or empty if there is none.
+pub const PROXY: &str = "proxy";
 /// The key that says which database the copy holds: [`ETCD`] or [`SQLITE`].
 pub const STORAGE: &str = "storage";
 /// A value of [`STORAGE`].

@@ -21,10 +21,8 @@ impl Backup {
     /// What is wrong with it as `spec.backup`.
     pub fn errors(&self) -> Vec<ValidationError> {
         let mut errors = store("spec.backup", &self.s3, &self.encryption_secret_name);
-        if let Some(schedule) = self.schedule.as_deref().filter(|text| !text.is_empty())
-            && let Err(why) = schedule.parse::<Schedule>()
-        {
-            errors.push(ValidationError::new("spec.backup.schedule", schedule, why));
+        if let Some(schedule) = self.schedule.as_deref().filter(|text| !text.is_empty()) {
+            errors.extend(Schedule::read("spec.backup", schedule, self.time_zone.as_deref()).err());
         }
         if let Some(keep @ ..=0) = self.keep {
             errors.push(ValidationError::new("spec.backup.keep", keep, "must be at least 1, or not set"));
@@ -83,7 +81,7 @@ fn store(path: &str, s3: &S3, encryption_secret: &str) -> Vec<ValidationError> {
         (
             "endpoint",
             "",
-            s3.own_endpoint().is_none_or(is_endpoint),
+            s3.endpoint_url().as_deref().is_none_or(is_endpoint),
             "must be a URL such as https://s3.example.com:9000, without credentials or a query",
         ),
     ];

@@ -13,14 +13,15 @@ use reconcile::{Holder, ObjectId, Reconcile, read_secret, read_value};
 use serde_json::{Value, json};
 use snapshot_access::{Opened, TAKEN_WITH, remove_job, start_job};
 use snapshot_format::{Hidden, Identities, Keys, Pair, Store, manifest_path};
-use snapshot_jobs::{Request, Work};
+use snapshot_jobs::{Objects, Request, Source, Work};
 use workload::KUBE_SYSTEM;
 
 use super::decide::Action;
 use super::observe::{self, Observed};
 use super::record::{self, Record, Stage};
 use super::source::{self, Found};
-use super::{Refusal, Taker, node_job};
+use super::{Refusal, Taker, node_job, remote_etcd};
+use crate::retention;
 
 /// Messages quote what stores and pods say, and stay in an annotation.
 const LONGEST_FAILURE: usize = 2048;
@@ -134,11 +135,14 @@ impl Actor<'_> {
         if stage == Stage::DeleteFiles {
             let stored = snapshot.spec.stored.as_ref().context("there is no file")?;
             let backup = self.seen.subject.as_ref().and_then(|subject| subject.backup.as_ref());
-            let s3 = &backup.context("there is no spec.backup")?.s3;
-            let store = snapshots.store(self.namespace, s3).await?.map_err(unusable)?;
+            let backup = backup.context("there is no spec.backup")?;
+            let path = retention::present_path(backup, stored).context("the file is in another folder")?;
+            let store = snapshots.store(self.namespace, &backup.s3).await?.map_err(unusable)?;
             // The manifest goes first, so that none in the bucket names a missing file.
-            let paths = [manifest_path(&stored.path), stored.path.clone()];
-            return self.run(stage, stored, &store, &Work::Delete { paths: &paths }).await;
+            let paths = [manifest_path(&path), path];
+            return self
+                .launch(stage, self.job(stage, stored, &store, &Work::Delete { paths: &paths }).await?)
+                .await;
         }
         let stored = self.with_keys().await?;
         let identities = self.identities(&stored).await?;
@@ -146,6 +150,8 @@ impl Actor<'_> {
             .open(&stored.sealed_keys, &stored.sha256)
             .map_err(|failure| unusable(failure.to_string()))?;
         let store = snapshots.store(self.namespace, &stored.s3).await?.map_err(unusable)?;
+        let store =
+            if self.record()?.0.refused_job.is_some() { store.without_conditional_writes() } else { store };
         let (recipient, manifest) = (identities.recipient(), record::manifest(snapshot, &stored)?);
         let opened = Opened { stored, store, keys };
         let path = &opened.stored.path;
@@ -159,16 +165,23 @@ impl Actor<'_> {
                 recipient: &recipient,
             },
         };
-        self.run(stage, &opened.stored, &opened.store, &work).await
+        let mut objects = self.job(stage, &opened.stored, &opened.store, &work).await?;
+        if matches!(work, Work::Take { source: Source::RemoteEtcd { .. }, .. }) {
+            let ca = opened.keys.cluster.get("etcd").context("the record has no etcd CA")?;
+            let client = remote_etcd::client(ca, self.seen.now)
+                .map_err(|why| unusable(format!("The etcd CA: {why}")))?;
+            objects.add_etcd_client(ca.public.as_bytes(), client.certificate.as_bytes(), client.key.expose());
+        }
+        self.launch(stage, objects).await
     }
 
-    async fn run(
+    async fn job(
         &self,
         stage: Stage,
         stored: &Stored,
         store: &Store,
         work: &Work<'_>,
-    ) -> anyhow::Result<bool> {
+    ) -> anyhow::Result<Objects> {
         let (snapshot, backups) = (&self.seen.snapshot, &self.taker.backups);
         let set = match &self.seen.subject {
             Some(subject) => observe::stateful_set(self.taker, subject, stored.storage).await?,
@@ -178,7 +191,7 @@ impl Actor<'_> {
         let etcd_image = pod.and_then(|pod| source::container(pod, "etcd")?.image.as_ref());
         let image = backups.snapshots.image().await?.map_err(|why| Refusal(JOB_FAILED, why))?;
         let is_here = stage != Stage::TakeOnNode;
-        let objects = Request {
+        let request = Request {
             name: &stage.job(snapshot),
             namespace: if is_here { self.namespace } else { KUBE_SYSTEM },
             labels: BTreeMap::new(),
@@ -188,12 +201,15 @@ impl Actor<'_> {
             placement: &backups.snapshots.placement(pod),
             store,
             signed_at: self.seen.now,
-        }
-        .build(work);
-        if is_here {
-            start_job(self.reconcile, objects).await
+        };
+        Ok(request.build(work))
+    }
+
+    async fn launch(&self, stage: Stage, objects: Objects) -> anyhow::Result<bool> {
+        if stage == Stage::TakeOnNode {
+            node_job::start(&self.taker.backups.options.workloads, self.reconcile, objects).await
         } else {
-            node_job::start(&backups.options.workloads, self.reconcile, objects).await
+            start_job(self.reconcile, objects).await
         }
     }
 

@@ -5,7 +5,8 @@
 //! While it is being taken:
 //!
 //! 2. A Job that is due and exists is waited for. Its failure is that of the Snapshot, and its success leads to the next
-//!    stage: upload, read back, store the manifest. Only then is `spec.stored` written (S-1).
+//!    stage: upload, read back, store the manifest. Only then is `spec.stored` written (S-1). If the store refuses
+//!    an upload, the Job is repeated once without its condition (S-7).
 //! 3. The upload needs a cluster with a valid `spec.backup`, a slot, and a database that runs. What may come by itself
 //!    is waited for, but not for ever. The record is written before the Job starts.
 //!
@@ -22,7 +23,7 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use kube::ResourceExt as _;
 use snapshot_access::JobState;
-use snapshot_format::Report;
+use snapshot_format::{Cause, Failure, Report};
 use snapshot_jobs::{Outcome, Source};
 use workload::Reach;
 
@@ -102,10 +103,27 @@ pub fn decide(seen: &Observed) -> Step {
         Some(Outcome::Running { message, look_again }) => {
             Step::Follow(record.stage, message.clone(), *look_again)
         }
-        Some(Outcome::Failed(failure)) => fail(Refusal(JOB_FAILED, failure.to_string())),
+        Some(Outcome::Failed(failure)) => after_failure(seen, record, failure),
         Some(Outcome::Done(report)) => advance(record, report),
         None if matches!(record.stage, Stage::Take | Stage::TakeOnNode) => upload(seen),
         None => Step::Act(Action::StartJob(record.stage)),
+    }
+}
+
+/// A gateway that drops the condition spoils the signature, and so does the program in an older `--snapshot-image`. Stores
+/// report that in several ways.
+fn after_failure(seen: &Observed, record: &Record, failure: &Failure) -> Step {
+    let job = seen.job(record.stage).map(|job| job.uid.clone());
+    let may_be_the_condition = record.stage != Stage::ReadBack
+        && matches!(failure.cause, Cause::WrongCredentials | Cause::InvalidStore | Cause::AccessDenied);
+    match &record.refused_job {
+        // This also removes a Job in the workload cluster.
+        None if may_be_the_condition => Step::Act(Action::Advance(Box::new(Record {
+            refused_job: Some(job.unwrap_or_default()),
+            ..record.clone()
+        }))),
+        Some(_) if record.refused_job == job => Step::Act(Action::RemoveJob(record.stage)),
+        _ => fail(Refusal(JOB_FAILED, failure.to_string())),
     }
 }
 
@@ -121,7 +139,7 @@ fn advance(record: &Record, report: &Report) -> Step {
         etcd_version: report.etcd_version.clone().or_else(|| record.draft.etcd_version.clone()),
         ..record.draft.clone()
     };
-    Step::Act(Action::Advance(Box::new(Record { stage, draft })))
+    Step::Act(Action::Advance(Box::new(Record { stage, draft, refused_job: record.refused_job.clone() })))
 }
 
 fn upload(seen: &Observed) -> Step {
@@ -166,13 +184,20 @@ fn upload(seen: &Observed) -> Step {
             let why = format!("Cluster {cluster} has been replaced; create a new Snapshot");
             return fail(Refusal(DATABASE_UNAVAILABLE, why));
         }
+        // The Job would run in the wrong cluster.
+        (Some(Ok(found)), Some((record, _))) if first_stage(&found.source) != record.stage => {
+            let why = format!(
+                "The controllers of {cluster} have gained or lost their kubelets; create a new Snapshot"
+            );
+            return fail(Refusal(DATABASE_UNAVAILABLE, why));
+        }
         (Some(Ok(_)), Some((record, _))) => return Step::Act(Action::StartJob(record.stage)),
         (Some(Ok(found)), None) => found.clone(),
     };
     let (prefix, uid) = (backup.s3.prefix.as_deref().unwrap_or_default(), snapshot.uid().unwrap_or_default());
     let draft = Stored {
         format: FORMAT,
-        s3: backup.s3.clone(),
+        s3: backup.s3.spelled_out(),
         encryption_secret_name: backup.encryption_secret_name.clone(),
         path: snapshot_format::file_path(prefix, &subject.namespace, cluster, &snapshot.name_any(), &uid),
         taken_at: Some(Time(seen.now)),
@@ -183,11 +208,15 @@ fn upload(seen: &Observed) -> Step {
         data_id: found.data_id,
         ..Stored::default()
     };
-    let stage = match found.source {
-        Source::HostedEtcd { .. } | Source::HostedSqlite { .. } => Stage::Take,
+    let stage = first_stage(&found.source);
+    Step::Act(Action::Begin(Box::new(Record { stage, draft, refused_job: None })))
+}
+
+fn first_stage(source: &Source) -> Stage {
+    match source {
+        Source::HostedEtcd { .. } | Source::HostedSqlite { .. } | Source::RemoteEtcd { .. } => Stage::Take,
         Source::NodeEtcd { .. } | Source::NodeSqlite { .. } => Stage::TakeOnNode,
-    };
-    Step::Act(Action::Begin(Box::new(Record { stage, draft })))
+    }
 }
 
 fn unavailable(seen: &Observed, since: Timestamp, why: &str) -> Step {

@@ -111,11 +111,17 @@ pub(super) async fn observe(taker: &Taker, reconcile: &Reconcile<Snapshot>) -> a
         } else if let Some(control_plane) = on_machines {
             let owner =
                 Api::namespaced(taker.context.client().clone(), &subject.namespace).get_opt(cluster).await?;
-            let machines =
-                list(taker, subject, &format!("{LABEL_CLUSTER_NAME}={cluster},{LABEL_CONTROL_PLANE}"))
-                    .await?;
-            seen.database =
-                Some(source::on_machines(control_plane, owner.as_ref(), &machines, database, reconcile.seed));
+            let controllers = format!("{LABEL_CLUSTER_NAME}={cluster},{LABEL_CONTROL_PLANE}");
+            let (machines, configs) =
+                (list(taker, subject, &controllers).await?, list(taker, subject, &controllers).await?);
+            seen.database = Some(source::on_machines(
+                control_plane,
+                owner.as_ref(),
+                &machines,
+                &configs,
+                database,
+                reconcile.seed,
+            ));
         }
     }
     if stage.is_some() && seen.subject.is_some() {

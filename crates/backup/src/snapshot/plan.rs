@@ -83,7 +83,7 @@ fn condition(seen: &Observed, step: &Step) -> Condition {
                 ready::TYPE,
                 true,
                 ready::STORED,
-                format!("s3://{}/{}{alarm}", stored.s3.bucket, stored.path),
+                format!("{}{alarm}", stored.s3.place(&stored.path)),
             ),
             errors => Condition::new(ready::TYPE, false, reason::INVALID_SPEC, ValidationError::join(errors)),
         };

@@ -26,12 +26,15 @@ pub struct Record {
     pub stage: Stage,
     /// The future `spec.stored`, without `sealedKeys`. Checksum and size are added after the upload.
     pub draft: Stored,
+    /// The uid of the Job whose conditional write the store has refused; empty for one in the workload cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub refused_job: Option<String>,
 }
 
 /// What a Job does.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Stage {
-    /// Uploads the database of a hosted control plane, and reads it back.
+    /// Uploads the database of a hosted control plane or of controllers without kubelets, and reads it back.
     Take,
     /// Uploads the database of a controller. It runs in the workload cluster, which is not trusted to check it.
     TakeOnNode,

@@ -6,7 +6,7 @@ use api::hosted::CertificateType::{self, ApiserverEtcdClient, Ca, Etcd, Proxy, S
 use api::reasons::snapshot::ready::UNSUPPORTED_STORAGE;
 use api::records::CLUSTER_ID;
 use api::snapshot::Database;
-use api::{HostedCluster, K0sControlPlane};
+use api::{HostedCluster, K0sControlPlane, K0sControllerConfig};
 use cluster_api::conditions::{NODE_READY, is_true};
 use cluster_api::{ApiEndpoint, Cluster, Machine};
 use jiff::{SignedDuration, Timestamp};
@@ -15,7 +15,7 @@ use k8s_openapi::api::core::v1::{ConfigMap, Container, Pod, PodSpec};
 use kube::ResourceExt as _;
 use snapshot_jobs::{Source, Volume};
 
-use super::Refusal;
+use super::{Refusal, remote_etcd};
 
 /// Where k0s keeps sqlite in its data directory.
 const SQLITE: &str = "db/state.db";
@@ -167,23 +167,29 @@ pub fn on_machines(
     control_plane: &K0sControlPlane,
     cluster: Option<&Cluster>,
     machines: &[Machine],
+    configs: &[K0sControllerConfig],
     database: Database,
     seed: u64,
 ) -> Result<Found, Obstacle> {
     let cluster = cluster.ok_or("the Cluster does not exist")?;
     let data_id = cluster.annotations().get(CLUSTER_ID).ok_or("the cluster has not started")?;
     let usable = machines.iter().filter(|it| it.is_control_plane() && !it.is_deleting());
-    let nodes = usable.filter(|it| is_true(it.conditions(), NODE_READY)).filter_map(Machine::node_name);
-    let node = nodes.cycle().nth(usize::from(seed.to_le_bytes()[0]));
-    let node = node.ok_or("no controller has a Node that is Ready")?.to_owned();
-    let data_dir =
-        k0s::data_dir(&control_plane.spec.k0s_config_spec.words()).trim_end_matches('/').to_owned();
-    let secret = |purpose: CertificateType| (purpose, format!("{}-{}", cluster.name_any(), purpose.as_str()));
-    Ok(Found {
-        source: match database {
+    let spec = &control_plane.spec.k0s_config_spec;
+    let source = if k0s::is_workerish(&spec.words()) {
+        let nodes = usable.filter(|it| is_true(it.conditions(), NODE_READY)).filter_map(Machine::node_name);
+        let node = nodes.cycle().nth(usize::from(seed.to_le_bytes()[0]));
+        let node = node.ok_or("no controller has a Node that is Ready")?.to_owned();
+        let data_dir = k0s::data_dir(&spec.words()).trim_end_matches('/').to_owned();
+        match database {
             Database::Etcd => Source::NodeEtcd { node, data_dir },
             Database::Sqlite => Source::NodeSqlite { node, path: format!("{data_dir}/{SQLITE}") },
-        },
+        }
+    } else {
+        remote_etcd::source(spec, usable, configs)?
+    };
+    let secret = |purpose: CertificateType| (purpose, format!("{}-{}", cluster.name_any(), purpose.as_str()));
+    Ok(Found {
+        source,
         version: version(control_plane.status.as_ref().and_then(|status| status.version.clone()))?,
         etcd_prefix: None,
         endpoint: cluster.endpoint().map(ToString::to_string),

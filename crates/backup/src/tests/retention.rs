@@ -79,6 +79,21 @@ fn s_4_another_spelling_of_the_endpoint_is_the_same_store() {
 }
 
 #[test]
+fn s_4_retention_goes_on_when_the_bucket_moves_from_the_endpoint_to_the_prefix() {
+    for (prefix, step) in [("b/p", DELETE_FILES), ("p", Step::Settled)] {
+        let mut seen = expired();
+        for it in &mut seen.siblings {
+            it.spec.stored.as_mut().unwrap().s3.endpoint = Some("https://s3.example.com/b".into());
+        }
+        let (stored, backup) =
+            (file(&mut seen).clone(), seen.subject.as_mut().unwrap().backup.as_mut().unwrap());
+        (backup.s3.endpoint, backup.s3.prefix) = (Some("s3.example.com".into()), Some(prefix.into()));
+        assert_eq!(crate::retention::present_path(backup, &stored).unwrap(), "b/p/team/shop/s1-0123abcd.age");
+        assert_eq!(decide(&seen), step);
+    }
+}
+
+#[test]
 fn s_4_what_a_restore_has_undone_stays_until_the_user_releases_it() {
     let restored = Subject { restored_to: Some(at(1)), restored_at: Some(at(3)), ..subject() };
     let mut seen = Observed { subject: Some(restored.clone()), ..observed([2, 4, 5, 6].map(stored).into()) };

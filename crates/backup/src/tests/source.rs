@@ -3,6 +3,7 @@ use cluster_api::Machine;
 use snapshot_jobs::{Source, Volume};
 
 use super::*;
+use crate::snapshot::remote_etcd;
 use crate::snapshot::source::{Found, Hosted, Obstacle, on_machines};
 
 fn pod_spec() -> Value {
@@ -105,7 +106,7 @@ fn any_controller_with_a_ready_node_is_read() {
             .unwrap()
     });
     let source = |all: &[Machine], seed| {
-        on_machines(&control_plane, Some(&cluster), all, Etcd, seed).map(|it| it.source)
+        on_machines(&control_plane, Some(&cluster), all, &[], Etcd, seed).map(|it| it.source)
     };
     for (seed, node) in [(0, "b"), (1, "c"), (2, "b")] {
         assert_eq!(
@@ -114,4 +115,37 @@ fn any_controller_with_a_ready_node_is_read() {
         );
     }
     assert_eq!(source(&machines[..1], 1), Err("no controller has a Node that is Ready".into()));
+}
+
+#[test]
+fn s_8_without_kubelets_all_members_with_an_open_port_are_asked() {
+    let etcd = json!({"extraArgs": {"listen-client-urls": "https://0.0.0.0:2379"}});
+    let spec = from_value(json!({"k0s": {"spec": {"storage": {"etcd": etcd}}}})).unwrap();
+    let addresses = |ip| json!([{"type": "InternalIP", "address": ip}, {"type": "Hostname", "address": "h"}]);
+    let joined =
+        json!({"k0smotron.io/joined-at": at(0), "k0smotron.io/addresses": addresses("fd00::4").to_string()});
+    let machines: [Machine; 4] = [
+        ("closed", &joined, addresses("192.0.2.1")),
+        ("joining", &json!({}), addresses("192.0.2.2")),
+        ("open", &joined, addresses("192.0.2.3")),
+        ("recorded", &joined, json!([])),
+    ]
+    .map(|(name, annotations, addresses)| {
+        let spec = json!({"bootstrap": {"configRef": {"apiGroup": "g", "kind": "K0sControllerConfig", "name": name}}});
+        from_value(json!({"metadata": {"annotations": annotations}, "spec": spec, "status": {"addresses": addresses}})).unwrap()
+    });
+    let configs = [from_value(json!({"metadata": {"name": "closed"}, "spec": {}})).unwrap()];
+    let addresses = vec!["192.0.2.3:2379".into(), "[fd00::4]:2379".into()];
+    assert_eq!(remote_etcd::source(&spec, machines.iter(), &configs), Ok(Source::RemoteEtcd { addresses }));
+    assert!(remote_etcd::source(&spec, machines[..2].iter(), &configs).is_err());
+}
+
+#[test]
+fn s_8_the_certificate_of_a_job_lasts_two_hours() {
+    let ca = pki::generate_ca(pki::CaKind::Etcd, pki::KeyKind::EcdsaP256, at(0)).unwrap();
+    let private = snapshot_format::Hidden::new(String::from_utf8_lossy(ca.key.expose()));
+    let client =
+        remote_etcd::client(&snapshot_format::Pair { public: ca.certificate, private }, at(0)).unwrap();
+    let (_, pem) = x509_parser::pem::parse_x509_pem(client.certificate.as_bytes()).unwrap();
+    assert_eq!(pem.parse_x509().unwrap().validity().not_after.timestamp(), at(120).as_second());
 }

@@ -19,7 +19,10 @@ fn requested() -> Observed {
 
 fn in_stage(stage: Stage) -> Observed {
     Observed {
-        record: Some((Record { stage, draft: stored(1).spec.stored.unwrap() }, "uid".into())),
+        record: Some((
+            Record { stage, draft: stored(1).spec.stored.unwrap(), refused_job: None },
+            "uid".into(),
+        )),
         ..requested()
     }
 }
@@ -169,4 +172,32 @@ fn one_namespace_cannot_take_all_slots_even_by_force() {
         };
         assert_eq!([granted("a", force), granted("b", false)], [if force { 20 } else { 7 }, 3]);
     }
+}
+
+#[test]
+fn s_7_an_upload_is_repeated_once_without_its_condition() {
+    let refused = || Outcome::Failed(Failure::new(Cause::WrongCredentials, ""));
+    let mut here = in_stage(Stage::Take);
+    set_job(&mut here, Stage::Take, refused());
+    assert_eq!(run(&mut here, None), [Stage::Take, Stage::StoreManifest]);
+    assert!(here.snapshot.spec.stored.is_some());
+
+    let mut there = Observed { node_job: Some(Reach::Yes(refused())), ..in_stage(Stage::TakeOnNode) };
+    let Step::Act(Action::Advance(record)) = decide(&there) else { panic!("it is not repeated") };
+    let mut again = in_stage(Stage::Take);
+    again.record.as_mut().unwrap().0.refused_job = Some("earlier".into());
+    set_job(&mut again, Stage::Take, refused());
+    assert_eq!(failure(&again), "JobFailed");
+    there.record = Some((*record, "uid".into()));
+    assert_eq!(failure(&there), "JobFailed");
+}
+
+#[test]
+fn s_3_a_job_with_keys_never_starts_in_a_workload_cluster() {
+    let mut found = source::etcd();
+    found.source = Source::RemoteEtcd { addresses: Vec::new() };
+    assert_eq!(
+        failure(&Observed { database: Some(Ok(found)), ..in_stage(Stage::TakeOnNode) }),
+        "DatabaseUnavailable"
+    );
 }

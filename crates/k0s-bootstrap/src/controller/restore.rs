@@ -1,7 +1,7 @@
 //! The first controller of a restore fills its database before k0s first starts (I-31).
 
 use anyhow::{Context as _, bail};
-use api::records::founder::{CA, ETCD, PASSPHRASE, SHA256, SQLITE, STORAGE, URL};
+use api::records::founder::{CA, ETCD, PASSPHRASE, PROXY, SHA256, SQLITE, STORAGE, URL};
 use bootstrap_data::{Command, File, Permissions, Phase, Step, quote_posix};
 use k0s::names;
 use reconcile::Key;
@@ -38,7 +38,12 @@ pub fn add(mut ours: Ours, parts: &Parts<'_>, source: Option<Data>) -> anyhow::R
         other => bail!("cannot restore the storage {other:?}; upgrade the bootstrap provider"),
     };
     let trust = if text(CA)?.is_empty() { "" } else { "cacert = ca.crt\n" };
-    let options = format!("url = {:?}\n{trust}", text(URL)?);
+    // As in a Job, the proxy of the store overrides the host's variables.
+    let proxy = match text(PROXY).unwrap_or_default() {
+        "" => String::new(),
+        url => format!("proxy = {url:?}\nnoproxy = \"\"\n{}", trust.replace("cacert", "proxy-cacert")),
+    };
+    let options = format!("url = {:?}\n{trust}{proxy}", text(URL)?);
     let files = [("curlrc", &*options), ("passphrase", text(PASSPHRASE)?), ("ca.crt", text(CA)?)];
     for (name, content) in files.into_iter().filter(|(_, content)| !content.is_empty()) {
         ours.files.push(File::new(format!("{dir}/{name}"), Permissions::PRIVATE, content.to_owned()));
@@ -85,7 +90,7 @@ done
 rm -rf work "$target.new"
 mkdir -p work "$(dirname "$target")"
 curl -gfsS --retry 5 --connect-timeout 30 --speed-time 60 -K curlrc -o work/copy ||
-  fail 'this host must reach the store within 24 hours; after that, delete its Machine'
+  fail 'this host must reach the store within 24 hours and before a session token ends; after that, delete its Machine'
 [ "$(sha256sum <work/copy | cut -c1-64)" = {sha256} ] || fail 'the download has a wrong checksum'
 openssl {decrypt} -pass file:passphrase -in work/copy -out work/plain
 rm work/copy

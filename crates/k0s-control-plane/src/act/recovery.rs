@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use api::K0sControlPlane;
-use api::records::founder::{CA, PASSPHRASE, SHA256, STORAGE, URL};
+use api::records::founder::{CA, PASSPHRASE, PROXY, SHA256, STORAGE, URL};
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use cluster_api::Cluster;
 use cluster_api::names::LABEL_CLUSTER_NAME;
@@ -116,7 +116,8 @@ fn hand_over(observed: &Observed, run: &Run, source: &Opened) -> DynamicObject {
         (CA, source.store.ca().unwrap_or_default()),
         (STORAGE, source.stored.storage.as_str()),
     ];
-    let data = BTreeMap::from(data.map(|(key, value)| (key, BASE64_STANDARD.encode(value))));
+    let data = data.into_iter().chain(source.store.machine_proxy().map(|it| (PROXY, it.expose())));
+    let data: BTreeMap<_, _> = data.map(|(key, value)| (key, BASE64_STANDARD.encode(value))).collect();
     let mut secret = DynamicObject::new(&run.secret(&observed.object), &ApiResource::erase::<Secret>(&()));
     secret.metadata.owner_references = Some(vec![objects::as_controller(observed)]);
     secret.labels_mut().insert(LABEL_CLUSTER_NAME.to_owned(), observed.cluster_name().to_owned());

@@ -9,8 +9,13 @@ use crate::{File, Placement, Request, Source, Volume, Work, job_name};
 
 /// The pod spec and the task, after checking what holds for every Job.
 fn build(work: &Work<'_>, placement: &Placement) -> (Value, String) {
-    let secret =
-        |key: &str| Some(if key == "AWS_SECRET_ACCESS_KEY" { "hunter2" } else { "public" }.as_bytes());
+    let values = BTreeMap::from([
+        ("AWS_ACCESS_KEY_ID", "public"),
+        ("AWS_SECRET_ACCESS_KEY", "hunter2"),
+        ("proxy", "here"),
+        ("machineProxy", "there"),
+    ]);
+    let secret = |key: &str| values.get(key).map(|it| it.as_bytes());
     let request = Request {
         name: "job",
         namespace: "team",
@@ -54,6 +59,7 @@ fn a_job_in_a_workload_cluster_can_only_upload() {
     ] {
         let (pod, task) = take(source);
         assert!(!task.contains("AGE-SECRET") && task.matches("/f.age?").count() == 1);
+        assert!(task.contains("//there:80") && !task.contains("//here:80"));
         assert_eq!(json!([pod["nodeName"], pod["hostNetwork"]]), json!(["n", true]));
         assert_eq!(pod["volumes"].as_array().unwrap().last().unwrap()["hostPath"]["path"], mounted);
     }
@@ -92,7 +98,7 @@ fn a_volume_is_filled_where_and_as_whom_the_database_runs() {
         "nodeName": "old", "serviceAccountName": "default", "nodeSelector": {"zone": "a"},
         "tolerations": [{"key": "etcd"}], "imagePullSecrets": [{"name": "pull"}],
         "affinity": {"nodeAffinity": {}, "podAntiAffinity": {}},
-        "securityContext": {"runAsUser": 5, "fsGroup": 6},
+        "securityContext": {"runAsUser": 5, "fsGroup": 6, "seLinuxOptions": {"level": "s0:c1,c2"}},
         "containers": [{"name": "sidecar"}, {"name": "etcd", "securityContext": {"runAsUser": 7}, "resources": {"requests": {"memory": "3Gi"}}}],
     });
     let file = File {
@@ -111,6 +117,7 @@ fn a_volume_is_filled_where_and_as_whom_the_database_runs() {
         json!([pod["nodeName"], pod["serviceAccountName"], pod["affinity"]]),
         json!([null, null, database["affinity"]])
     );
+    assert_eq!(pod["securityContext"]["seLinuxOptions"]["level"], "s0:c1,c2");
     let requests = json!({"cpu": "50m", "memory": "3Gi", "ephemeral-storage": "2048Mi"});
     assert_eq!(pod["containers"][0]["resources"]["requests"], requests);
     let (private, _) =

@@ -53,6 +53,7 @@ fn a_database_returns_with_newer_revisions_each_time_and_can_be_backed_up_again(
             database = Database::start(&world, storage)?;
             lost = database.is_restored(lost)?;
         }
+        world.run(&Work::Delete { paths: &[PATH.into()] })??;
         let report = world.run(&database.take())??;
         world.run(&Work::Check { file: world.file(&report, storage), capacity: None })??;
     }
@@ -75,6 +76,7 @@ fn an_etcd_that_had_reached_its_quota_returns_as_one_that_accepts_writes() -> Re
     let database = Database::start(&world, Storage::Etcd)?;
     database.is_restored(lost)?;
     database.etcdctl("endpoint health")?;
+    world.run(&Work::Delete { paths: &[PATH.into()] })??;
     // Its check also walks the pages of the edited file.
     world.run(&database.take())??;
     Ok(())

@@ -37,7 +37,17 @@ pub struct World {
 impl World {
     pub fn new(bucket: &'static str) -> Result<Self> {
         static SERVER: LazyLock<Result<S3>> = LazyLock::new(|| S3::start(Ipv4Addr::LOCALHOST.into()));
+        Self::on(SERVER.as_ref().map_err(|error| anyhow!("{error:#}"))?, bucket)
+    }
+
+    /// With a self-signed certificate and a session token.
+    pub fn on_minio(bucket: &'static str) -> Result<Self> {
+        static SERVER: LazyLock<Result<S3>> = LazyLock::new(|| S3::minio(Ipv4Addr::LOCALHOST.into()));
         let s3 = SERVER.as_ref().map_err(|error| anyhow!("{error:#}"))?;
+        Ok(Self { secret: s3.session()?, ..Self::on(s3, bucket)? })
+    }
+
+    fn on(s3: &'static S3, bucket: &'static str) -> Result<Self> {
         s3.create_bucket(bucket)?;
         let (dir, identity) = (tempfile::tempdir()?, s3::age_identity()?);
         fs::write(dir.path().join("identity.txt"), &identity)?;
@@ -118,7 +128,7 @@ impl World {
             store: &Store::new(bucket, |key| self.secret.get(key).map(String::as_bytes))?,
             signed_at: self.signed_at.unwrap_or_else(Timestamp::now),
         };
-        let task = serde_json::to_string(&request.task(work))?;
+        let task = serde_json::to_string(&request.task(work))?.replace("/job/task", "/job/certificates");
         fs::write(self.path("task"), task.replace("\"/job/", &format!("\"{}/", self.dir.path().display())))?;
         fs::write(self.path("report"), "")?;
         self.empty("scratch")?;
@@ -139,9 +149,12 @@ impl World {
         let output = self.command(work)?.output()?;
         let message = fs::read_to_string(self.path("report"))?;
         let log = String::from_utf8([output.stdout, output.stderr].concat())?;
-        for secret in ["X-Amz", "AGE-SECRET", s3::ACCESS_KEY, s3::SECRET_KEY, crate::databases::PLANTED] {
+        for secret in
+            ["X-Amz", "sesame", "AGE-SECRET", s3::ACCESS_KEY, s3::SECRET_KEY, crate::databases::PLANTED]
+        {
             ensure!(!log.contains(secret) && !message.contains(secret), "{secret} is in {log} {message}");
         }
+        ensure!(!log.contains("failed: timeout"), "it has waited in vain: {log}");
         let result = read_message(&message).with_context(|| log.clone())?;
         assert_eq!(result.is_ok(), output.status.success(), "{log}");
         if result.is_ok() {

@@ -14,6 +14,7 @@ mod in_place;
 mod k0s_backup;
 mod killed_manager;
 mod moves;
+mod open_etcd;
 mod operation;
 mod partitions;
 mod ranges;
@@ -52,7 +53,7 @@ pub use stale_cache::a_cache_that_is_behind_causes_no_duplicate_and_keeps_the_fi
 const NAME: &str = "metal";
 
 /// The scenarios of the long run. Each has its own hosts, and a namespace of its name.
-pub const LONG: [&str; 24] = [
+pub const LONG: [&str; 25] = [
     KILLED,
     "updates",
     "rollouts",
@@ -68,6 +69,7 @@ pub const LONG: [&str; 24] = [
     "single-restore",
     "census-single",
     "census-machines",
+    "no-kubelets",
     "k0s-backup",
     "adoption",
     "static-adoption",
@@ -109,6 +111,9 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         "single-restore" => Box::pin(restores::sqlite_is_restored_on_its_host_and_into_a_new_cluster(run)),
         "census-single" => Box::pin(restores::a_lived_in_cluster_keeps_every_object(run, false)),
         "census-machines" => Box::pin(restores::a_lived_in_cluster_keeps_every_object(run, true)),
+        "no-kubelets" => {
+            Box::pin(open_etcd::three_controllers_without_kubelets_return_from_their_bucket(run))
+        }
         "k0s-backup" => {
             Box::pin(k0s_backup::the_commands_of_the_manual_restore_a_cluster_without_kubelets(run))
         }

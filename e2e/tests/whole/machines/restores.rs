@@ -5,7 +5,6 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use e2e::pool::Pool;
 use jiff::Timestamp;
 use serde_json::{Value, json};
-use testbed::s3::SECRET_KEY;
 
 use super::certificates::{SHORT_LIFETIME, set_lifetime};
 use super::deletion::remove_objects;
@@ -19,7 +18,7 @@ use crate::support::{
     CONTROL_PLANE, MACHINE, PlugIn, SECRET, TestRun, answer, eventually, kubectl, name, workload_client,
 };
 
-const SAVED: &str = "saved";
+pub(super) const SAVED: &str = "saved";
 const NOTES: &str = "/api/v1/namespaces/default/configmaps";
 
 pub async fn three_controllers_are_moved_restarted_destroyed_and_restored(run: &TestRun) -> Result<()> {
@@ -55,7 +54,7 @@ pub async fn sqlite_is_restored_on_its_host_and_into_a_new_cluster(run: &TestRun
     let pool = pool_for_jobs(run, 1).await?;
     let this = OnMachines::without_workers(run, pool, with_sqlite)?;
     let steps = async {
-        let store = Store::start(run).await?;
+        let store = Store::behind_a_gateway(run).await?;
         this.until_controllers(1).await?;
         this.take_snapshot(&store).await?;
         this.restore().await?;
@@ -128,7 +127,7 @@ impl OnMachines<'_> {
         self.run.until_true(CONTROL_PLANE, NAME, "Initialized").await.map(drop)
     }
 
-    async fn note(&self, name: &str) -> Result<()> {
+    pub(super) async fn note(&self, name: &str) -> Result<()> {
         let note = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": {"name": name, "namespace": "default"}});
         testbed::control_plane::apply(&workload_client(self.run, NAME).await?, &[note]).await
     }
@@ -150,7 +149,7 @@ impl OnMachines<'_> {
             Ok(secrets)
         })
         .await
-        .and_then(|secrets| without_credentials(&secrets))?;
+        .and_then(|secrets| without_credentials(store, &secrets))?;
         run.until_true(SNAPSHOT, SAVED, "Ready").await?;
         run.until_true(CONTROL_PLANE, NAME, "BackupReady").await?;
         ensure!(self.created_machines()? == created, "spec.backup has replaced a Machine");
@@ -182,7 +181,7 @@ impl OnMachines<'_> {
     }
 
     /// Does what the condition says.
-    async fn restore(&self) -> Result<()> {
+    pub(super) async fn restore(&self) -> Result<()> {
         self.edit(json!({"restore": {"snapshot": SAVED}})).await?;
         let message = self.until_restoring("ConfirmationNeeded").await?;
         let (_, value) = message.rsplit_once('=').context("no value")?;
@@ -193,7 +192,7 @@ impl OnMachines<'_> {
         self.until_restoring("Starting").await.map(drop)
     }
 
-    async fn is_restored(&self, store: &Store, controllers: usize) -> Result<()> {
+    pub(super) async fn is_restored(&self, store: &Store, controllers: usize) -> Result<()> {
         self.until_restoring("Restored").await?;
         self.until_controllers(controllers).await?;
         self.note("since").await?;
@@ -218,9 +217,9 @@ impl OnMachines<'_> {
             let left = self.items(&format!("{kind}?labelSelector=k0smotron.io/snapshot-job")).await?;
             ensure!(left.is_empty(), "{kind} has {} of the snapshot Job", left.len());
         }
-        without_credentials(&self.items("/api/v1/secrets").await?)?;
+        without_credentials(store, &self.items("/api/v1/secrets").await?)?;
         // These include all that hosts get.
-        without_credentials(&self.run.list(SECRET, "app.kubernetes.io/component=bootstrap").await?)?;
+        without_credentials(store, &self.run.list(SECRET, "app.kubernetes.io/component=bootstrap").await?)?;
         eventually("the copy is deleted", || async {
             Ok(!store.server.list(BUCKET)?.iter().any(|it| it.contains(".copy")))
         })
@@ -229,7 +228,7 @@ impl OnMachines<'_> {
         Ok(())
     }
 
-    async fn the_worker_reports_again(&self) -> Result<()> {
+    pub(super) async fn the_worker_reports_again(&self) -> Result<()> {
         let (worker, now) = (self.until_worker().await?, reconcile::clock::now());
         let renewed = |lease: &Value| lease["spec"]["renewTime"].as_str()?.parse::<Timestamp>().ok();
         eventually("the worker renews its lease", || async {
@@ -244,16 +243,13 @@ impl OnMachines<'_> {
     }
 }
 
-fn without_credentials(secrets: &[Value]) -> Result<()> {
+fn without_credentials(store: &Store, secrets: &[Value]) -> Result<()> {
+    let key = store.secret["AWS_SECRET_ACCESS_KEY"].as_str().context("no key")?;
     for secret in secrets {
         for value in secret["data"].as_object().into_iter().flat_map(|data| data.values()) {
             let bytes = BASE64_STANDARD.decode(value.as_str().unwrap_or_default())?;
             let text = String::from_utf8_lossy(&bytes);
-            ensure!(
-                !text.contains(SECRET_KEY) && !text.contains("AGE-SECRET-KEY"),
-                "{} has a key",
-                name(secret)
-            );
+            ensure!(!text.contains(key) && !text.contains("AGE-SECRET-KEY"), "{} has a key", name(secret));
         }
     }
     Ok(())

@@ -33,7 +33,7 @@ fn etcd_and_leases(control_plane: &Value) -> (bool, bool) {
     let single = spec["args"].as_array().is_some_and(|args| args.iter().any(|arg| arg == "--single"));
     let storage = &spec["k0s"]["spec"]["storage"];
     let sqlite = storage["type"] == "kine" && storage["kine"].is_null();
-    (!single && storage.is_null(), !single && !sqlite)
+    (!single && storage["type"].is_null() && storage["etcd"]["externalCluster"].is_null(), !single && !sqlite)
 }
 
 impl OnMachines<'_> {

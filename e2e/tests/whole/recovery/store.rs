@@ -2,7 +2,10 @@
 
 use anyhow::{Context, Result};
 use serde_json::{Value, json};
+use testbed::cluster::network::NODE_IP;
 use testbed::s3::{self, S3};
+use testbed::squid::{NO_CONDITIONS, NO_TUNNELS, Squid};
+use tokio::task::spawn_blocking;
 
 use crate::support::{Kind, TestRun};
 
@@ -12,27 +15,69 @@ pub const BUCKET: &str = "backups";
 pub struct Store {
     pub server: S3,
     pub identity: String,
+    /// The data of the S3 Secret.
+    pub secret: Value,
+    endpoint: String,
+    _proxy: Option<Squid>,
 }
 
 impl Store {
     /// The namespace of `run` must exist.
     pub async fn start(run: &TestRun) -> Result<Self> {
-        let server = tokio::task::spawn_blocking(S3::for_bed).await??;
+        let server = spawn_blocking(S3::for_bed).await??;
+        Self::with(run, server.tls_endpoint(), credentials(&server), server, None).await
+    }
+
+    /// A self-signed MinIO with session tokens, which only a proxy reaches, and only with the bucket in the host name.
+    pub async fn of_a_company(run: &TestRun) -> Result<Self> {
+        let server = spawn_blocking(|| S3::minio(NODE_IP.parse()?)).await??;
+        let proxy = Squid::start(NODE_IP.parse()?, &format!("{BUCKET}.{}", s3::DOMAIN), "")?;
+        let mut secret = json!(server.session()?);
+        secret["addressing"] = json!("virtual");
+        Self::with(
+            run,
+            server.by_name(&server.tls_endpoint()).replace("https://", ""),
+            secret,
+            server,
+            Some(proxy),
+        )
+        .await
+    }
+
+    /// A store without TLS, which only a proxy reaches that drops the condition of an upload.
+    pub async fn behind_a_gateway(run: &TestRun) -> Result<Self> {
+        let server = spawn_blocking(S3::for_bed).await??;
+        let proxy = Squid::start(NODE_IP.parse()?, s3::DOMAIN, &[NO_TUNNELS, NO_CONDITIONS].concat())?;
+        Self::with(run, server.by_name(&server.endpoint()), credentials(&server), server, Some(proxy)).await
+    }
+
+    async fn with(
+        run: &TestRun,
+        endpoint: String,
+        mut secret: Value,
+        server: S3,
+        proxy: Option<Squid>,
+    ) -> Result<Self> {
         server.create_bucket(BUCKET)?;
-        let this = Self { server, identity: s3::age_identity()? };
+        // An apply of `stringData` removes no key of an earlier store.
+        for key in ["addressing", "AWS_SESSION_TOKEN"] {
+            secret[key] = json!(secret[key].as_str().unwrap_or_default());
+        }
+        secret["proxy"] = json!(proxy.as_ref().map(Squid::url).unwrap_or_default());
+        let this = Self { server, identity: s3::age_identity()?, secret, endpoint, _proxy: proxy };
         this.apply_secrets(run).await?;
         Ok(this)
     }
 
     pub async fn apply_secrets(&self, run: &TestRun) -> Result<()> {
-        let credentials = json!({"AWS_ACCESS_KEY_ID": s3::ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": s3::SECRET_KEY, "ca.crt": self.server.ca()});
-        apply_secret(run, "store", credentials).await?;
+        apply_secret(run, "store", self.secret.clone()).await?;
         apply_secret(run, "backup-key", json!({"identity": self.identity})).await
     }
 
     /// The value of `spec.backup`.
     pub fn backup(&self) -> Value {
-        let s3 = json!({"bucket": BUCKET, "endpoint": self.server.tls_endpoint(), "region": s3::REGION, "secretName": "store"});
+        let s3 =
+            json!({"bucket": BUCKET, "endpoint": self.endpoint, "region": s3::REGION, "secretName": "store"});
         json!({"encryptionSecretName": "backup-key", "s3": s3})
     }
 
@@ -51,6 +96,10 @@ impl Store {
         let key = all.iter().find(|key| key.contains(snapshot) && key.ends_with(ending));
         self.server.get(BUCKET, key.with_context(|| format!("{all:?} has no {ending} of {snapshot}"))?)
     }
+}
+
+fn credentials(server: &S3) -> Value {
+    json!({"AWS_ACCESS_KEY_ID": s3::ACCESS_KEY, "AWS_SECRET_ACCESS_KEY": s3::SECRET_KEY, "ca.crt": server.ca()})
 }
 
 pub async fn apply_secret(run: &TestRun, name: &str, data: Value) -> Result<()> {

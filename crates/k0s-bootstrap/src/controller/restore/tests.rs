@@ -8,6 +8,10 @@ use crate::controller::decide::{Start, start};
 use crate::host::observe::OwnerFacts;
 
 fn rendered(storage: &str, args: &[&str]) -> anyhow::Result<Ours> {
+    rendered_with(storage, args, None)
+}
+
+fn rendered_with(storage: &str, args: &[&str], proxy: Option<&str>) -> anyhow::Result<Ours> {
     let spec: K0sControllerConfigSpec = from_value(json!({ "args": args })).unwrap();
     let owner = OwnerFacts::default();
     let source = [
@@ -17,8 +21,11 @@ fn rendered(storage: &str, args: &[&str]) -> anyhow::Result<Ours> {
         ("ca.crt", "CA"),
         ("storage", storage),
     ];
-    let source = source.map(|(key, value)| (key.to_owned(), value.to_owned().into()));
-    add(Ours::default(), &Parts::new(&spec, &owner).unwrap(), Some(source.into()))
+    let source = source
+        .into_iter()
+        .chain(proxy.map(|it| ("proxy", it)))
+        .map(|(key, value)| (key.to_owned(), value.to_owned().into()));
+    add(Ours::default(), &Parts::new(&spec, &owner).unwrap(), Some(source.collect()))
 }
 
 #[test]
@@ -65,4 +72,12 @@ fn i31_a_cluster_is_founded_again_only_by_a_restore_and_without_other_controller
         });
         assert_eq!(start(&from_value(observed).unwrap()), expected);
     }
+}
+
+#[test]
+fn the_proxy_is_in_the_private_file_too() {
+    let ours = rendered_with("etcd", &[], Some("http://me:hunter2@p:80")).unwrap();
+    let options = b"proxy = \"http://me:hunter2@p:80\"\nnoproxy = \"\"\nproxy-cacert = ca.crt\n";
+    assert!(ours.files[0].content.expose().ends_with(options));
+    assert!(!ours.start[0].command.to_posix().contains("hunter2"));
 }
