@@ -1,5 +1,4 @@
 {{- $text := .Subcharts.definitions.Files.Get (printf "%s.yaml" .Values.mode) | replace "managed-by: kustomize" "managed-by: Helm" }}
-{{- if not (contains "\n---\n" $text) }}{{ fail "the links in charts/definitions are broken; clone with core.symlinks=true" }}{{ end }}
 {{- if (.Values.certManager).enabled }}
   {{- $text = replace "\n  annotations:\n" "\n  annotations:\n    cert-manager.io/inject-ca-from: k0smotron/k0smotron-manager\n" $text }}
 {{- end }}

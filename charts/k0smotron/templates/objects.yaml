@@ -3,7 +3,6 @@ After `helm upgrade --reuse-values` a newer section of the values is absent, hen
 {{- $objects := list }}
 {{- range $bundle := compact (list .Values.mode (and .Values.runtimeExtension.enabled "runtime-extension")) }}
   {{- $text := $.Subcharts.definitions.Files.Get (printf "%s.yaml" $bundle) }}
-  {{- if not (contains "\n---\n" $text) }}{{ fail "the links in charts/definitions are broken; clone with core.symlinks=true" }}{{ end }}
   {{- range splitList "\n---\n" $text }}
     {{- $repeated := and (ne $bundle $.Values.mode) (contains "\nkind: Namespace\n" .) }}
     {{- if not (or $repeated (contains "\nkind: CustomResourceDefinition\n" .)) }}{{ $objects = append $objects (fromYaml .) }}{{ end }}

@@ -18,16 +18,25 @@ fn the_committed_bundles_are_up_to_date() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
     let of_managers = Bundle::ALL.map(|bundle| (bundle.name(), bundle.file()));
     for (name, file) in of_managers.into_iter().chain([(extension::NAME, extension::FILE)]) {
-        let (path, wanted) = (folder.join(file), bundle::named(name, IMAGE).unwrap());
-        if std::env::var_os("UPDATE_BUNDLES").is_some() {
-            std::fs::write(&path, &wanted).unwrap();
+        let wanted = bundle::named(name, IMAGE).unwrap();
+        let charts: &[&str] = match name {
+            "all" | "standalone" => &["k0smotron", "k0smotron-crds"],
+            extension::NAME => &["k0smotron"],
+            _ => &[],
+        };
+        let copies = charts.iter().map(|chart| format!("charts/{chart}/charts/definitions/{name}.yaml"));
+        for path in copies.map(|copy| folder.join(copy)).chain([folder.join(file)]) {
+            assert!(!path.is_symlink(), "Flux would drop the symbolic link {}", path.display());
+            if std::env::var_os("UPDATE_BUNDLES").is_some() {
+                std::fs::write(&path, &wanted).unwrap();
+            }
+            let found = std::fs::read_to_string(&path).unwrap_or_default();
+            assert!(
+                found == wanted,
+                "{} is out of date; run UPDATE_BUNDLES=1 cargo test -p manager --test bundles",
+                path.display()
+            );
         }
-        let found = std::fs::read_to_string(&path).unwrap_or_default();
-        assert!(
-            found == wanted,
-            "{} is out of date; run UPDATE_BUNDLES=1 cargo test -p manager --test bundles",
-            path.display()
-        );
     }
 }
 

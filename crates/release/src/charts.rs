@@ -1,4 +1,4 @@
-//! The Helm charts. In `charts/` they link to the committed bundles; a package gets those of the released manager.
+//! The Helm charts. In `charts/` they have copies of the committed bundles; a package gets those of the released manager.
 
 use anyhow::{Result, ensure};
 
