@@ -208,7 +208,9 @@ impl OnMachines<'_> {
             "the data is not the Snapshot's"
         );
         ensure!(revision("since") > Some(1_000_000_000), "the revisions were not raised");
-        for machine in self.controllers().await? {
+        let has_nodes =
+            self.run.get(CONTROL_PLANE, NAME).await?["status"]["externalManagedControlPlane"] != true;
+        for machine in self.controllers().await?.into_iter().filter(|_| has_nodes) {
             // On a host that is used again, Cluster API first finds the restored Node of the former Machine.
             let has_own_node = |it: &Value| it["status"]["nodeRef"]["name"] == name(it);
             self.run.until(MACHINE, name(&machine), "it names its own Node", has_own_node).await?;
