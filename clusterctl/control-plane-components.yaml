@@ -123,18 +123,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -142,8 +143,11 @@ spec:
                     type: object
                   schedule:
                     description: |-
-                      When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                      When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                       ones up to five minutes after their time. Default: on request only.
+                    type: string
+                  timeZone:
+                    description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                     type: string
                 required:
                 - encryptionSecretName
@@ -553,8 +557,8 @@ spec:
                     x-kubernetes-validations:
                     - message: nodeDeletionTimeout must be a duration such as 90s or 10m; 0s means no limit
                       rule: >-
-                        self == '' || self == '0' ||
-                        self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                        self == '' ||
+                        self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                   nodeDrainTimeout:
                     description: >-
                       How long the Node is drained, e.g. `10m`, unless
@@ -563,8 +567,8 @@ spec:
                     x-kubernetes-validations:
                     - message: nodeDrainTimeout must be a duration such as 90s or 10m; 0s means no limit
                       rule: >-
-                        self == '' || self == '0' ||
-                        self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                        self == '' ||
+                        self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                   nodeVolumeDetachTimeout:
                     description: >-
                       How long its volumes may take to detach, unless
@@ -573,8 +577,8 @@ spec:
                     x-kubernetes-validations:
                     - message: nodeVolumeDetachTimeout must be a duration such as 90s or 10m; 0s means no limit
                       rule: >-
-                        self == '' || self == '0' ||
-                        self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                        self == '' ||
+                        self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                   spec:
                     description: The spec of the Machines.
                     properties:
@@ -833,6 +837,12 @@ spec:
               initialization:
                 controlPlaneInitialized: false
               version: ""
+              conditions:
+              - lastTransitionTime: "1970-01-01T00:00:00Z"
+                message: The controller has not reported on this spec yet.
+                reason: NotObserved
+                status: "True"
+                type: Reconciling
             description: Observed state of a K0sControlPlane.
             properties:
               availableReplicas:
@@ -1087,18 +1097,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -1106,8 +1117,11 @@ spec:
                     type: object
                   schedule:
                     description: |-
-                      When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                      When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                       ones up to five minutes after their time. Default: on request only.
+                    type: string
+                  timeZone:
+                    description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                     type: string
                 required:
                 - encryptionSecretName
@@ -1521,8 +1535,8 @@ spec:
                     x-kubernetes-validations:
                     - message: nodeDeletionTimeout must be a duration such as 90s or 10m; 0s means no limit
                       rule: >-
-                        self == '' || self == '0' ||
-                        self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                        self == '' ||
+                        self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                   nodeDrainTimeout:
                     description: >-
                       How long the Node is drained, e.g. `10m`, unless
@@ -1531,8 +1545,8 @@ spec:
                     x-kubernetes-validations:
                     - message: nodeDrainTimeout must be a duration such as 90s or 10m; 0s means no limit
                       rule: >-
-                        self == '' || self == '0' ||
-                        self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                        self == '' ||
+                        self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                   nodeVolumeDetachTimeout:
                     description: >-
                       How long its volumes may take to detach, unless
@@ -1541,8 +1555,8 @@ spec:
                     x-kubernetes-validations:
                     - message: nodeVolumeDetachTimeout must be a duration such as 90s or 10m; 0s means no limit
                       rule: >-
-                        self == '' || self == '0' ||
-                        self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                        self == '' ||
+                        self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                   readinessGates:
                     description: Further conditions that count for the condition `Ready` of a Machine.
                     items:
@@ -2093,18 +2107,19 @@ spec:
                                 description: Name of the bucket, which must exist.
                                 type: string
                               endpoint:
-                                description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                                description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                                 type: string
                               prefix:
                                 description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                                 type: string
                               region:
-                                description: Region of the bucket. Default `us-east-1`.
+                                description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                                  `ca.crt`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                                  `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -2112,8 +2127,11 @@ spec:
                             type: object
                           schedule:
                             description: |-
-                              When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                              When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                               ones up to five minutes after their time. Default: on request only.
+                            type: string
+                          timeZone:
+                            description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                             type: string
                         required:
                         - encryptionSecretName
@@ -2475,8 +2493,8 @@ spec:
                             x-kubernetes-validations:
                             - message: nodeDeletionTimeout must be a duration such as 90s or 10m; 0s means no limit
                               rule: >-
-                                self == '' || self == '0' ||
-                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                                self == '' ||
+                                self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                           nodeDrainTimeout:
                             description: >-
                               How long the Node is drained, e.g. `10m`, unless
@@ -2485,8 +2503,8 @@ spec:
                             x-kubernetes-validations:
                             - message: nodeDrainTimeout must be a duration such as 90s or 10m; 0s means no limit
                               rule: >-
-                                self == '' || self == '0' ||
-                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                                self == '' ||
+                                self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                           nodeVolumeDetachTimeout:
                             description: >-
                               How long its volumes may take to detach, unless
@@ -2495,8 +2513,8 @@ spec:
                             x-kubernetes-validations:
                             - message: nodeVolumeDetachTimeout must be a duration such as 90s or 10m; 0s means no limit
                               rule: >-
-                                self == '' || self == '0' ||
-                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                                self == '' ||
+                                self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                           spec:
                             description: The spec of the Machines.
                             properties:
@@ -2763,18 +2781,19 @@ spec:
                                 description: Name of the bucket, which must exist.
                                 type: string
                               endpoint:
-                                description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                                description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                                 type: string
                               prefix:
                                 description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                                 type: string
                               region:
-                                description: Region of the bucket. Default `us-east-1`.
+                                description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                                  `ca.crt`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                                  `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -2782,8 +2801,11 @@ spec:
                             type: object
                           schedule:
                             description: |-
-                              When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                              When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                               ones up to five minutes after their time. Default: on request only.
+                            type: string
+                          timeZone:
+                            description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                             type: string
                         required:
                         - encryptionSecretName
@@ -3149,8 +3171,8 @@ spec:
                             x-kubernetes-validations:
                             - message: nodeDeletionTimeout must be a duration such as 90s or 10m; 0s means no limit
                               rule: >-
-                                self == '' || self == '0' ||
-                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                                self == '' ||
+                                self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                           nodeDrainTimeout:
                             description: >-
                               How long the Node is drained, e.g. `10m`, unless
@@ -3159,8 +3181,8 @@ spec:
                             x-kubernetes-validations:
                             - message: nodeDrainTimeout must be a duration such as 90s or 10m; 0s means no limit
                               rule: >-
-                                self == '' || self == '0' ||
-                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                                self == '' ||
+                                self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                           nodeVolumeDetachTimeout:
                             description: >-
                               How long its volumes may take to detach, unless
@@ -3169,8 +3191,8 @@ spec:
                             x-kubernetes-validations:
                             - message: nodeVolumeDetachTimeout must be a duration such as 90s or 10m; 0s means no limit
                               rule: >-
-                                self == '' || self == '0' ||
-                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                                self == '' ||
+                                self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                           readinessGates:
                             description: Further conditions that count for the condition `Ready` of a Machine.
                             items:
@@ -3467,18 +3489,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -3486,8 +3509,11 @@ spec:
                     type: object
                   schedule:
                     description: |-
-                      When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                      When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                       ones up to five minutes after their time. Default: on request only.
+                    type: string
+                  timeZone:
+                    description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                     type: string
                 required:
                 - encryptionSecretName
@@ -6824,8 +6850,11 @@ spec:
                         minimum: 1.0
                         type: integer
                       schedule:
-                        description: When the window opens, in cron notation (UTC).
+                        description: When the window opens, as for a CronJob.
                         minLength: 1
+                        type: string
+                      timeZone:
+                        description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                         type: string
                     required:
                     - schedule
@@ -6967,8 +6996,11 @@ spec:
                           schedule:
                             default: 0 12 * * *
                             description: >-
-                              When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
-                              than an hour. Default `0 12 * * *`.
+                              When it runs, as for a CronJob. Each cluster adds a fixed delay of less than an
+                              hour. Default `0 12 * * *`.
+                            type: string
+                          timeZone:
+                            description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                             type: string
                         type: object
                       external:
@@ -7307,6 +7339,11 @@ spec:
                 reason: ControlPlaneDoesNotExist
                 status: Unknown
                 type: Available
+              - lastTransitionTime: "1970-01-01T00:00:00Z"
+                message: The controller has not reported on this spec yet.
+                reason: NotObserved
+                status: "True"
+                type: Reconciling
               initialization:
                 controlPlaneInitialized: false
               version: ""
@@ -7535,18 +7572,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -7554,8 +7592,11 @@ spec:
                     type: object
                   schedule:
                     description: |-
-                      When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                      When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                       ones up to five minutes after their time. Default: on request only.
+                    type: string
+                  timeZone:
+                    description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                     type: string
                 required:
                 - encryptionSecretName
@@ -7630,8 +7671,11 @@ spec:
                       schedule:
                         default: 0 12 * * *
                         description: >-
-                          When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
-                          than an hour. Default `0 12 * * *`.
+                          When it runs, as for a CronJob. Each cluster adds a fixed delay of less than an
+                          hour. Default `0 12 * * *`.
+                        type: string
+                      timeZone:
+                        description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                         type: string
                     type: object
                   external:
@@ -10302,8 +10346,11 @@ spec:
                         minimum: 1.0
                         type: integer
                       schedule:
-                        description: When the window opens, in cron notation (UTC).
+                        description: When the window opens, as for a CronJob.
                         minLength: 1
+                        type: string
+                      timeZone:
+                        description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                         type: string
                     required:
                     - schedule
@@ -10824,18 +10871,19 @@ spec:
                                 description: Name of the bucket, which must exist.
                                 type: string
                               endpoint:
-                                description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                                description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                                 type: string
                               prefix:
                                 description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                                 type: string
                               region:
-                                description: Region of the bucket. Default `us-east-1`.
+                                description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                                  `ca.crt`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                                  `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -10843,8 +10891,11 @@ spec:
                             type: object
                           schedule:
                             description: |-
-                              When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                              When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                               ones up to five minutes after their time. Default: on request only.
+                            type: string
+                          timeZone:
+                            description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                             type: string
                         required:
                         - encryptionSecretName
@@ -14180,8 +14231,11 @@ spec:
                                 minimum: 1.0
                                 type: integer
                               schedule:
-                                description: When the window opens, in cron notation (UTC).
+                                description: When the window opens, as for a CronJob.
                                 minLength: 1
+                                type: string
+                              timeZone:
+                                description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                                 type: string
                             required:
                             - schedule
@@ -14323,8 +14377,11 @@ spec:
                                   schedule:
                                     default: 0 12 * * *
                                     description: >-
-                                      When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
-                                      than an hour. Default `0 12 * * *`.
+                                      When it runs, as for a CronJob. Each cluster adds a fixed delay of less than an
+                                      hour. Default `0 12 * * *`.
+                                    type: string
+                                  timeZone:
+                                    description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                                     type: string
                                 type: object
                               external:
@@ -14707,18 +14764,19 @@ spec:
                                 description: Name of the bucket, which must exist.
                                 type: string
                               endpoint:
-                                description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                                description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                                 type: string
                               prefix:
                                 description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                                 type: string
                               region:
-                                description: Region of the bucket. Default `us-east-1`.
+                                description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                                  `ca.crt`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                                  `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -14726,8 +14784,11 @@ spec:
                             type: object
                           schedule:
                             description: |-
-                              When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                              When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                               ones up to five minutes after their time. Default: on request only.
+                            type: string
+                          timeZone:
+                            description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                             type: string
                         required:
                         - encryptionSecretName
@@ -14802,8 +14863,11 @@ spec:
                               schedule:
                                 default: 0 12 * * *
                                 description: >-
-                                  When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
-                                  than an hour. Default `0 12 * * *`.
+                                  When it runs, as for a CronJob. Each cluster adds a fixed delay of less than an
+                                  hour. Default `0 12 * * *`.
+                                type: string
+                              timeZone:
+                                description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                                 type: string
                             type: object
                           external:
@@ -17468,8 +17532,11 @@ spec:
                                 minimum: 1.0
                                 type: integer
                               schedule:
-                                description: When the window opens, in cron notation (UTC).
+                                description: When the window opens, as for a CronJob.
                                 minLength: 1
+                                type: string
+                              timeZone:
+                                description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                                 type: string
                             required:
                             - schedule
@@ -17799,18 +17866,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -17818,8 +17886,11 @@ spec:
                     type: object
                   schedule:
                     description: |-
-                      When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                      When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                       ones up to five minutes after their time. Default: on request only.
+                    type: string
+                  timeZone:
+                    description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                     type: string
                 required:
                 - encryptionSecretName
@@ -21156,8 +21227,11 @@ spec:
                         minimum: 1.0
                         type: integer
                       schedule:
-                        description: When the window opens, in cron notation (UTC).
+                        description: When the window opens, as for a CronJob.
                         minLength: 1
+                        type: string
+                      timeZone:
+                        description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                         type: string
                     required:
                     - schedule
@@ -21299,8 +21373,11 @@ spec:
                           schedule:
                             default: 0 12 * * *
                             description: >-
-                              When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
-                              than an hour. Default `0 12 * * *`.
+                              When it runs, as for a CronJob. Each cluster adds a fixed delay of less than an
+                              hour. Default `0 12 * * *`.
+                            type: string
+                          timeZone:
+                            description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                             type: string
                         type: object
                       external:
@@ -21632,6 +21709,13 @@ spec:
                 has(self.gateway) == has(oldSelf.value().gateway))) || (!has(self.ingress) ||
                 !has(self.gateway))
           status:
+            default:
+              conditions:
+              - lastTransitionTime: "1970-01-01T00:00:00Z"
+                message: The controller has not reported on this spec yet.
+                reason: NotObserved
+                status: "True"
+                type: Reconciling
             description: Observed state of a hosted control plane.
             properties:
               certificates:
@@ -21990,18 +22074,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -22009,8 +22094,11 @@ spec:
                     type: object
                   schedule:
                     description: |-
-                      When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                      When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                       ones up to five minutes after their time. Default: on request only.
+                    type: string
+                  timeZone:
+                    description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                     type: string
                 required:
                 - encryptionSecretName
@@ -22085,8 +22173,11 @@ spec:
                       schedule:
                         default: 0 12 * * *
                         description: >-
-                          When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
-                          than an hour. Default `0 12 * * *`.
+                          When it runs, as for a CronJob. Each cluster adds a fixed delay of less than an
+                          hour. Default `0 12 * * *`.
+                        type: string
+                      timeZone:
+                        description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                         type: string
                     type: object
                   external:
@@ -24757,8 +24848,11 @@ spec:
                         minimum: 1.0
                         type: integer
                       schedule:
-                        description: When the window opens, in cron notation (UTC).
+                        description: When the window opens, as for a CronJob.
                         minLength: 1
+                        type: string
+                      timeZone:
+                        description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                         type: string
                     required:
                     - schedule
@@ -25378,8 +25472,8 @@ spec:
                 x-kubernetes-validations:
                 - message: expiry must be a duration such as 90m or 1h30m; 0s means never
                   rule: >-
-                    self == '' || self == '0' ||
-                    self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                    self == '' ||
+                    self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
               role:
                 default: worker
                 description: |-
@@ -25393,6 +25487,13 @@ spec:
             - clusterName
             type: object
           status:
+            default:
+              conditions:
+              - lastTransitionTime: "1970-01-01T00:00:00Z"
+                message: The controller has not reported on this spec yet.
+                reason: NotObserved
+                status: "True"
+                type: Reconciling
             description: Observed state of a JoinTokenRequest.
             properties:
               conditions:
@@ -25539,8 +25640,8 @@ spec:
                 x-kubernetes-validations:
                 - message: expiry must be a duration such as 90m or 1h30m; 0s means never
                   rule: >-
-                    self == '' || self == '0' ||
-                    self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                    self == '' ||
+                    self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
               role:
                 default: worker
                 description: |-
@@ -25769,18 +25870,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -25833,6 +25935,13 @@ spec:
                 Snapshot and apply an edited copy
               rule: "!has(oldSelf.stored) || (has(self.stored) && self.stored == oldSelf.stored)"
           status:
+            default:
+              conditions:
+              - lastTransitionTime: "1970-01-01T00:00:00Z"
+                message: The controller has not reported on this spec yet.
+                reason: NotObserved
+                status: "True"
+                type: Reconciling
             description: Observed state of a Snapshot.
             properties:
               conditions:
@@ -26001,18 +26110,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket

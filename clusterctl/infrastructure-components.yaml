@@ -296,6 +296,13 @@ spec:
             - machine
             type: object
           status:
+            default:
+              conditions:
+              - lastTransitionTime: "1970-01-01T00:00:00Z"
+                message: The controller has not reported on this spec yet.
+                reason: NotObserved
+                status: "True"
+                type: Reconciling
             description: Observed state of a PooledRemoteMachine.
             properties:
               conditions:

@@ -78,8 +78,8 @@ spec:
                 x-kubernetes-validations:
                 - message: expiry must be a duration such as 90m or 1h30m; 0s means never
                   rule: >-
-                    self == '' || self == '0' ||
-                    self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                    self == '' ||
+                    self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
               role:
                 default: worker
                 description: |-
@@ -93,6 +93,13 @@ spec:
             - clusterName
             type: object
           status:
+            default:
+              conditions:
+              - lastTransitionTime: "1970-01-01T00:00:00Z"
+                message: The controller has not reported on this spec yet.
+                reason: NotObserved
+                status: "True"
+                type: Reconciling
             description: Observed state of a JoinTokenRequest.
             properties:
               conditions:
@@ -239,8 +246,8 @@ spec:
                 x-kubernetes-validations:
                 - message: expiry must be a duration such as 90m or 1h30m; 0s means never
                   rule: >-
-                    self == '' || self == '0' ||
-                    self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                    self == '' ||
+                    self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
               role:
                 default: worker
                 description: |-

@@ -104,18 +104,19 @@ spec:
                                 description: Name of the bucket, which must exist.
                                 type: string
                               endpoint:
-                                description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                                description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                                 type: string
                               prefix:
                                 description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                                 type: string
                               region:
-                                description: Region of the bucket. Default `us-east-1`.
+                                description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                                  `ca.crt`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                                  `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -123,8 +124,11 @@ spec:
                             type: object
                           schedule:
                             description: |-
-                              When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                              When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                               ones up to five minutes after their time. Default: on request only.
+                            type: string
+                          timeZone:
+                            description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                             type: string
                         required:
                         - encryptionSecretName
@@ -486,8 +490,8 @@ spec:
                             x-kubernetes-validations:
                             - message: nodeDeletionTimeout must be a duration such as 90s or 10m; 0s means no limit
                               rule: >-
-                                self == '' || self == '0' ||
-                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                                self == '' ||
+                                self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                           nodeDrainTimeout:
                             description: >-
                               How long the Node is drained, e.g. `10m`, unless
@@ -496,8 +500,8 @@ spec:
                             x-kubernetes-validations:
                             - message: nodeDrainTimeout must be a duration such as 90s or 10m; 0s means no limit
                               rule: >-
-                                self == '' || self == '0' ||
-                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                                self == '' ||
+                                self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                           nodeVolumeDetachTimeout:
                             description: >-
                               How long its volumes may take to detach, unless
@@ -506,8 +510,8 @@ spec:
                             x-kubernetes-validations:
                             - message: nodeVolumeDetachTimeout must be a duration such as 90s or 10m; 0s means no limit
                               rule: >-
-                                self == '' || self == '0' ||
-                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                                self == '' ||
+                                self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                           spec:
                             description: The spec of the Machines.
                             properties:
@@ -774,18 +778,19 @@ spec:
                                 description: Name of the bucket, which must exist.
                                 type: string
                               endpoint:
-                                description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                                description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                                 type: string
                               prefix:
                                 description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                                 type: string
                               region:
-                                description: Region of the bucket. Default `us-east-1`.
+                                description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                                  `ca.crt`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                                  `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -793,8 +798,11 @@ spec:
                             type: object
                           schedule:
                             description: |-
-                              When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                              When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                               ones up to five minutes after their time. Default: on request only.
+                            type: string
+                          timeZone:
+                            description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                             type: string
                         required:
                         - encryptionSecretName
@@ -1160,8 +1168,8 @@ spec:
                             x-kubernetes-validations:
                             - message: nodeDeletionTimeout must be a duration such as 90s or 10m; 0s means no limit
                               rule: >-
-                                self == '' || self == '0' ||
-                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                                self == '' ||
+                                self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                           nodeDrainTimeout:
                             description: >-
                               How long the Node is drained, e.g. `10m`, unless
@@ -1170,8 +1178,8 @@ spec:
                             x-kubernetes-validations:
                             - message: nodeDrainTimeout must be a duration such as 90s or 10m; 0s means no limit
                               rule: >-
-                                self == '' || self == '0' ||
-                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                                self == '' ||
+                                self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                           nodeVolumeDetachTimeout:
                             description: >-
                               How long its volumes may take to detach, unless
@@ -1180,8 +1188,8 @@ spec:
                             x-kubernetes-validations:
                             - message: nodeVolumeDetachTimeout must be a duration such as 90s or 10m; 0s means no limit
                               rule: >-
-                                self == '' || self == '0' ||
-                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                                self == '' ||
+                                self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                           readinessGates:
                             description: Further conditions that count for the condition `Ready` of a Machine.
                             items:

@@ -104,18 +104,19 @@ spec:
                                 description: Name of the bucket, which must exist.
                                 type: string
                               endpoint:
-                                description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                                description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                                 type: string
                               prefix:
                                 description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                                 type: string
                               region:
-                                description: Region of the bucket. Default `us-east-1`.
+                                description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                                  `ca.crt`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                                  `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -123,8 +124,11 @@ spec:
                             type: object
                           schedule:
                             description: |-
-                              When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                              When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                               ones up to five minutes after their time. Default: on request only.
+                            type: string
+                          timeZone:
+                            description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                             type: string
                         required:
                         - encryptionSecretName
@@ -3460,8 +3464,11 @@ spec:
                                 minimum: 1.0
                                 type: integer
                               schedule:
-                                description: When the window opens, in cron notation (UTC).
+                                description: When the window opens, as for a CronJob.
                                 minLength: 1
+                                type: string
+                              timeZone:
+                                description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                                 type: string
                             required:
                             - schedule
@@ -3603,8 +3610,11 @@ spec:
                                   schedule:
                                     default: 0 12 * * *
                                     description: >-
-                                      When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
-                                      than an hour. Default `0 12 * * *`.
+                                      When it runs, as for a CronJob. Each cluster adds a fixed delay of less than an
+                                      hour. Default `0 12 * * *`.
+                                    type: string
+                                  timeZone:
+                                    description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                                     type: string
                                 type: object
                               external:
@@ -3987,18 +3997,19 @@ spec:
                                 description: Name of the bucket, which must exist.
                                 type: string
                               endpoint:
-                                description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                                description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                                 type: string
                               prefix:
                                 description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                                 type: string
                               region:
-                                description: Region of the bucket. Default `us-east-1`.
+                                description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                                  `ca.crt`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                                  `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -4006,8 +4017,11 @@ spec:
                             type: object
                           schedule:
                             description: |-
-                              When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                              When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                               ones up to five minutes after their time. Default: on request only.
+                            type: string
+                          timeZone:
+                            description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                             type: string
                         required:
                         - encryptionSecretName
@@ -4082,8 +4096,11 @@ spec:
                               schedule:
                                 default: 0 12 * * *
                                 description: >-
-                                  When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
-                                  than an hour. Default `0 12 * * *`.
+                                  When it runs, as for a CronJob. Each cluster adds a fixed delay of less than an
+                                  hour. Default `0 12 * * *`.
+                                type: string
+                              timeZone:
+                                description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                                 type: string
                             type: object
                           external:
@@ -6748,8 +6765,11 @@ spec:
                                 minimum: 1.0
                                 type: integer
                               schedule:
-                                description: When the window opens, in cron notation (UTC).
+                                description: When the window opens, as for a CronJob.
                                 minLength: 1
+                                type: string
+                              timeZone:
+                                description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                                 type: string
                             required:
                             - schedule

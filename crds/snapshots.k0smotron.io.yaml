@@ -130,18 +130,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -194,6 +195,13 @@ spec:
                 Snapshot and apply an edited copy
               rule: "!has(oldSelf.stored) || (has(self.stored) && self.stored == oldSelf.stored)"
           status:
+            default:
+              conditions:
+              - lastTransitionTime: "1970-01-01T00:00:00Z"
+                message: The controller has not reported on this spec yet.
+                reason: NotObserved
+                status: "True"
+                type: Reconciling
             description: Observed state of a Snapshot.
             properties:
               conditions:
@@ -362,18 +370,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket

@@ -2464,18 +2464,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -2483,8 +2484,11 @@ spec:
                     type: object
                   schedule:
                     description: |-
-                      When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                      When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                       ones up to five minutes after their time. Default: on request only.
+                    type: string
+                  timeZone:
+                    description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                     type: string
                 required:
                 - encryptionSecretName
@@ -2894,8 +2898,8 @@ spec:
                     x-kubernetes-validations:
                     - message: nodeDeletionTimeout must be a duration such as 90s or 10m; 0s means no limit
                       rule: >-
-                        self == '' || self == '0' ||
-                        self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                        self == '' ||
+                        self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                   nodeDrainTimeout:
                     description: >-
                       How long the Node is drained, e.g. `10m`, unless
@@ -2904,8 +2908,8 @@ spec:
                     x-kubernetes-validations:
                     - message: nodeDrainTimeout must be a duration such as 90s or 10m; 0s means no limit
                       rule: >-
-                        self == '' || self == '0' ||
-                        self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                        self == '' ||
+                        self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                   nodeVolumeDetachTimeout:
                     description: >-
                       How long its volumes may take to detach, unless
@@ -2914,8 +2918,8 @@ spec:
                     x-kubernetes-validations:
                     - message: nodeVolumeDetachTimeout must be a duration such as 90s or 10m; 0s means no limit
                       rule: >-
-                        self == '' || self == '0' ||
-                        self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                        self == '' ||
+                        self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                   spec:
                     description: The spec of the Machines.
                     properties:
@@ -3174,6 +3178,12 @@ spec:
               initialization:
                 controlPlaneInitialized: false
               version: ""
+              conditions:
+              - lastTransitionTime: "1970-01-01T00:00:00Z"
+                message: The controller has not reported on this spec yet.
+                reason: NotObserved
+                status: "True"
+                type: Reconciling
             description: Observed state of a K0sControlPlane.
             properties:
               availableReplicas:
@@ -3428,18 +3438,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -3447,8 +3458,11 @@ spec:
                     type: object
                   schedule:
                     description: |-
-                      When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                      When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                       ones up to five minutes after their time. Default: on request only.
+                    type: string
+                  timeZone:
+                    description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                     type: string
                 required:
                 - encryptionSecretName
@@ -3862,8 +3876,8 @@ spec:
                     x-kubernetes-validations:
                     - message: nodeDeletionTimeout must be a duration such as 90s or 10m; 0s means no limit
                       rule: >-
-                        self == '' || self == '0' ||
-                        self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                        self == '' ||
+                        self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                   nodeDrainTimeout:
                     description: >-
                       How long the Node is drained, e.g. `10m`, unless
@@ -3872,8 +3886,8 @@ spec:
                     x-kubernetes-validations:
                     - message: nodeDrainTimeout must be a duration such as 90s or 10m; 0s means no limit
                       rule: >-
-                        self == '' || self == '0' ||
-                        self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                        self == '' ||
+                        self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                   nodeVolumeDetachTimeout:
                     description: >-
                       How long its volumes may take to detach, unless
@@ -3882,8 +3896,8 @@ spec:
                     x-kubernetes-validations:
                     - message: nodeVolumeDetachTimeout must be a duration such as 90s or 10m; 0s means no limit
                       rule: >-
-                        self == '' || self == '0' ||
-                        self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                        self == '' ||
+                        self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                   readinessGates:
                     description: Further conditions that count for the condition `Ready` of a Machine.
                     items:
@@ -4437,18 +4451,19 @@ spec:
                                 description: Name of the bucket, which must exist.
                                 type: string
                               endpoint:
-                                description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                                description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                                 type: string
                               prefix:
                                 description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                                 type: string
                               region:
-                                description: Region of the bucket. Default `us-east-1`.
+                                description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                                  `ca.crt`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                                  `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -4456,8 +4471,11 @@ spec:
                             type: object
                           schedule:
                             description: |-
-                              When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                              When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                               ones up to five minutes after their time. Default: on request only.
+                            type: string
+                          timeZone:
+                            description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                             type: string
                         required:
                         - encryptionSecretName
@@ -4819,8 +4837,8 @@ spec:
                             x-kubernetes-validations:
                             - message: nodeDeletionTimeout must be a duration such as 90s or 10m; 0s means no limit
                               rule: >-
-                                self == '' || self == '0' ||
-                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                                self == '' ||
+                                self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                           nodeDrainTimeout:
                             description: >-
                               How long the Node is drained, e.g. `10m`, unless
@@ -4829,8 +4847,8 @@ spec:
                             x-kubernetes-validations:
                             - message: nodeDrainTimeout must be a duration such as 90s or 10m; 0s means no limit
                               rule: >-
-                                self == '' || self == '0' ||
-                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                                self == '' ||
+                                self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                           nodeVolumeDetachTimeout:
                             description: >-
                               How long its volumes may take to detach, unless
@@ -4839,8 +4857,8 @@ spec:
                             x-kubernetes-validations:
                             - message: nodeVolumeDetachTimeout must be a duration such as 90s or 10m; 0s means no limit
                               rule: >-
-                                self == '' || self == '0' ||
-                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                                self == '' ||
+                                self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                           spec:
                             description: The spec of the Machines.
                             properties:
@@ -5107,18 +5125,19 @@ spec:
                                 description: Name of the bucket, which must exist.
                                 type: string
                               endpoint:
-                                description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                                description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                                 type: string
                               prefix:
                                 description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                                 type: string
                               region:
-                                description: Region of the bucket. Default `us-east-1`.
+                                description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                                  `ca.crt`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                                  `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -5126,8 +5145,11 @@ spec:
                             type: object
                           schedule:
                             description: |-
-                              When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                              When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                               ones up to five minutes after their time. Default: on request only.
+                            type: string
+                          timeZone:
+                            description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                             type: string
                         required:
                         - encryptionSecretName
@@ -5493,8 +5515,8 @@ spec:
                             x-kubernetes-validations:
                             - message: nodeDeletionTimeout must be a duration such as 90s or 10m; 0s means no limit
                               rule: >-
-                                self == '' || self == '0' ||
-                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                                self == '' ||
+                                self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                           nodeDrainTimeout:
                             description: >-
                               How long the Node is drained, e.g. `10m`, unless
@@ -5503,8 +5525,8 @@ spec:
                             x-kubernetes-validations:
                             - message: nodeDrainTimeout must be a duration such as 90s or 10m; 0s means no limit
                               rule: >-
-                                self == '' || self == '0' ||
-                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                                self == '' ||
+                                self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                           nodeVolumeDetachTimeout:
                             description: >-
                               How long its volumes may take to detach, unless
@@ -5513,8 +5535,8 @@ spec:
                             x-kubernetes-validations:
                             - message: nodeVolumeDetachTimeout must be a duration such as 90s or 10m; 0s means no limit
                               rule: >-
-                                self == '' || self == '0' ||
-                                self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                                self == '' ||
+                                self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
                           readinessGates:
                             description: Further conditions that count for the condition `Ready` of a Machine.
                             items:
@@ -5814,18 +5836,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -5833,8 +5856,11 @@ spec:
                     type: object
                   schedule:
                     description: |-
-                      When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                      When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                       ones up to five minutes after their time. Default: on request only.
+                    type: string
+                  timeZone:
+                    description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                     type: string
                 required:
                 - encryptionSecretName
@@ -9171,8 +9197,11 @@ spec:
                         minimum: 1.0
                         type: integer
                       schedule:
-                        description: When the window opens, in cron notation (UTC).
+                        description: When the window opens, as for a CronJob.
                         minLength: 1
+                        type: string
+                      timeZone:
+                        description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                         type: string
                     required:
                     - schedule
@@ -9314,8 +9343,11 @@ spec:
                           schedule:
                             default: 0 12 * * *
                             description: >-
-                              When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
-                              than an hour. Default `0 12 * * *`.
+                              When it runs, as for a CronJob. Each cluster adds a fixed delay of less than an
+                              hour. Default `0 12 * * *`.
+                            type: string
+                          timeZone:
+                            description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                             type: string
                         type: object
                       external:
@@ -9654,6 +9686,11 @@ spec:
                 reason: ControlPlaneDoesNotExist
                 status: Unknown
                 type: Available
+              - lastTransitionTime: "1970-01-01T00:00:00Z"
+                message: The controller has not reported on this spec yet.
+                reason: NotObserved
+                status: "True"
+                type: Reconciling
               initialization:
                 controlPlaneInitialized: false
               version: ""
@@ -9882,18 +9919,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -9901,8 +9939,11 @@ spec:
                     type: object
                   schedule:
                     description: |-
-                      When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                      When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                       ones up to five minutes after their time. Default: on request only.
+                    type: string
+                  timeZone:
+                    description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                     type: string
                 required:
                 - encryptionSecretName
@@ -9977,8 +10018,11 @@ spec:
                       schedule:
                         default: 0 12 * * *
                         description: >-
-                          When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
-                          than an hour. Default `0 12 * * *`.
+                          When it runs, as for a CronJob. Each cluster adds a fixed delay of less than an
+                          hour. Default `0 12 * * *`.
+                        type: string
+                      timeZone:
+                        description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                         type: string
                     type: object
                   external:
@@ -12649,8 +12693,11 @@ spec:
                         minimum: 1.0
                         type: integer
                       schedule:
-                        description: When the window opens, in cron notation (UTC).
+                        description: When the window opens, as for a CronJob.
                         minLength: 1
+                        type: string
+                      timeZone:
+                        description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                         type: string
                     required:
                     - schedule
@@ -13174,18 +13221,19 @@ spec:
                                 description: Name of the bucket, which must exist.
                                 type: string
                               endpoint:
-                                description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                                description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                                 type: string
                               prefix:
                                 description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                                 type: string
                               region:
-                                description: Region of the bucket. Default `us-east-1`.
+                                description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                                  `ca.crt`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                                  `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -13193,8 +13241,11 @@ spec:
                             type: object
                           schedule:
                             description: |-
-                              When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                              When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                               ones up to five minutes after their time. Default: on request only.
+                            type: string
+                          timeZone:
+                            description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                             type: string
                         required:
                         - encryptionSecretName
@@ -16530,8 +16581,11 @@ spec:
                                 minimum: 1.0
                                 type: integer
                               schedule:
-                                description: When the window opens, in cron notation (UTC).
+                                description: When the window opens, as for a CronJob.
                                 minLength: 1
+                                type: string
+                              timeZone:
+                                description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                                 type: string
                             required:
                             - schedule
@@ -16673,8 +16727,11 @@ spec:
                                   schedule:
                                     default: 0 12 * * *
                                     description: >-
-                                      When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
-                                      than an hour. Default `0 12 * * *`.
+                                      When it runs, as for a CronJob. Each cluster adds a fixed delay of less than an
+                                      hour. Default `0 12 * * *`.
+                                    type: string
+                                  timeZone:
+                                    description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                                     type: string
                                 type: object
                               external:
@@ -17057,18 +17114,19 @@ spec:
                                 description: Name of the bucket, which must exist.
                                 type: string
                               endpoint:
-                                description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                                description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                                 type: string
                               prefix:
                                 description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                                 type: string
                               region:
-                                description: Region of the bucket. Default `us-east-1`.
+                                description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                                 type: string
                               secretName:
                                 description: |-
-                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                                  `ca.crt`.
+                                  A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                                  to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                                  `conditionalWrites`.
                                 type: string
                             required:
                             - bucket
@@ -17076,8 +17134,11 @@ spec:
                             type: object
                           schedule:
                             description: |-
-                              When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                              When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                               ones up to five minutes after their time. Default: on request only.
+                            type: string
+                          timeZone:
+                            description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                             type: string
                         required:
                         - encryptionSecretName
@@ -17152,8 +17213,11 @@ spec:
                               schedule:
                                 default: 0 12 * * *
                                 description: >-
-                                  When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
-                                  than an hour. Default `0 12 * * *`.
+                                  When it runs, as for a CronJob. Each cluster adds a fixed delay of less than an
+                                  hour. Default `0 12 * * *`.
+                                type: string
+                              timeZone:
+                                description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                                 type: string
                             type: object
                           external:
@@ -19818,8 +19882,11 @@ spec:
                                 minimum: 1.0
                                 type: integer
                               schedule:
-                                description: When the window opens, in cron notation (UTC).
+                                description: When the window opens, as for a CronJob.
                                 minLength: 1
+                                type: string
+                              timeZone:
+                                description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                                 type: string
                             required:
                             - schedule
@@ -20337,6 +20404,13 @@ spec:
             - machine
             type: object
           status:
+            default:
+              conditions:
+              - lastTransitionTime: "1970-01-01T00:00:00Z"
+                message: The controller has not reported on this spec yet.
+                reason: NotObserved
+                status: "True"
+                type: Reconciling
             description: Observed state of a PooledRemoteMachine.
             properties:
               conditions:
@@ -41869,18 +41943,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -41888,8 +41963,11 @@ spec:
                     type: object
                   schedule:
                     description: |-
-                      When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                      When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                       ones up to five minutes after their time. Default: on request only.
+                    type: string
+                  timeZone:
+                    description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                     type: string
                 required:
                 - encryptionSecretName
@@ -45226,8 +45304,11 @@ spec:
                         minimum: 1.0
                         type: integer
                       schedule:
-                        description: When the window opens, in cron notation (UTC).
+                        description: When the window opens, as for a CronJob.
                         minLength: 1
+                        type: string
+                      timeZone:
+                        description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                         type: string
                     required:
                     - schedule
@@ -45369,8 +45450,11 @@ spec:
                           schedule:
                             default: 0 12 * * *
                             description: >-
-                              When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
-                              than an hour. Default `0 12 * * *`.
+                              When it runs, as for a CronJob. Each cluster adds a fixed delay of less than an
+                              hour. Default `0 12 * * *`.
+                            type: string
+                          timeZone:
+                            description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                             type: string
                         type: object
                       external:
@@ -45702,6 +45786,13 @@ spec:
                 has(self.gateway) == has(oldSelf.value().gateway))) || (!has(self.ingress) ||
                 !has(self.gateway))
           status:
+            default:
+              conditions:
+              - lastTransitionTime: "1970-01-01T00:00:00Z"
+                message: The controller has not reported on this spec yet.
+                reason: NotObserved
+                status: "True"
+                type: Reconciling
             description: Observed state of a hosted control plane.
             properties:
               certificates:
@@ -46060,18 +46151,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -46079,8 +46171,11 @@ spec:
                     type: object
                   schedule:
                     description: |-
-                      When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                      When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                       ones up to five minutes after their time. Default: on request only.
+                    type: string
+                  timeZone:
+                    description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                     type: string
                 required:
                 - encryptionSecretName
@@ -46155,8 +46250,11 @@ spec:
                       schedule:
                         default: 0 12 * * *
                         description: >-
-                          When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
-                          than an hour. Default `0 12 * * *`.
+                          When it runs, as for a CronJob. Each cluster adds a fixed delay of less than an
+                          hour. Default `0 12 * * *`.
+                        type: string
+                      timeZone:
+                        description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                         type: string
                     type: object
                   external:
@@ -48827,8 +48925,11 @@ spec:
                         minimum: 1.0
                         type: integer
                       schedule:
-                        description: When the window opens, in cron notation (UTC).
+                        description: When the window opens, as for a CronJob.
                         minLength: 1
+                        type: string
+                      timeZone:
+                        description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                         type: string
                     required:
                     - schedule
@@ -49451,8 +49552,8 @@ spec:
                 x-kubernetes-validations:
                 - message: expiry must be a duration such as 90m or 1h30m; 0s means never
                   rule: >-
-                    self == '' || self == '0' ||
-                    self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                    self == '' ||
+                    self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
               role:
                 default: worker
                 description: |-
@@ -49466,6 +49567,13 @@ spec:
             - clusterName
             type: object
           status:
+            default:
+              conditions:
+              - lastTransitionTime: "1970-01-01T00:00:00Z"
+                message: The controller has not reported on this spec yet.
+                reason: NotObserved
+                status: "True"
+                type: Reconciling
             description: Observed state of a JoinTokenRequest.
             properties:
               conditions:
@@ -49612,8 +49720,8 @@ spec:
                 x-kubernetes-validations:
                 - message: expiry must be a duration such as 90m or 1h30m; 0s means never
                   rule: >-
-                    self == '' || self == '0' ||
-                    self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                    self == '' ||
+                    self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
               role:
                 default: worker
                 description: |-
@@ -49845,18 +49953,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -49909,6 +50018,13 @@ spec:
                 Snapshot and apply an edited copy
               rule: "!has(oldSelf.stored) || (has(self.stored) && self.stored == oldSelf.stored)"
           status:
+            default:
+              conditions:
+              - lastTransitionTime: "1970-01-01T00:00:00Z"
+                message: The controller has not reported on this spec yet.
+                reason: NotObserved
+                status: "True"
+                type: Reconciling
             description: Observed state of a Snapshot.
             properties:
               conditions:
@@ -50077,18 +50193,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket

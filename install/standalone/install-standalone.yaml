@@ -114,18 +114,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -133,8 +134,11 @@ spec:
                     type: object
                   schedule:
                     description: |-
-                      When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                      When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                       ones up to five minutes after their time. Default: on request only.
+                    type: string
+                  timeZone:
+                    description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                     type: string
                 required:
                 - encryptionSecretName
@@ -3471,8 +3475,11 @@ spec:
                         minimum: 1.0
                         type: integer
                       schedule:
-                        description: When the window opens, in cron notation (UTC).
+                        description: When the window opens, as for a CronJob.
                         minLength: 1
+                        type: string
+                      timeZone:
+                        description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                         type: string
                     required:
                     - schedule
@@ -3614,8 +3621,11 @@ spec:
                           schedule:
                             default: 0 12 * * *
                             description: >-
-                              When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
-                              than an hour. Default `0 12 * * *`.
+                              When it runs, as for a CronJob. Each cluster adds a fixed delay of less than an
+                              hour. Default `0 12 * * *`.
+                            type: string
+                          timeZone:
+                            description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                             type: string
                         type: object
                       external:
@@ -3947,6 +3957,13 @@ spec:
                 has(self.gateway) == has(oldSelf.value().gateway))) || (!has(self.ingress) ||
                 !has(self.gateway))
           status:
+            default:
+              conditions:
+              - lastTransitionTime: "1970-01-01T00:00:00Z"
+                message: The controller has not reported on this spec yet.
+                reason: NotObserved
+                status: "True"
+                type: Reconciling
             description: Observed state of a hosted control plane.
             properties:
               certificates:
@@ -4305,18 +4322,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -4324,8 +4342,11 @@ spec:
                     type: object
                   schedule:
                     description: |-
-                      When Snapshots are taken, in cron notation and UTC, e.g. `0 */6 * * *`. The first is taken at once, and later
+                      When Snapshots are taken, as for a CronJob, e.g. `0 */6 * * *`. The first is taken at once, and later
                       ones up to five minutes after their time. Default: on request only.
+                    type: string
+                  timeZone:
+                    description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                     type: string
                 required:
                 - encryptionSecretName
@@ -4400,8 +4421,11 @@ spec:
                       schedule:
                         default: 0 12 * * *
                         description: >-
-                          When it runs, in cron notation (UTC). Each cluster adds a fixed delay of less
-                          than an hour. Default `0 12 * * *`.
+                          When it runs, as for a CronJob. Each cluster adds a fixed delay of less than an
+                          hour. Default `0 12 * * *`.
+                        type: string
+                      timeZone:
+                        description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                         type: string
                     type: object
                   external:
@@ -7072,8 +7096,11 @@ spec:
                         minimum: 1.0
                         type: integer
                       schedule:
-                        description: When the window opens, in cron notation (UTC).
+                        description: When the window opens, as for a CronJob.
                         minLength: 1
+                        type: string
+                      timeZone:
+                        description: The time zone of `schedule`, such as `Europe/Oslo`. Default UTC.
                         type: string
                     required:
                     - schedule
@@ -7695,8 +7722,8 @@ spec:
                 x-kubernetes-validations:
                 - message: expiry must be a duration such as 90m or 1h30m; 0s means never
                   rule: >-
-                    self == '' || self == '0' ||
-                    self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                    self == '' ||
+                    self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
               role:
                 default: worker
                 description: |-
@@ -7710,6 +7737,13 @@ spec:
             - clusterName
             type: object
           status:
+            default:
+              conditions:
+              - lastTransitionTime: "1970-01-01T00:00:00Z"
+                message: The controller has not reported on this spec yet.
+                reason: NotObserved
+                status: "True"
+                type: Reconciling
             description: Observed state of a JoinTokenRequest.
             properties:
               conditions:
@@ -7856,8 +7890,8 @@ spec:
                 x-kubernetes-validations:
                 - message: expiry must be a duration such as 90m or 1h30m; 0s means never
                   rule: >-
-                    self == '' || self == '0' ||
-                    self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                    self == '' ||
+                    self.matches('^[+]?(0|(([0-9]+[.]?[0-9]*|[.][0-9]+)([nuµμm]?s|m|h))+)$')
               role:
                 default: worker
                 description: |-
@@ -8088,18 +8122,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket
@@ -8152,6 +8187,13 @@ spec:
                 Snapshot and apply an edited copy
               rule: "!has(oldSelf.stored) || (has(self.stored) && self.stored == oldSelf.stored)"
           status:
+            default:
+              conditions:
+              - lastTransitionTime: "1970-01-01T00:00:00Z"
+                message: The controller has not reported on this spec yet.
+                reason: NotObserved
+                status: "True"
+                type: Reconciling
             description: Observed state of a Snapshot.
             properties:
               conditions:
@@ -8320,18 +8362,19 @@ spec:
                         description: Name of the bucket, which must exist.
                         type: string
                       endpoint:
-                        description: "URL of the store, e.g. `https://s3.example.com`. The bucket is added to the path. Default: AWS."
+                        description: "URL of the store, e.g. `https://s3.example.com`, without the bucket. A bare host name means HTTPS. Default: AWS."
                         type: string
                       prefix:
                         description: "Files are stored under `<prefix>/<namespace>/<cluster>/`. Default: no prefix."
                         type: string
                       region:
-                        description: Region of the bucket. Default `us-east-1`.
+                        description: "Region of the bucket. Default: the one in an endpoint of AWS, else `us-east-1`."
                         type: string
                       secretName:
                         description: |-
-                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID`, `AWS_SECRET_ACCESS_KEY` and, for a private CA,
-                          `ca.crt`.
+                          A Secret in this namespace with the keys `AWS_ACCESS_KEY_ID` and `AWS_SECRET_ACCESS_KEY`. Optional keys say how
+                          to connect: `AWS_SESSION_TOKEN`, `ca.crt`, `addressing` (`path` or `virtual`), `proxy`, `machineProxy` and
+                          `conditionalWrites`.
                         type: string
                     required:
                     - bucket
