@@ -123,7 +123,9 @@ async fn p_14_the_rights_of_the_standalone_bundle_suffice_to_create_and_delete_a
     let requests = bed.api("k0smotron.io/v1beta2", "JoinTokenRequest", "jointokenrequests", "alone");
     eventually("the request has conditions", || async {
         let object = requests.get("token").await?;
-        Ok(object.data["status"]["conditions"].as_array().is_some_and(|all: &Vec<Value>| !all.is_empty()))
+        Ok(object.data["status"]["conditions"]
+            .as_array()
+            .is_some_and(|all: &Vec<Value>| all.iter().any(|it| it["type"] == "JoinTokenSecretCreated")))
     })
     .await?;
 

@@ -64,7 +64,8 @@ async fn the_first_machine_gets_the_host_and_the_second_waits(world: &World, hos
 /// As after `clusterctl move`.
 async fn lose_all_status(world: &World) {
     let (how, none) = (PatchParams::default(), Patch::Merge(json!({"status": null})));
-    assert_eq!(world.hosts().patch_status("h", &how, &none).await.unwrap().status, None);
+    let default = world.hosts().patch_status("h", &how, &none).await.unwrap().status.unwrap();
+    assert_eq!((default.machine_ref, default.observed_generation), (None, None));
     for remote in world.remotes().list(&ListParams::default()).await.unwrap() {
         world.remotes().patch_status(&remote.name_any(), &how, &none).await.unwrap();
     }

@@ -61,9 +61,18 @@ pub async fn are_accepted_and_a_second_apply_changes_nothing(this: &Installation
         kubectl(&["apply", "--dry-run=server"], first)?;
         kubectl(&["apply"], first)?;
         // The default of their status is stored with the first change, which is usually that of their controller.
-        for kind in ["K0sControlPlane", "K0smotronControlPlane"] {
-            let (api, status) =
-                (this.api(kind, V1Beta2, &namespace), Patch::Merge(json!({"status": {"replicas": 1}})));
+        for kind in [
+            "K0sControlPlane",
+            "K0smotronControlPlane",
+            "Cluster",
+            "JoinTokenRequest",
+            "Snapshot",
+            "PooledRemoteMachine",
+        ] {
+            let (api, status) = (
+                this.api(kind, V1Beta2, &namespace),
+                Patch::Merge(json!({"status": {"observedGeneration": 1}})),
+            );
             for object in api.list(&ListParams::default()).await? {
                 api.patch_status(&object.name_any(), &PatchParams::default(), &status).await?;
             }
