@@ -5,7 +5,7 @@ use testbed::control_plane::AuditEntry;
 use crate::managers::Release;
 use crate::snapshot::Change;
 
-/// What may change between 138be96 and later releases; between those, nothing may. An entry has the plural of a kind and
+/// What may change between 138be96 and later releases. An entry has the plural of a kind and
 /// the prefix of field paths, and needs a comment that says why it restarts no pod and replaces no Machine.
 const SINCE_THE_FIRST_RELEASE: &[(&str, &str)] = &[
     // Only a message: it gives the size of large bootstrap data.
@@ -42,6 +42,12 @@ const WITH_NEW_POLICY: &[(&str, &str, &str)] = &[
     ("clusters", "members", "/status/conditions/ControlPlaneUpToDate/lastTransitionTime"),
     ("events", "members", "/RolloutFinished"),
 ];
+
+/// All that may change since later releases: the one cluster that does not serve, for want of a Gateway, tells GitOps tools so.
+fn reports_progress(change: &Change) -> bool {
+    let (plural, _, name) = &change.object;
+    plural == "clusters" && name == "gateway" && change.path.starts_with("/status/conditions/Reconciling/")
+}
 
 /// Both releases have the same version number, but only 138be96 lacks Snapshots.
 fn is_first_release(base: &Release) -> bool {
@@ -81,7 +87,8 @@ pub fn findings(base: &Release, writes: &[AuditEntry], changes: &[Change]) -> Ve
         })
     };
     let writes = writes.iter().filter(|it| !is_explained(it)).map(|it| format!("{} {}", it.verb, it.uri));
-    let changes = changes.iter().filter(|it| !(is_first_release(base) && is_allowed(it)));
+    let changes =
+        changes.iter().filter(|it| !(reports_progress(it) || (is_first_release(base) && is_allowed(it))));
     writes
         .chain(
             changes.map(|it| format!("{:?} {}: {:.300} -> {:.300}", it.object, it.path, it.before, it.after)),
