@@ -43,6 +43,8 @@ pub enum Step {
     },
     /// Deletion: the host may still be a member of etcd.
     WaitForControlPlane,
+    /// Deletion: this deletion hook of the Machine may still need the host.
+    WaitForHook(String),
     /// Deletion: end the reservation of a pooled host.
     ReleaseHost(Box<PooledRemoteMachine>),
     /// Deletion: stop the bootstrap.
@@ -132,7 +134,7 @@ pub enum Step {
 ///    belongs to another machine, or if nothing was ever sent to it. A bootstrap in progress is stopped.
 /// 3. A clean-up in progress is watched, unless it is to be skipped.
 /// 4. The finalizer is removed if the spec or an annotation says that the host is not to be cleaned. A controller
-///    is not cleaned while its control plane holds the Machine.
+///    is not cleaned while its control plane holds the Machine, and no host while another hook does.
 /// 5. The host is cleaned. With `cleanUpPolicy: BestEffort` the finalizer is removed after the third failure, and at
 ///    once if the address or a key is missing. Otherwise the clean-up is repeated until it succeeds.
 ///    However it ends, a pooled host is released before the finalizer is removed, and stays out of its pool unless it

@@ -85,6 +85,8 @@ pub struct MachineFacts {
     pub of_control_plane: bool,
     /// It is being deleted.
     pub deleting: bool,
+    /// The step at which Cluster API is with its deletion.
+    pub deletion_reason: Option<String>,
     /// Since when its controller or its Node is missing or not healthy.
     pub unhealthy_since: Option<Timestamp>,
     /// Labels.
@@ -263,6 +265,7 @@ fn machine_facts(entry: &Entry<Machine>) -> MachineFacts {
         skip_etcd_leave: annotations.get(SKIP_ETCD_LEAVE).is_some_and(|value| value != "false"),
         of_control_plane: entry.controller("controlplane.cluster.x-k8s.io", "K0sControlPlane").is_some(),
         deleting: entry.deleting(),
+        deletion_reason: machine.deletion_reason().map(ToOwned::to_owned),
         unhealthy_since: super::service::unhealthy_since(machine),
         labels: machine.metadata.labels.clone().unwrap_or_default(),
         annotations,

@@ -49,6 +49,7 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
         Step::WaitForControlPlane => {
             ("WaitingForControlPlane", "the control plane holds the Machine".to_owned())
         }
+        Step::WaitForHook(hook) => ("WaitingForHook", format!("{hook} holds the Machine")),
         Step::ReleaseHost(host) => {
             effects.push(writes::release(host));
             if !inventory::is_dirty(host) {

@@ -185,6 +185,9 @@ fn deleting(step: &Step) -> Condition {
         Step::SetLastFailure { .. } | Step::MarkHostDirty { .. } | Step::ReleaseHost(_) => {
             in_progress("ending the reservation of the host")
         }
+        Step::WaitForHook(hook) => in_progress(&format!(
+            "the host is cleaned once the annotation {hook} is removed from its Machine"
+        )),
         Step::Cancel => in_progress("stopping the bootstrap"),
         Step::CleanUpFailed { failure, .. } | Step::CleaningUp { last: Some(failure) } => {
             Condition::new(deleting::TYPE, true, deleting::CLEAN_UP_FAILED, clean_up_failed(failure))

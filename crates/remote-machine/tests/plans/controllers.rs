@@ -94,3 +94,34 @@ fn i31_the_host_of_an_unseen_first_controller_of_a_restore_must_be_cleaned() {
     let joined = json!({restores: "s", api::records::JOINED_AT: "left"});
     assert!(matches!(skipping(joined), Step::RemoveFinalizer { .. }));
 }
+
+#[test]
+fn r56_a_deletion_in_the_foreground_does_not_take_the_host_from_a_hook() {
+    let hook = "pre-terminate.delete.hook.machine.cluster.x-k8s.io/storage";
+    let hooked = |deleted| deleting(json!({"machine": {"deleting": deleted, "annotations": {hook: ""}}}));
+    let mut observed = hooked(true);
+    assert_eq!(plan(&observed).effects, []);
+    assert!(condition(&observed, "Deleting").2.contains(hook));
+    assert_eq!(decide(&hooked(false)), Step::CleanUp, "the hook of a Machine that stays never ends");
+    observed
+        .remote
+        .metadata
+        .annotations
+        .get_or_insert_default()
+        .insert("k0smotron.io/skip-clean-up".into(), "true".into());
+    assert!(matches!(decide(&observed), Step::RemoveFinalizer { .. }));
+}
+
+#[test]
+fn r56_a_pre_drain_hook_counts_unless_cluster_api_has_skipped_it() {
+    let hook = "pre-drain.delete.hook.machine.cluster.x-k8s.io/storage";
+    let step = |at: Option<&str>| {
+        decide(&deleting(
+            json!({"machine": {"deleting": true, "deletionReason": at, "annotations": {hook: ""}}}),
+        ))
+    };
+    for at in [None, Some("WaitingForPreDrainHook")] {
+        assert_eq!(step(at), Step::WaitForHook(hook.into()));
+    }
+    assert_eq!(step(Some("WaitingForInfrastructureDeletion")), Step::CleanUp);
+}
