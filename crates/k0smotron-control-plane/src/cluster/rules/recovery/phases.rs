@@ -134,7 +134,9 @@ impl Rules<'_> {
         if record.phase == DataPhase::Starting && (seen.ready() > 0 || is_lost()) {
             return Recovery::record(record.serving());
         }
-        let saves = seen.spec.backup.is_some() && copies::are_here(seen, wanted);
+        // A Snapshot needs the version that has run. A Cluster that Velero has restored on empty volumes never reports one.
+        let is_futile = target.is_some() && seen.status.version.is_none() && seen.ready() == 0;
+        let saves = seen.spec.backup.is_some() && copies::are_here(seen, wanted) && !is_futile;
         let stop = || {
             Recovery::record(DataRecord {
                 phase: if saves { DataPhase::Stopping } else { DataPhase::Stopped },

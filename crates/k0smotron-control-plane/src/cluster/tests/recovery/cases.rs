@@ -82,6 +82,20 @@ fn lost_volumes_name_the_newest_snapshot_and_only_the_user_gives_up_their_substi
 }
 
 #[test]
+fn h91_a_cluster_that_has_never_served_here_waits_for_no_final_snapshot_and_keeps_its_pvc() {
+    let mut world = World::new(ON_CLAIM);
+    world.seen.status.version = None;
+    world.seen.pods[0].fact.ready_since = None;
+    world.cut_off.insert(world.seen.pods[0].name.clone());
+    world.restore("old");
+    world.rounds(8);
+    world.cut_off.clear();
+    world.rounds(8);
+    world.says("Restoring", "WaitingForVolumeDeletion", "");
+    assert_eq!(world.seen.recovery.snapshots.len(), 1);
+}
+
+#[test]
 fn h91_a_pvc_that_came_after_the_final_snapshot_is_not_deleted() {
     let mut world = World::new(ON_CLAIM);
     world.hibernate(true);
