@@ -114,7 +114,7 @@ impl Hosts {
 
     /// Removes the token of a config that is gone.
     pub fn forget<S: Spec>(&self, config: &Key) {
-        self.tokens.revoke::<S::Kind>(config, &self.clusters, &self.workloads, &self.context);
+        self.tokens.revoke::<S::Kind>(config, &self.clusters, &self.machines, &self.workloads, &self.context);
     }
 }
 

@@ -7,7 +7,9 @@ use std::collections::HashMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use cluster_api::Cluster;
+use api::records::JOINED_AT;
+use cluster_api::names::ANNOTATION_CONTROL_PLANE_HOOK;
+use cluster_api::{Cluster, Machine};
 use kube::Api;
 use reconcile::{Cache, Context, Key, Primary, clock};
 use workload::{Reach, WorkloadClusters};
@@ -18,6 +20,8 @@ use super::observe::HostFacts;
 const ATTEMPTS: u32 = 3;
 /// The pause after an attempt that failed.
 const PAUSE: Duration = Duration::from_secs(20);
+/// How often the cache is asked whether a join has ended.
+const LOOK_AGAIN: Duration = Duration::from_secs(1);
 
 /// The tokens of all configs that exist.
 #[derive(Default)]
@@ -27,6 +31,8 @@ struct IssuedToken {
     /// The uid of the config.
     config: String,
     cluster: Key,
+    /// Its Machine or MachinePool.
+    owner: Option<Key>,
     hosted: bool,
     id: String,
 }
@@ -42,16 +48,18 @@ impl IssuedTokens {
                 let issued = IssuedToken {
                     config: observed.config.uid.clone(),
                     cluster: observed.cluster_key(),
+                    owner: observed.owner.as_ref().map(|it| Key::new(&*config.namespace, &*it.name)),
                     hosted: observed.hosted(),
                     id: token.id.clone(),
                 };
                 self.lock().insert(config.clone(), issued);
             }
-            (None, _) => {
+            (None, _) if observed.data.is_some() => {
                 self.lock().remove(config);
             }
-            // Either the Cluster was deleted, and its tokens with it, or the cache does not have it at the moment.
-            (Some(_), None) => {}
+            // Foreground deletion removes the Secret before its config. A missing Cluster was either deleted, and its
+            // tokens with it, or the cache does not have it at the moment.
+            _ => {}
         }
     }
 
@@ -62,6 +70,7 @@ impl IssuedTokens {
         &self,
         config: &Key,
         clusters: &Cache<Cluster>,
+        machines: &Cache<Machine>,
         workloads: &WorkloadClusters,
         context: &Context,
     ) {
@@ -70,7 +79,8 @@ impl IssuedTokens {
             return;
         }
         let stop = context.stop().clone();
-        let revoking = revoke::<K>(context.clone(), workloads.clone(), config.clone(), issued);
+        let revoking =
+            revoke::<K>(context.clone(), machines.clone(), workloads.clone(), config.clone(), issued);
         context.spawn(async move {
             stop.run_until_cancelled(revoking).await;
         });
@@ -81,8 +91,33 @@ impl IssuedTokens {
     }
 }
 
-async fn revoke<K: Primary>(context: Context, workloads: WorkloadClusters, config: Key, issued: IssuedToken) {
-    let IssuedToken { cluster, id, .. } = &issued;
+/// Foreground deletion of a Machine removes its config at once, but the control plane holds the Machine until a join that
+/// has begun is complete, and that needs the token (C-35).
+async fn until_joined_or_released(machines: &Cache<Machine>, machine: &Key) {
+    let joining = || {
+        machines.get(machine).filter(|it| {
+            it.annotation(ANNOTATION_CONTROL_PLANE_HOOK).is_some() && it.annotation(JOINED_AT).is_none()
+        })
+    };
+    // The cache may not show the deletion yet.
+    let mut waits = joining().is_some();
+    while waits {
+        clock::sleep(LOOK_AGAIN).await;
+        waits = joining().is_some_and(|it| it.deleting());
+    }
+}
+
+async fn revoke<K: Primary>(
+    context: Context,
+    machines: Cache<Machine>,
+    workloads: WorkloadClusters,
+    config: Key,
+    issued: IssuedToken,
+) {
+    let IssuedToken { cluster, id, owner, .. } = &issued;
+    if let Some(machine) = owner {
+        until_joined_or_released(&machines, machine).await;
+    }
     let mut error = String::new();
     for _ in 0..ATTEMPTS {
         match try_to_revoke::<K>(&context, &workloads, &config, &issued).await {
@@ -137,6 +172,15 @@ mod tests {
             "data": {"ours": ours, "token": {"id": "abcdef", "expires": "2026-01-01T01:00:00Z"}},
         }))
         .unwrap()
+    }
+
+    #[test]
+    fn a_token_is_remembered_if_its_secret_goes_before_its_config() {
+        let (tokens, config, mut seen) = (IssuedTokens::default(), Key::new("ns", "w1"), observed(true));
+        tokens.remember(&config, &seen);
+        seen.data = None;
+        tokens.remember(&config, &seen);
+        assert_eq!(tokens.lock()[&config].id, "abcdef");
     }
 
     #[test]

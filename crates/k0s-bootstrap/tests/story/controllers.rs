@@ -100,6 +100,16 @@ async fn lifecycle(world: &World) -> Result<()> {
     plane.join_token("d").await?.context("no token")?;
     plane.delete(CONFIG, "d").await?;
     until(async || Ok(plane.tokens().await?.is_empty().then_some(()))).await?;
+
+    // Foreground deletion takes the config of a Machine that is still held.
+    plane.add("e", json!({})).await?;
+    plane.join_token("e").await?.context("no token")?;
+    plane.delete("Machine", "e").await?;
+    plane.delete(CONFIG, "e").await?;
+    tokio::time::sleep(std::time::Duration::from_secs(2)).await;
+    assert_eq!(plane.tokens().await?.len(), 1);
+    plane.joined("e").await?;
+    until(async || Ok(plane.tokens().await?.is_empty().then_some(()))).await?;
     world.quiet().await?;
     process.stop().await;
     Ok(())
