@@ -19,7 +19,7 @@ pub mod objects;
 pub mod pool;
 pub mod progress;
 pub mod repo;
-mod run;
+pub mod run;
 pub mod site;
 pub mod stand_in;
 pub mod table;

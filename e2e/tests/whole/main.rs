@@ -22,6 +22,7 @@ mod machines;
 mod mistakes;
 mod observed;
 mod one_address;
+mod platform;
 mod plug_in;
 mod private_images;
 mod recovery;
@@ -62,6 +63,9 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
     let run = &run;
     if support::scenario() == from_go::NAME {
         return Box::pin(from_go::clusters_outlive_their_manager(run)).await;
+    }
+    if platform::INSTALLERS.contains(&&*support::scenario()) {
+        return Box::pin(platform::scenario(run, &support::scenario())).await;
     }
     versions::stored_objects_are_migrated(run).await?;
     match support::scenario().as_str() {
@@ -163,7 +167,13 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
             hosting::NAME,
             jobs::NAME,
         ];
-        for name in machines::LONG.into_iter().chain(sites::LONG).chain(recovery::LONG).chain(others) {
+        for name in machines::LONG
+            .into_iter()
+            .chain(sites::LONG)
+            .chain(recovery::LONG)
+            .chain(platform::LONG)
+            .chain(others)
+        {
             long_scenarios(run, &[name]).await?;
         }
     }
@@ -243,6 +253,7 @@ async fn long_scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
             workers_in_pods::NAME => Box::pin(workers_in_pods::run_a_deployment(run)).await,
             _ if name.starts_with(kubernetes::PREFIX) => Box::pin(kubernetes::scenario(run, name)).await,
             _ if recovery::LONG.contains(name) => Box::pin(recovery::long_scenario(run, name)).await,
+            _ if platform::LONG.contains(name) => Box::pin(platform::scenario(run, name)).await,
             _ if sites::LONG.contains(name) => Box::pin(sites::long_scenario(run, name)).await,
             _ => Box::pin(machines::long_scenario(run, name)).await,
         };

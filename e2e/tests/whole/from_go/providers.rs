@@ -3,17 +3,16 @@
 use std::fs;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context, Result, ensure};
+use anyhow::{Context, Result};
 use e2e::bed::NAMESPACE;
 use e2e::{images, repo};
 use serde_json::{Value, json};
 use testbed::cluster_api::{self, Provider, ProviderKind};
 use testbed::image::ImageBuilder;
-use testbed::manual::Page;
 use tools::Tool;
 
 use super::ask;
-use crate::support::TestRun;
+use crate::support::{TestRun, manual};
 
 const GUIDE: &str = "docs/migrate-from-go.md";
 /// The default configuration of clusterctl. It replaces the built-in address of Go's releases.
@@ -106,24 +105,6 @@ pub async fn swap_our_managers(run: &TestRun) -> Result<()> {
 
 /// Runs the commands under a heading of the guide, and logs their output.
 pub async fn follow_the_guide(run: &TestRun, heading: &str) -> Result<()> {
-    let blocks = Page::read(GUIDE)?.blocks.into_iter();
-    let script: String =
-        blocks.filter(|it| it.kind == "sh run" && it.heading == heading).map(|it| it.text).collect();
-    ensure!(!script.is_empty(), "{GUIDE} has no commands under {heading:?}");
-    let programs = [repo::manager()?, tools::path(Tool::Kubectl)?, tools::path(Tool::Clusterctl)?];
-    let folders = programs.iter().filter_map(|it| it.parent()).chain(["/usr/bin", "/bin"].map(Path::new));
     cluster_api::test_namespace_is_gone(&run.bed.cluster).await?;
-    let mut shell = tokio::process::Command::new("/bin/bash");
-    shell
-        .args(["-eu", "-o", "pipefail", "-c", &format!("exec 2>&1\n{script}")])
-        .current_dir(home(run)?)
-        .env_clear();
-    shell
-        .env("PATH", std::env::join_paths(folders)?)
-        .env("HOME", home(run)?)
-        .env("KUBECONFIG", run.kubeconfig());
-    let ended = shell.env("CLUSTERCTL_DISABLE_VERSIONCHECK", "true").output().await?;
-    run.log(&format!("{script}{}", String::from_utf8_lossy(&ended.stdout)));
-    ensure!(ended.status.success(), "the commands under {heading:?} have ended with {}", ended.status);
-    Ok(())
+    manual::shell(run, &home(run)?, &[Tool::Clusterctl], &manual::blocks(GUIDE, heading, "sh run")?).await
 }

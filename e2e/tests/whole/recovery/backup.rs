@@ -1,7 +1,7 @@
 //! The saved objects and volumes of a namespace.
 
 use anyhow::{Context, Result, ensure};
-use kube::api::{Api, ApiResource, DynamicObject, Patch, PatchParams, PostParams};
+use kube::api::{Api, ApiResource, DynamicObject, PostParams};
 use kube::core::{GroupVersionKind, Request};
 use serde_json::{Value, json};
 use tempfile::TempDir;
@@ -50,30 +50,28 @@ impl Backup {
         }
         Ok(())
     }
-
-    /// Waits until the objects have owners of the same kinds and names as before.
-    pub async fn until_owners_are_back(&self, run: &TestRun, kinds: &str) -> Result<()> {
-        let id = |it: &Value| format!("{} {} {}", it["apiVersion"], it["kind"], name(it));
-        let owners = |it: &Value| {
-            let all = it["metadata"]["ownerReferences"].as_array().into_iter().flatten();
-            let mut all: Vec<_> = all.map(|it| format!("{} {}", it["kind"], it["name"])).collect();
-            all.sort();
-            all
-        };
-        answer("all objects have their owners back", || async {
-            let mut live = list(run, kinds).await?;
-            live.retain(|now| {
-                self.objects.iter().any(|old| id(old) == id(now) && owners(old) != owners(now))
-            });
-            ensure!(live.is_empty(), "not {}", live.iter().map(id).collect::<Vec<_>>().join(", "));
-            Ok(())
-        })
-        .await
-    }
 }
 
-async fn list(run: &TestRun, kinds: &str) -> Result<Vec<Value>> {
-    let text = ask(run, &["get", kinds, "--show-managed-fields", "-o", "json"]).await?;
+/// Waits until the objects have owners of the same kinds and names as before.
+pub async fn until_owners_are_back(run: &TestRun, before: &[Value], kinds: &str) -> Result<()> {
+    let id = |it: &Value| format!("{} {} {}", it["apiVersion"], it["kind"], name(it));
+    let owners = |it: &Value| {
+        let all = it["metadata"]["ownerReferences"].as_array().into_iter().flatten();
+        let mut all: Vec<_> = all.map(|it| format!("{} {}", it["kind"], it["name"])).collect();
+        all.sort();
+        all
+    };
+    answer("all objects have their owners back", || async {
+        let mut live = list(run, kinds).await?;
+        live.retain(|now| before.iter().any(|old| id(old) == id(now) && owners(old) != owners(now)));
+        ensure!(live.is_empty(), "not {}", live.iter().map(id).collect::<Vec<_>>().join(", "));
+        Ok(())
+    })
+    .await
+}
+
+pub async fn list(run: &TestRun, kinds: &str) -> Result<Vec<Value>> {
+    let text = ask(run, &["get", kinds, "-o", "json"]).await?;
     Ok(serde_json::from_value(serde_json::from_str::<Value>(&text)?["items"].take())?)
 }
 
@@ -83,25 +81,24 @@ pub fn remove(object: &mut Value, path: &str, fields: &[&str]) {
     }
 }
 
-pub fn resource(object: &Value) -> ApiResource {
+fn resource(object: &Value) -> ApiResource {
     let [version, kind] = ["apiVersion", "kind"].map(|field| object[field].as_str().unwrap_or_default());
     let (group, version) = version.split_once('/').unwrap_or(("", version));
     ApiResource::from_gvk(&GroupVersionKind::gvk(group, version, kind))
 }
 
-/// Creates an object without what belongs to its former life, unless one of its name exists. If it has `managedFields`,
-/// they are patched in afterwards.
-pub async fn restore(run: &TestRun, mut object: Value, field_manager: &str) -> Result<()> {
+/// Creates an object without what belongs to its former life, unless one of its name exists.
+pub async fn restore(run: &TestRun, mut object: Value) -> Result<()> {
     let assigned =
         ["uid", "resourceVersion", "generation", "generateName", "creationTimestamp", "ownerReferences"];
     remove(&mut object, "/metadata", &assigned);
     remove(&mut object, "", &["status"]);
-    remove(&mut object, "/spec", &["volumeName", "nodeName"]);
+    remove(&mut object, "/spec", &["volumeName"]);
     if object["spec"]["clusterIP"] != "None" {
         remove(&mut object, "/spec", &["clusterIP", "clusterIPs"]);
     }
     let api = Api::<DynamicObject>::namespaced_with(run.client.clone(), &run.namespace, &resource(&object));
-    let how = PostParams { field_manager: Some(field_manager.into()), dry_run: false };
+    let how = PostParams { field_manager: Some("kubectl-create".into()), dry_run: false };
     if api.get_opt(name(&object)).await?.is_some() {
         return Ok(());
     }
@@ -109,14 +106,9 @@ pub async fn restore(run: &TestRun, mut object: Value, field_manager: &str) -> R
     let body = object.to_string().replace('<', "\\u003c").replace('>', "\\u003e").replace('&', "\\u0026");
     let request = Request::new(api.resource_url()).create(&how, body.into_bytes())?;
     match run.client.request_text(request).await {
-        Err(kube::Error::Api(status)) if status.code == 409 => return Ok(()),
-        other => other.with_context(|| format!("cannot restore {} {}", object["kind"], name(&object)))?,
-    };
-    let Some(fields) = object["metadata"].get("managedFields") else { return Ok(()) };
-    let patch = Patch::Merge(json!({"metadata": {"managedFields": fields}}));
-    match api.patch(name(&object), &PatchParams::default(), &patch).await {
-        // Kubernetes deletes surplus EndpointSlices at once.
-        Err(kube::Error::Api(status)) if status.code == 404 => Ok(()),
-        other => Ok(other.map(drop)?),
+        Err(kube::Error::Api(status)) if status.code == 409 => Ok(()),
+        other => {
+            other.map(drop).with_context(|| format!("cannot restore {} {}", object["kind"], name(&object)))
+        }
     }
 }

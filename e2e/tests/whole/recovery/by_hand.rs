@@ -6,7 +6,7 @@ use anyhow::{Result, ensure};
 use futures::future::try_join_all;
 use serde_json::json;
 
-use super::backup::{Backup, remove, restore};
+use super::backup::{Backup, remove, restore, until_owners_are_back};
 use super::witness::Witness;
 use super::{
     PVC, STATEFUL_SET, apply_standalone, ask, create_namespace, delete_namespace, remove_old_variable,
@@ -33,20 +33,20 @@ pub async fn clusters_take_back_their_objects_and_fields(run: &TestRun) -> Resul
     create_namespace(run).await?;
     backup.restore_volumes(run).await?;
     for mut object in backup.objects.clone() {
-        remove(&mut object, "/metadata", &["finalizers", "managedFields"]);
+        remove(&mut object, "/metadata", &["finalizers"]);
         if object["kind"] == PVC.2 {
             remove(&mut object, "/metadata", &["annotations"]);
         } else if object["kind"] == STATEFUL_SET.2 {
             // The manager first sees the cluster without them.
             tokio::time::sleep(Duration::from_secs(2)).await;
         }
-        restore(run, object, "kubectl-create").await?;
+        restore(run, object).await?;
     }
     try_join_all(witnesses.iter().map(async |witness| {
         let (name, secret) = (witness.cluster, format!("{}-kubeconfig", witness.cluster));
         witness.finds_the_data().await?;
         hosted_ready(run, name, 1, 1).await?;
-        backup.until_owners_are_back(run, KINDS).await?;
+        until_owners_are_back(run, &backup.objects, KINDS).await?;
         run.start_deletion(SECRET, &secret).await?;
         run.until(SECRET, &secret, "it is issued again", |it| !it.is_null()).await?;
         remove_old_variable(run, CLUSTER, name, 1).await?;

@@ -6,6 +6,7 @@ mod fleet;
 mod hosted;
 pub mod lived_in;
 mod managers;
+pub mod manual;
 mod objects;
 mod plug_in;
 mod traffic;
@@ -75,6 +76,8 @@ impl TestRun {
         };
         let bed = if scenario() == crate::from_go::NAME {
             crate::from_go::bed_without_providers(options).await?
+        } else if crate::platform::INSTALLERS.contains(&&*scenario()) {
+            crate::platform::bed_without_providers(options).await?
         } else {
             Bed::up_after(options, &progress, before_the_providers).await?
         };

@@ -59,7 +59,10 @@ func startControllers(ctx context.Context) {
 }
 
 func runInjector(ctx context.Context) {
-	manager, err := ctrl.NewManager(ctrl.GetConfigOrDie(), ctrl.Options{Metrics: metrics.Options{BindAddress: "0"}})
+	config := ctrl.GetConfigOrDie()
+	// It is also the name of the field manager.
+	config.UserAgent = "cert-manager-cainjector"
+	manager, err := ctrl.NewManager(config, ctrl.Options{Metrics: metrics.Options{BindAddress: "0"}})
 	check(err)
 	check(cainjector.RegisterAllInjectors(ctx, manager, cainjector.SetupOptions{
 		EnableCertificatesDataSource: true,

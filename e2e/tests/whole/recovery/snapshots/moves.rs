@@ -81,8 +81,8 @@ async fn move_back(run: &TestRun, station: WayStation, left_behind: &Backup) -> 
     ask(run, &["delete", "pvc", "--all"]).await?;
     left_behind.restore_volumes(run).await?;
     for mut pvc in left_behind.objects.clone() {
-        remove(&mut pvc, "/metadata", &["annotations", "managedFields"]);
-        restore(run, pvc, "kubectl-create").await?;
+        remove(&mut pvc, "/metadata", &["annotations"]);
+        restore(run, pvc).await?;
     }
     arrive(run, &station).await?;
     drop(station);

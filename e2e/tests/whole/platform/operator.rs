@@ -1,0 +1,147 @@
+//! The Cluster API operator installs and upgrades our providers by the manual's commands, with real cert-manager.
+
+use anyhow::{Context, Result, bail, ensure};
+use e2e::bed::NAMESPACE;
+use e2e::{images, repo};
+use release::install::Manager;
+use serde_json::{Value, json};
+use testbed::image::ImageBuilder;
+use testbed::process::Guard;
+use testbed::{agent, cluster_api};
+use tools::{Files, Tool};
+
+use super::{SHOP, ask, demo, namespace, program};
+use crate::recovery::snapshots::steps;
+use crate::support::{
+    CAPI_CLUSTER, HOSTED_CONTROL_PLANE, POD, TestRun, WITHOUT_NODES, answer, hosted_ready, manual, name,
+};
+
+const VERSION: &str = env!("CARGO_PKG_VERSION");
+const IMAGE: &str = "testbed.local/cluster-api-operator:1";
+/// The core provider comes from a ConfigMap too, so that the operator downloads nothing.
+const CORE_FILES: &str = "gzip <core-components.yaml >components
+kubectl create configmap $VERSION --from-file components --from-file metadata=metadata.yaml --dry-run=client -o yaml |
+  kubectl apply -n capi-system --server-side -f -
+kubectl label -n capi-system configmap $VERSION provider=core
+kubectl annotate -n capi-system configmap $VERSION provider.cluster.x-k8s.io/compressed=true";
+
+pub async fn installs_and_upgrades_the_providers(run: &TestRun) -> Result<()> {
+    agent::retire_signer(&agent::Options::of(&run.bed.cluster.dir())).await?;
+    cluster_api::install_cert_manager_crds(&run.bed.cluster).await?;
+    let _cert_manager = Guard(program(run, Tool::CertManager)?.start(&run.folder(&run.namespace)?)?);
+    let step = async |step: &str| match step {
+        "operator" => install_the_operator(run).await,
+        "core" => install_the_core_provider(run).await,
+        "install" => follow_the_manual(run, VERSION).await,
+        "create" => create_a_cluster(run).await,
+        "upgrade" => an_upgrade_restarts_no_control_plane(run).await,
+        "delete" => run.delete(CAPI_CLUSTER, SHOP).await,
+        _ => bail!("there is no such step"),
+    };
+    steps(run, "operator,core,install,create,upgrade,delete", step).await?;
+    crate::rights::no_manager_lacks_a_right(run)
+}
+
+async fn install_the_operator(run: &TestRun) -> Result<()> {
+    let image = ImageBuilder::new(IMAGE).file(&tools::path(Tool::ClusterApiOperator)?, "/manager", 0o755);
+    run.bed.cluster.import(&image.directory("/tmp", 0o1777).build_cached()?)?;
+    let config = tools::files(Files::ConfigOf(Tool::ClusterApiOperator))?.join("config/default");
+    let mut objects = testbed::yaml::objects(&ask(run, &["kustomize", &config.to_string_lossy()]).await?)?;
+    // The kubelet is slow to notice a Secret that comes after its pod.
+    objects.sort_by_key(|it| it["kind"] == "Deployment");
+    let mut deployment = objects.pop().context("no objects")?;
+    run.apply(&objects).await?;
+    until_certificates_are_issued(run).await?;
+    let container = &mut deployment["spec"]["template"]["spec"]["containers"][0];
+    container["image"] = json!(IMAGE);
+    container["resources"]["limits"] = json!({"memory": container["resources"]["limits"]["memory"]});
+    run.apply(&[deployment]).await?;
+    cluster_api::available(&run.bed.cluster, "capi-operator-system").await
+}
+
+/// Only the real cert-manager writes their status.
+async fn until_certificates_are_issued(run: &TestRun) -> Result<()> {
+    ask(
+        run,
+        &["wait", "certificates.cert-manager.io", "--all", "-A", "--for=condition=Ready", "--timeout=2m"],
+    )
+    .await
+    .map(drop)
+}
+
+async fn install_the_core_provider(run: &TestRun) -> Result<()> {
+    let core = cluster_api::core_provider(&run.folder(&run.namespace)?)?;
+    run.apply(&[namespace("capi-system")]).await?;
+    manual::shell(run, &core.dir, &[], &CORE_FILES.replace("$VERSION", &core.version)).await?;
+    let provider = [json!({
+        "apiVersion": "operator.cluster.x-k8s.io/v1alpha2", "kind": "CoreProvider",
+        "metadata": {"name": core.name, "namespace": "capi-system"},
+        "spec": {"version": core.version, "fetchConfig": {"selector": {"matchLabels": {"provider": "core"}}}},
+    })];
+    answer("the operator's webhook answers", || run.apply(&provider)).await?;
+    cluster_api::available(&run.bed.cluster, "capi-system").await?;
+    until_certificates_are_issued(run).await
+}
+
+/// Each version is the same manager under another image tag.
+async fn follow_the_manual(run: &TestRun, version: &str) -> Result<()> {
+    let (folder, image) = (run.folder(version)?, format!("{}-{version}", images::MANAGER));
+    run.bed.cluster.tag(images::MANAGER, &image)?;
+    for bundle in ["bootstrap", "control-plane", "infrastructure"] {
+        release::clusterctl::of_provider(Manager { program: &repo::manager()?, image: &image }, bundle)?
+            .write(&folder)?;
+    }
+    let commands = manual::blocks("docs/install.md", "With the Cluster API operator", "sh run")?;
+    manual::shell(run, &folder, &[], &commands.replace(VERSION, version)).await?;
+    let pods = run.within(NAMESPACE, run.bed.k0s.clone())?.list(POD, "").await?;
+    let is_new =
+        |it: &&Value| it["spec"]["containers"][0]["image"] == image && e2e::demo::condition(it, "Ready");
+    ensure!(pods.iter().filter(is_new).count() == 3, "not three managers run {image}");
+    // Each of these needs the conversion webhook of another provider.
+    for (kind, group) in [
+        ("K0sWorkerConfig", "bootstrap"),
+        ("K0smotronControlPlane", "controlplane"),
+        ("RemoteCluster", "infrastructure"),
+    ] {
+        let object = [json!({
+            "apiVersion": format!("{group}.cluster.x-k8s.io/v1beta1"), "kind": kind, "spec": {},
+            "metadata": {"name": "converted", "namespace": run.namespace},
+        })];
+        answer("v1beta1 is served", || run.apply(&object)).await?;
+        ask(run, &["delete", kind, "converted"]).await?;
+    }
+    Ok(())
+}
+
+async fn create_a_cluster(run: &TestRun) -> Result<()> {
+    let variables = ["REMOTE_MACHINE_ADDRESS", "SSH_PRIVATE_KEY"].map(|it| (it, "none".to_owned()));
+    let mut objects =
+        demo(run, SHOP).generate(&run.bed, "cluster-template-hcp.yaml", "/dev/null".as_ref(), &variables)?;
+    objects.retain(|it| name(it) == SHOP);
+    for control_plane in objects.iter_mut().filter(|it| it["kind"] == HOSTED_CONTROL_PLANE.2) {
+        control_plane["spec"]["controlPlaneFlags"] = json!([WITHOUT_NODES]);
+        control_plane["spec"]["service"]["portAllocation"] = json!("Auto");
+    }
+    run.apply(&objects).await?;
+    hosted_ready(run, SHOP, 1, 1).await?;
+    run.until_true(CAPI_CLUSTER, SHOP, "Available").await.map(drop)
+}
+
+async fn an_upgrade_restarts_no_control_plane(run: &TestRun) -> Result<()> {
+    let list = [
+        "get",
+        "statefulsets,pods,secrets",
+        "-o=custom-columns=:.metadata.name,:.metadata.uid,:.metadata.generation",
+    ];
+    let before = ask(run, &list).await?;
+    ensure!(before.contains("kmc-shop-0"), "there is no cluster");
+    let (series, patch) = VERSION.rsplit_once('.').context("no version")?;
+    follow_the_manual(run, &format!("{series}.{}", patch.parse::<u32>()? + 1)).await?;
+    ask(run, &["delete", "service", "kmc-shop-etcd"]).await?;
+    answer("the new manager has reconciled the cluster", || ask(run, &["get", "service", "kmc-shop-etcd"]))
+        .await?;
+    hosted_ready(run, SHOP, 1, 1).await?;
+    let after = ask(run, &list).await?;
+    ensure!(after == before, "{before}has become{after}");
+    Ok(())
+}

@@ -1,0 +1,34 @@
+//! Runs commands as a reader of the manual would.
+
+use std::path::Path;
+
+use anyhow::{Result, ensure};
+use testbed::manual::Page;
+use tools::Tool;
+
+use super::TestRun;
+
+/// The blocks of one kind, such as `sh run`, under a heading.
+pub fn blocks(page: &str, heading: &str, kind: &str) -> Result<String> {
+    let all = Page::read(page)?.blocks.into_iter();
+    let text: String = all.filter(|it| it.kind == kind && it.heading == heading).map(|it| it.text).collect();
+    ensure!(!text.is_empty(), "{page} has no {kind:?} under {heading:?}");
+    Ok(text)
+}
+
+/// Runs a script with kubectl, the plugin and `more` in its path, and logs its output.
+pub async fn shell(run: &TestRun, home: &Path, more: &[Tool], script: &str) -> Result<()> {
+    let programs = more.iter().chain([&Tool::Kubectl]).map(|tool| tools::path(*tool));
+    let programs = [e2e::repo::manager()].into_iter().chain(programs).collect::<Result<Vec<_>>>()?;
+    let folders = programs.iter().filter_map(|it| it.parent()).chain(["/usr/bin", "/bin"].map(Path::new));
+    let mut shell = tokio::process::Command::new("/bin/bash");
+    shell
+        .args(["-eu", "-o", "pipefail", "-c", &format!("exec 2>&1\n{script}")])
+        .current_dir(home)
+        .env_clear();
+    shell.env("PATH", std::env::join_paths(folders)?).env("HOME", home).env("KUBECONFIG", run.kubeconfig());
+    let ended = shell.env("CLUSTERCTL_DISABLE_VERSIONCHECK", "true").kill_on_drop(true).output().await?;
+    run.log(&format!("{}\n{}", script.trim_end(), String::from_utf8_lossy(&ended.stdout)));
+    ensure!(ended.status.success(), "the commands have ended with {}", ended.status);
+    Ok(())
+}
