@@ -61,7 +61,7 @@ impl Management {
         let server =
             config.cluster_url.authority().and_then(|it| it.as_str().rsplit('@').next()).unwrap_or_default();
         let context = context.map(|name| format!(" (context {name})")).unwrap_or_default();
-        let failure = format!("no answer from the server {server}{context}");
+        let failure = format!("cannot talk to the server {server}{context}");
         let named = move |error: BoxError| BoxError::from(anyhow::Error::from_boxed(error).context(failure));
         let client = connection::builder(config)?
             .with_layer(&TimeoutLayer::new(limit))

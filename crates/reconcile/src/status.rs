@@ -1,5 +1,6 @@
 //! The status: what differs from the live object, so that nothing else is written.
 
+use cluster_api::kstatus::RECONCILING;
 use jiff::Timestamp;
 use serde_json::{Map, Value, json};
 
@@ -16,6 +17,9 @@ pub fn conditions(wanted: &[Condition], live: &Value, generation: Option<i64>, n
                 .into_iter()
                 .flatten()
                 .find(|old| old["type"] == condition.type_ && old["status"] == condition.status.as_str());
+            // That of a new object is a default, without a real time.
+            let same =
+                same.filter(|old| condition.type_ != RECONCILING || old["observedGeneration"].is_number());
             let since = same.and_then(|old| old["lastTransitionTime"].as_str().map(ToOwned::to_owned));
             let mut value = json!({
                 "type": condition.type_,

@@ -85,7 +85,7 @@ impl Store {
             bucket: bucket.map_err(|_| invalid())?,
             access_key: required("AWS_ACCESS_KEY_ID")?,
             secret_key: required("AWS_SECRET_ACCESS_KEY")?,
-            ca: value("ca.crt").map(|pem| format!("{}\n", pem.expose())),
+            ca: value("ca.crt").map(|pem| without_blanks(pem.expose())),
             session_token: value("AWS_SESSION_TOKEN"),
             machine_proxy: proxy_in("machineProxy")?.unwrap_or_else(|| proxy.clone()),
             proxy,
@@ -163,6 +163,11 @@ impl Store {
             Method::Delete => self.bucket.delete_object(credentials, path).sign_with_time(valid, &signed_at),
         })
     }
+}
+
+/// Neither rustls nor curl reads a certificate that was pasted with its indentation.
+fn without_blanks(pem: &str) -> String {
+    pem.split(['\r', '\n']).map(str::trim).filter(|it| !it.is_empty()).flat_map(|it| [it, "\n"]).collect()
 }
 
 /// A host that begins with the bucket is virtual already, and its files must stay where they are.

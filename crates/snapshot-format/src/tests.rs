@@ -49,6 +49,7 @@ fn an_identity_file_is_read_as_editors_and_powershell_save_it() {
     let utf16: Vec<_> = windows.encode_utf16().flat_map(u16::to_le_bytes).collect();
     assert_eq!(parse(&windows), parse(&key));
     assert_eq!(Identities::parse(&utf16).unwrap(), parse(&key));
+    assert_eq!(parse(&format!("# created\r\u{feff}# public key\r {key} \r")), parse(&key));
     let public = Identities::parse(format!("# key\n{}", parse(&key).recipient()).as_bytes()).unwrap_err();
     assert!(public.detail.starts_with("line 2 of the encryption key is a public key"), "{public}");
 }

@@ -32,7 +32,10 @@ fn bucket_in_endpoint(s3: &S3) -> Option<String> {
     // Validation refuses credentials, and nothing may quote them.
     s3.own_endpoint().filter(|it| !it.contains(['@', '?']))?;
     let (bucket, (root, folder)) = (&s3.bucket, s3.root_and_folder());
-    Some(if folder.is_empty() {
+    Some(if ["/browser", "/buckets"].iter().any(|page| root.ends_with(page)) {
+        "spec.backup.s3.endpoint: looks like a page of the store's web console; write the address of its S3 API, which has no \
+         path and often another port".to_owned()
+    } else if folder.is_empty() {
         format!(
             "spec.backup.s3.endpoint: if this is the address of the bucket itself, files are stored under \
              s3://{bucket}/{bucket}/; then write {}",
@@ -44,4 +47,11 @@ fn bucket_in_endpoint(s3: &S3) -> Option<String> {
              and begin s3.prefix with {folder} to keep that place"
         )
     })
+}
+
+#[test]
+fn a_page_of_a_web_console_is_not_taken_for_a_gateway() {
+    let s3 =
+        S3 { bucket: "b".into(), endpoint: Some("https://minio:9001/browser/b".into()), ..S3::default() };
+    assert!(bucket_in_endpoint(&s3).unwrap().contains("web console"));
 }

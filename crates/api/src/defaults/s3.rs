@@ -9,7 +9,7 @@ use crate::backup::S3;
 impl S3 {
     /// The endpoint as it is written, unless the store is AWS.
     pub fn own_endpoint(&self) -> Option<&str> {
-        non_empty(self.endpoint.as_ref())
+        non_empty(self.endpoint.as_ref()).map(str::trim)
     }
 
     /// The same as a URL. Consoles often show only the host.

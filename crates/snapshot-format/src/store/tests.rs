@@ -14,6 +14,14 @@ fn url(store: &Store) -> String {
 }
 
 #[test]
+fn a_certificate_is_read_however_it_was_pasted() {
+    let pem = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n";
+    for end in ["\n", "\n    ", " \r\n\r\n", "\r"] {
+        assert_eq!(store("", &[("ca.crt", &pem.replace('\n', end))]).unwrap().ca(), Some(pem));
+    }
+}
+
+#[test]
 fn addressing_is_chosen_in_the_secret() {
     for (endpoint, style, expected) in [
         ("https://s.example:9000/", "Virtual\n", "https://b.s.example:9000/any?"),
