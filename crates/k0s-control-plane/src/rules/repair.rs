@@ -78,9 +78,12 @@ pub fn recorded_size(observed: &Observed) -> Option<usize> {
 
 /// The number of controllers before the loss. A higher `spec.replicas` may be a part of the edit that is not followed.
 fn size(observed: &Observed, facts: &Facts) -> usize {
-    let deletions = facts.machines.iter().filter_map(|machine| machine.deletion);
-    let without_successor =
-        deletions.filter(|deletion| facts.active().all(|it| it.created < deletion.since)).count();
+    // Times have whole seconds. A successor is created only after its predecessor is released, which settles a tie.
+    let deletions = facts.machines.iter().filter_map(|machine| Some((machine.deletion?.since, machine.hook)));
+    let newest = facts.active().map(|it| it.created).max();
+    let without_successor = deletions
+        .filter(|&(since, is_held)| newest < Some(since) || (is_held && newest == Some(since)))
+        .count();
     let remediated =
         annotations::remediated(observed.object.annotations(), ANNOTATION_REMEDIATION_IN_PROGRESS);
     let is_active = |name: &str| facts.active().any(|it| it.name == name);

@@ -80,6 +80,15 @@ fn i32_only_a_loss_leads_to_a_step_and_the_size_is_recorded_first() {
 }
 
 #[test]
+fn i32_a_controller_from_the_second_of_a_deletion_is_not_its_successor() {
+    let mut observed = edited(3, json!({}), json!({"version": "latest"}));
+    delete_first(&mut observed);
+    let deleted = machine(&mut observed, 0).metadata.deletion_timestamp.clone();
+    machine(&mut observed, 2).metadata.creation_timestamp = deleted;
+    assert_eq!(plan(&observed).message, "restoring 3 controllers, although the spec is not followed");
+}
+
+#[test]
 fn i32_no_machine_is_deleted_whose_replacement_could_not_work() {
     let mut observed = repairing(edited(3, json!({}), json!({"version": "latest"})));
     machine(&mut observed, 0)
