@@ -2,7 +2,10 @@
 
 use api::PooledRemoteMachine;
 use api::remote_machine::CleanUpPolicy;
-use cluster_api::names::{ANNOTATION_DELETE_FOR_MOVE, ANNOTATION_PRE_TERMINATE_PREFIX};
+use cluster_api::conditions::WAITING_FOR_PRE_DRAIN_HOOK;
+use cluster_api::names::{
+    ANNOTATION_DELETE_FOR_MOVE, ANNOTATION_PRE_DRAIN_PREFIX, ANNOTATION_PRE_TERMINATE_PREFIX,
+};
 
 use super::decide::{Step, longest_wait, missing_access};
 use super::observe::{MachineFacts, Observed};
@@ -12,8 +15,6 @@ use crate::host::Leave;
 use crate::names::SKIP_CLEAN_UP;
 use crate::pool::late::{Pending, is_silence};
 use crate::tasks::{State, Task, Work};
-
-const PRE_DRAIN_PREFIX: &str = "pre-drain.delete.hook.machine.cluster.x-k8s.io/";
 
 pub(super) fn deletion(observed: &Observed) -> Step {
     if !observed.has_finalizer() {
@@ -80,10 +81,11 @@ fn on_host(observed: &Observed) -> Step {
 /// Cluster API deletes a RemoteMachine only after these hooks, but the garbage collector and GitOps tools do so at once.
 fn pending_hook(machine: &MachineFacts) -> Option<String> {
     // It skips pre-drain hooks in some cases, such as the deletion of the Cluster.
-    let is_before_drain = machine.deletion_reason.as_deref().is_none_or(|it| it == "WaitingForPreDrainHook");
+    let is_before_drain =
+        machine.deletion_reason.as_deref().is_none_or(|it| it == WAITING_FOR_PRE_DRAIN_HOOK);
     let holds = |key: &str| {
         key.starts_with(ANNOTATION_PRE_TERMINATE_PREFIX)
-            || (is_before_drain && key.starts_with(PRE_DRAIN_PREFIX))
+            || (is_before_drain && key.starts_with(ANNOTATION_PRE_DRAIN_PREFIX))
     };
     machine.annotations.keys().find(|key| machine.deleting && holds(key)).cloned()
 }
