@@ -1,6 +1,7 @@
 //! All reads of a support bundle.
 
 use std::collections::HashSet;
+use std::time::Duration;
 
 use anyhow::{Context as _, Result};
 use cluster_api::names::LABEL_CLUSTER_NAME;
@@ -13,7 +14,7 @@ use kube::api::{ApiResource, LogParams};
 use serde_json::Value;
 
 use crate::management::{Management, kind, our_kind};
-use crate::object::{containers, label, name, text, uid};
+use crate::object::{WORKER, containers, label, name, text, uid};
 use crate::output;
 
 /// The label of the Jobs that take and restore Snapshots, and of their pods. They do not name their cluster.
@@ -33,7 +34,13 @@ pub struct Collected {
     pub unreadable: Vec<String>,
 }
 
-pub async fn collect(management: &Management, cluster: Option<&str>, manager_namespace: &str) -> Collected {
+/// Logs that have not arrived within `patience` are left out.
+pub async fn collect(
+    management: &Management,
+    cluster: Option<&str>,
+    manager_namespace: &str,
+    patience: Duration,
+) -> Collected {
     let mut unreadable = Vec::new();
     let mut or_note =
         |read: Result<Vec<Value>>| read.map_err(|it| unreadable.push(output::cause(&it))).unwrap_or_default();
@@ -80,21 +87,27 @@ pub async fn collect(management: &Management, cluster: Option<&str>, manager_nam
         runs(pod).map(move |(container, previous)| log(management, pod, container, previous))
     });
     let mut logs = Vec::new();
-    for read in stream::iter(reads).buffered(LOGS_AT_ONCE).collect::<Vec<_>>().await {
-        match read {
-            Ok(log) => logs.push(log),
-            Err(error) => unreadable.push(output::cause(&error)),
+    let all = async {
+        let mut reads = stream::iter(reads).buffer_unordered(LOGS_AT_ONCE);
+        while let Some(read) = reads.next().await {
+            match read {
+                Ok(log) => logs.push(log),
+                Err(error) => unreadable.push(output::cause(&error)),
+            }
         }
+    };
+    if tokio::time::timeout(patience, all).await.is_err() {
+        unreadable.push(format!("logs that did not arrive within {} s", patience.as_secs()));
     }
     Collected { objects, of_others, logs, unreadable }
 }
 
 /// Whether an object is a part of this cluster, or of any. Other workloads of the namespace are none of our business.
-fn belongs(object: &Value, cluster: Option<&str>) -> bool {
+pub fn belongs(object: &Value, cluster: Option<&str>) -> bool {
     let is_of_a_provider =
         ["k0smotron.io/", "cluster.x-k8s.io/"].iter().any(|it| text(object, "/apiVersion").contains(it));
     let of = label(object, LABEL_CLUSTER_NAME)
-        .or(label(object, "cluster").filter(|_| label(object, "app") == Some("k0smotron")))
+        .or(label(object, "cluster").filter(|_| matches!(label(object, "app"), Some("k0smotron" | WORKER))))
         .or(object["spec"]["clusterName"].as_str())
         .or((object["kind"] == "Cluster").then(|| name(object)));
     // Templates and the hosts of pools may serve any cluster.
@@ -104,7 +117,7 @@ fn belongs(object: &Value, cluster: Option<&str>) -> bool {
 }
 
 /// The containers that have a log, and whether it is that of their former run.
-fn runs(pod: &Value) -> impl Iterator<Item = (&str, bool)> {
+pub fn runs(pod: &Value) -> impl Iterator<Item = (&str, bool)> {
     containers(pod).flat_map(|container| {
         let now = container["state"]["waiting"].is_null().then_some(false);
         let former = container["lastState"]["terminated"].is_object().then_some(true);

@@ -41,7 +41,7 @@ const OF_OTHER_SPECS: [&str; 17] = [
     "volumeName",
     "resources",
 ];
-const OF_EVENTS: [&str; 8] =
+pub const OF_EVENTS: [&str; 8] =
     ["type", "reason", "message", "involvedObject", "count", "firstTimestamp", "lastTimestamp", "eventTime"];
 
 pub struct Copier {
@@ -158,7 +158,7 @@ impl Copier {
     }
 }
 
-fn only(object: &Value, keys: &[&str]) -> Value {
+pub fn only(object: &Value, keys: &[&str]) -> Value {
     let present = keys.iter().filter_map(|key| Some(((*key).to_owned(), object.get(key)?.clone())));
     Value::Object(present.collect())
 }

@@ -8,7 +8,9 @@ mod scrub;
 mod tests;
 
 use std::collections::BTreeMap;
+use std::io::Write;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use anyhow::{Context as _, Result, ensure};
 use flate2::write::GzEncoder;
@@ -19,6 +21,8 @@ use crate::management::Management;
 use crate::object::{name, text};
 use crate::output;
 use collect::Collected;
+pub use collect::runs;
+pub use copy::{OF_EVENTS, only};
 
 #[derive(clap::Args)]
 pub struct Options {
@@ -41,7 +45,7 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
         find(management, target).await?;
     }
     let cluster = options.name.as_ref().map(|it| &*it.name);
-    let collected = collect::collect(management, cluster, &options.manager_namespace).await;
+    let collected = collect::collect(management, cluster, &options.manager_namespace, Duration::MAX).await;
     for why in &collected.unreadable {
         output::note(&format!("Left out: {why}"));
     }
@@ -51,6 +55,21 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
         "The texts in specs and Secrets are left out. Programs may log others, so read the logs before you share them.",
     );
     output::result(&format!("{}\n", path.display()))
+}
+
+/// Writes the bundle of a cluster for `up --logs-to`. The file gets the usual permissions, because another user may upload it.
+pub async fn save(management: &Management, cluster: &str, path: &Path, patience: Duration) -> Result<()> {
+    let collected = collect::collect(management, Some(cluster), api::crd::NAMESPACE, patience).await;
+    let files = files(&collected)?;
+    pack(std::fs::File::create_new(path)?, &files, clock::now())?;
+    // Other gaps are usual: the role `edit` can read neither the managers' pods nor the kinds of Cluster API.
+    let pods = collected.objects.iter().filter(|it| it["kind"] == "Pod");
+    let logs = pods.flat_map(runs).count();
+    ensure!(
+        collected.unreadable.is_empty() || (logs > 0 && logs == collected.logs.len()),
+        "logs are missing; see about.txt in the bundle"
+    );
+    Ok(())
 }
 
 /// The paths and the contents of the files.
@@ -78,7 +97,11 @@ fn files(collected: &Collected) -> Result<BTreeMap<String, String>> {
 
 fn write(path: &Path, files: &BTreeMap<String, String>, now: jiff::Timestamp) -> Result<()> {
     let folder = path.parent().filter(|it| *it != "").unwrap_or(Path::new("."));
-    let file = tempfile::NamedTempFile::new_in(folder)?;
+    pack(tempfile::NamedTempFile::new_in(folder)?, files, now)?.persist_noclobber(path)?;
+    Ok(())
+}
+
+fn pack<W: Write>(file: W, files: &BTreeMap<String, String>, now: jiff::Timestamp) -> Result<W> {
     let mut archive = tar::Builder::new(GzEncoder::new(file, flate2::Compression::default()));
     for (name, content) in files {
         let mut header = tar::Header::new_gnu();
@@ -87,6 +110,5 @@ fn write(path: &Path, files: &BTreeMap<String, String>, now: jiff::Timestamp) ->
         header.set_mtime(now.as_second().unsigned_abs());
         archive.append_data(&mut header, format!("k0smotron-support/{name}"), content.as_bytes())?;
     }
-    archive.into_inner()?.finish()?.persist_noclobber(path)?;
-    Ok(())
+    Ok(archive.into_inner()?.finish()?)
 }

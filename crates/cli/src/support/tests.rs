@@ -109,3 +109,9 @@ fn messages_are_removed_at_any_depth() {
     let text = status.to_string();
     assert!(!text.contains(PASSWORD) && text.contains("Ready") && text.contains("exitCode"), "{text}");
 }
+
+#[test]
+fn workers_in_pods_belong_to_their_cluster() {
+    let pod = json!({"kind": "Pod", "metadata": {"labels": {"app": "k0smotron-worker", "cluster": "a"}}});
+    assert_eq!([None, Some("a"), Some("b")].map(|it| super::collect::belongs(&pod, it)), [true, true, false]);
+}
