@@ -6,6 +6,7 @@
 //! 1. The cluster is being deleted: delete its join token requests and its StatefulSets, that of the control plane
 //!    first. PVCs that stay are first made independent of the StatefulSets, and the others are deleted. Then remove the
 //!    finalizer (H-56). With `--cascade=orphan`, only remove the finalizer.
+//!    etcd stays while the pods of the control plane stop, for a limited time (H-101).
 //! 2. The spec is invalid, or has a host name of another cluster: follow the last valid one (H-3). Without one, write
 //!    nothing.
 //! 3. Objects of a deleted cluster of this name still exist, or an object of somebody else has a name that is needed
@@ -118,6 +119,9 @@ pub struct PodRestart {
     pub why: &'static str,
 }
 
+/// How long after the deletion etcd waits for the control plane's pods. One on a dead node would never go.
+const ETCD_WAITS: SignedDuration = SignedDuration::from_secs(15);
+
 /// The next step of a deletion.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Deletion {
@@ -125,6 +129,8 @@ pub enum Deletion {
     Keep(Keep),
     /// Delete the StatefulSet of the control plane.
     ControlPlane,
+    /// Keep etcd until this time at most. Without it, each lease that k0s releases runs into a timeout.
+    AwaitPods(Timestamp),
     /// Delete the StatefulSet of etcd.
     Etcd,
     /// Remove the finalizer.
@@ -146,7 +152,9 @@ pub fn deletion(seen: &Observed) -> Deletion {
         keep.map_or(Deletion::ControlPlane, Deletion::Keep)
     } else if let Some(set) = &seen.etcd {
         let keep = retention::keep(seen, set, seen.spec.auto_delete_etcd_claims());
-        keep.map_or(Deletion::Etcd, Deletion::Keep)
+        let deadline = seen.deleted.map(|at| at + ETCD_WAITS);
+        let wait = deadline.filter(|at| seen.now < *at && !seen.pods.is_empty());
+        keep.map(Deletion::Keep).or(wait.map(Deletion::AwaitPods)).unwrap_or(Deletion::Etcd)
     } else {
         Deletion::RemoveFinalizer
     }

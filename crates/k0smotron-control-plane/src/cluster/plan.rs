@@ -339,7 +339,9 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
     };
     let (mut message, last) = match deletion {
         Deletion::Keep(keep) => ("making sure that the PVCs stay".to_owned(), retention::effects(seen, keep)),
-        Deletion::ControlPlane => ("deleting the control plane".to_owned(), set(&seen.control_plane)),
+        Deletion::ControlPlane | Deletion::AwaitPods(_) => {
+            ("deleting the control plane".to_owned(), set(&seen.control_plane))
+        }
         Deletion::Etcd => ("deleting etcd".to_owned(), set(&seen.etcd)),
         Deletion::RemoveFinalizer => {
             let claims = retention::without_owner(seen)
@@ -376,7 +378,7 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
     let requests = if seen.orphans() { &[][..] } else { &seen.requests };
     plan.effects = requests.iter().map(remove_request).chain(last).collect();
     (plan.status, plan.conditions) = status::of_deleted(seen, &message);
-    if let Deletion::Keep(Keep::Wait(at)) = deletion {
+    if let Deletion::Keep(Keep::Wait(at)) | Deletion::AwaitPods(at) = deletion {
         plan.next = until(seen, *at);
     }
     if *deletion == Deletion::RemoveFinalizer {

@@ -8,6 +8,7 @@ pub mod customise;
 pub mod etcd;
 pub(super) mod etcd_quota;
 mod eviction;
+mod hurry;
 pub mod inputs;
 pub(super) mod inventory;
 pub mod konnectivity;

@@ -5,7 +5,7 @@ use cluster_api::ValidationError;
 use k0s::{Stacks, Version};
 use serde_json::{Value, json};
 
-use super::{additions, customise, nats, storage};
+use super::{additions, customise, hurry, nats, storage};
 use crate::cluster::model::facts::{PodFact, Seen, SetFact};
 use crate::cluster::model::labels::Component;
 use crate::cluster::model::wanted::{DataVolume, Wanted};
@@ -24,7 +24,7 @@ const REMOVE_STALE: &str = "for name in admin apiserver-kubelet-client ccm front
 
 /// Ends the container with the API server's own error (H-79). k0s would restart that for two minutes, and then bury the
 /// error under other lines. A database or a port may just be late. Once the API server listens, its clients can write to
-/// its log, so that is no longer read.
+/// its log, so its errors no longer count.
 const REPORT: &str = r#"if hash tee grep && mkfifo /run/k0s.log /run/k0s.errors; then
   read -r self _ < /proc/self/stat
   tee /run/k0s.errors < /run/k0s.log &
@@ -36,11 +36,13 @@ const REPORT: &str = r#"if hash tee grep && mkfifo /run/k0s.log /run/k0s.errors;
         *) printf '%s\n' "$line" > /dev/termination-log && kill "$self" || true; break ;;
       esac
     done
-    exec cat > /dev/null
+"#;
+/// k0s would block if nobody read its log.
+const END_OF_REPORT: &str = r"    exec cat > /dev/null
   } < /run/k0s.errors &
   exec > /run/k0s.log
 fi
-"#;
+";
 
 /// Where a pod template has the script, unless it begins with the time limit.
 const SCRIPT: &str = "/spec/containers/0/args/2";
@@ -147,7 +149,7 @@ fn generated(wanted: &Wanted<'_>) -> String {
         // k0s runs kine as this user, or as root if the image lacks it.
         parts.push(format!("chown -R kube-apiserver {} || true\n", nats::DATA));
     }
-    parts.push(REPORT.to_owned());
+    parts.push([REPORT, hurry::lines(&wanted.version), END_OF_REPORT].concat());
     let exec = if wanted.loses_data_with_its_pod() { limited_exec() } else { "exec ".to_owned() };
     parts.push(format!("{exec}k0s \"$@\"\n"));
     parts.concat()

@@ -139,3 +139,17 @@ fn join_token_requests_are_deleted_before_the_pods() {
     seen.requests = vec![Request { namespace: "other".into(), name: "edge".into(), uid: "u".into() }];
     assert_eq!(effects(&plan(&seen)), ["delete JoinTokenRequest edge", "delete StatefulSet kmc-one"]);
 }
+
+#[test]
+fn h_101_etcd_outlives_the_pods_of_the_control_plane_unless_they_hang() {
+    let mut seen = settled(ETCD);
+    (seen.deleting, seen.deleted, seen.control_plane) = (true, Some(seen.now), None);
+    assert!(effects(&plan(&seen)).is_empty());
+    let (mut stopped, mut late) = (seen.clone(), seen.clone());
+    stopped.pods.clear();
+    late.now += jiff::SignedDuration::from_secs(15);
+    assert_ne!(plan(&seen).next, plan(&late).next, "no event says that the time is over");
+    for seen in [stopped, late] {
+        assert_eq!(effects(&plan(&seen)), ["delete StatefulSet kmc-one-etcd"]);
+    }
+}
