@@ -16,6 +16,8 @@ const NAME_OR_TAG: &str = "org.opencontainers.image.ref.name";
 /// Marks a signature or an attestation of another image.
 const SUBJECT: &str = "io.containerd.manifest.subject";
 const OF_ATTESTATIONS: &str = "unknown/unknown";
+/// `crane append` states no architecture if there is no base image, and containerd runs the result anywhere.
+const UNSTATED: &str = "linux/";
 const NAME_IT: &str = "pods cannot use it; write the archive with a name and a tag, as in `docker save app:1`, \
                        `--output type=oci,name=app:1` or `oci-archive:FILE:app:1`";
 
@@ -37,7 +39,7 @@ struct Build {
 impl Build {
     fn new(platform: &Value, entry: Value) -> Self {
         let field = |name: &str| platform[name].as_str().filter(|it| !it.is_empty());
-        let architecture = field("architecture").unwrap_or("unknown");
+        let architecture = field("architecture").unwrap_or_default();
         Self {
             platform: self::platform(field("os").unwrap_or("linux"), architecture),
             is_baseline: matches!(field("variant"), None | Some("v1" | "v7" | "v8")),
@@ -138,6 +140,7 @@ impl<'a> Images<'a> {
         for (name, builds) in &self.by_name {
             ensure!(!builds.is_empty(), "{name} is not a container image, or was saved without its contents");
             let best = builds.iter().filter(|it| it.platform == platform).min_by_key(|it| !it.is_baseline);
+            let best = best.or_else(|| builds.iter().all(|it| it.platform == UNSTATED).then(|| &builds[0]));
             let Build { entry, .. } = best.with_context(|| {
                 let others = builds.iter().map(|it| &*it.platform).collect::<Vec<_>>().join(", ");
                 format!("image {name} is for {others}, but a worker needs {platform}; build it with --platform={platform}")

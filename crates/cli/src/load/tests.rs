@@ -171,6 +171,11 @@ fn layers_of_docker_may_be_linked_or_compressed() {
 }
 
 #[test]
+fn an_image_that_states_no_architecture_suits_any_worker() {
+    received(&docker("", &["app:1"], "l").with("l", LAYER).tar(), &[AMD, "linux/arm64"]).unwrap();
+}
+
+#[test]
 fn what_no_pod_could_use_is_refused() {
     let (sound, layer) = (oci("amd64", "app:1", LAYER), format!("blobs/sha256/{}", sha(LAYER)));
     let mut incomplete = sound.clone();
