@@ -20,10 +20,10 @@ pub const PROMETHEUS: &str = "quay.io/k0sproject/prometheus:v2.44.0";
 /// An image with curl and a shell.
 pub const CURL: &str = "testbed.local/curl:1";
 /// The default k0s image of hosted control planes, without its tag.
-const K0S: &str = "quay.io/k0sproject/k0s";
+pub(crate) const K0S: &str = "quay.io/k0sproject/k0s";
 
 /// The users in the genuine image, with their IDs. k0s runs each component as a separate user.
-const USERS: &str = "root:x:0:0:root:/root:/bin/sh\n\
+pub(crate) const USERS: &str = "root:x:0:0:root:/root:/bin/sh\n\
     etcd:x:100:65533::/var/lib/k0s:/sbin/nologin\n\
     kube-apiserver:x:101:65533::/var/lib/k0s:/sbin/nologin\n\
     kube-scheduler:x:102:65533::/var/lib/k0s:/sbin/nologin\n\

@@ -94,10 +94,14 @@ pub async fn direct(kubeconfig: &Kubeconfig, hosted: &Value) -> Option<Kubeconfi
     Some(tokio::time::timeout(PATIENCE, select_ok(attempts)).await.ok()?.ok()?.0)
 }
 
+pub fn client(kubeconfig: &Kubeconfig) -> Result<kube::Client> {
+    let file = kube::config::Kubeconfig::from_yaml(&as_text(kubeconfig)?)?;
+    Ok(connection::builder(connection::with_proxy_variables(file, None)?)?.build())
+}
+
 /// Ends when the API answers. The address may lead to another server from here, so this makes real requests.
 async fn when_it_answers(kubeconfig: Kubeconfig) -> Result<Kubeconfig> {
-    let file = kube::config::Kubeconfig::from_yaml(&as_text(&kubeconfig)?)?;
-    let client = connection::builder(connection::with_proxy_variables(file, None)?)?.build();
+    let client = client(&kubeconfig)?;
     while client.apiserver_version().await.is_err() {
         tokio::time::sleep(ASK_AGAIN).await;
     }

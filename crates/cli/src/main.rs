@@ -16,6 +16,7 @@ mod describe;
 mod down;
 mod find;
 mod forward;
+mod load;
 mod management;
 mod object;
 mod output;
@@ -50,6 +51,8 @@ enum Command {
     Up(up::Options),
     /// Starts a shell or a command with a kubeconfig that works from here
     Connect(connect::Options),
+    /// Loads image archives into the workers of a cluster that `up --workers` has created
+    Load(load::Options),
     /// Deletes clusters, and says what is left of them
     Down(down::Options),
     /// Shows the parts of a cluster, what they wait for, and what you can do
@@ -116,6 +119,7 @@ async fn run(Arguments { management, command }: Arguments) -> anyhow::Result<Exi
         Command::Up(options) => return up::run(&connect()?, &options).await,
         Command::Connect(options) => return connect::run(&connect()?, &options).await,
         Command::Preflight(options) => return Ok(preflight::run(&management, &options).await),
+        Command::Load(options) => load::run(&connect()?, &options).await?,
         Command::Down(options) => down::run(&connect()?, &options).await?,
         Command::Describe(options) => describe::run(&connect()?, &options).await?,
         Command::Kubeconfig { name } => access::print(&connect()?, &name).await?,

@@ -9,6 +9,7 @@ fn the_page_of_its_flags_is_current() -> anyhow::Result<()> {
         &[
             "up",
             "connect",
+            "load",
             "down",
             "describe",
             "kubeconfig",

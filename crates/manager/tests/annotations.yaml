@@ -323,6 +323,7 @@ records:
 - k0smotron.io/template-layout
 - k0smotron.io/template-output
 - k0smotron.io/template-rendered
+- k0smotron.io/token-issued
 - k0smotron.io/token-request
 - k0smotron.io/tunnel
 - k0smotron.io/tunnel-client

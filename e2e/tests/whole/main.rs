@@ -250,7 +250,7 @@ async fn long_scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
             jobs::NAME => Box::pin(jobs::bootstrap_and_clean_a_host(run)).await,
             charts::NAME => Box::pin(charts::survive_a_restart(run)).await,
             dual_stack::NAME => Box::pin(dual_stack::a_service_is_reached_by_both_families(run)).await,
-            workers_in_pods::NAME => Box::pin(workers_in_pods::run_a_deployment(run)).await,
+            workers_in_pods::NAME => Box::pin(workers_in_pods::serve_ci_jobs(run)).await,
             _ if name.starts_with(kubernetes::PREFIX) => Box::pin(kubernetes::scenario(run, name)).await,
             _ if recovery::LONG.contains(name) => Box::pin(recovery::long_scenario(run, name)).await,
             _ if platform::LONG.contains(name) => Box::pin(platform::scenario(run, name)).await,

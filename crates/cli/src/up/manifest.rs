@@ -9,7 +9,7 @@ use cluster_api::names::{LABEL_LIMIT, is_dns_label};
 use cluster_api::{Validate as _, ValidationError};
 use serde_json::{Value, json};
 
-use super::{Options, workers};
+use super::{Options, lean, worker_pod, workers};
 
 /// How long a cluster outlives a CI job that is killed.
 const WITH_A_COMMAND: Duration = Duration::from_mins(10);
@@ -56,12 +56,21 @@ pub(super) fn of(options: &Options, namespace: &str, seed: u64) -> Result<Value>
             "with --workers the name can have {} characters, because their StatefulSet is named after it",
             workers::LONGEST_NAME
         );
-        spec["k0sConfig"] = workers::k0s_config();
+        spec["k0sConfig"] = worker_pod::k0s_config(options.version.as_deref());
+        // Workers wait for the endpoints of the Service `kubernetes`, which k0s first writes after ten seconds. The API server
+        // writes its pod's address at once, but hosts outside cannot reach that.
+        if options.expose == "ClusterIP" {
+            spec["controlPlaneFlags"] = json!(["--disable-components=endpoint-reconciler"]);
+        }
     }
+    ensure!(options.workers > 0 || options.load.is_empty(), "--load needs workers; add --workers 1");
     for (field, value) in [("version", &options.version), ("image", &options.image)] {
         if let Some(value) = value {
             spec[field] = json!(value);
         }
+    }
+    if options.time_to_live().is_some() {
+        lean::apply(&mut spec);
     }
     let manifest =
         json!({"apiVersion": "k0smotron.io/v1beta2", "kind": "Cluster", "metadata": metadata, "spec": spec});
@@ -102,11 +111,25 @@ mod tests {
     }
 
     #[test]
+    fn coredns_is_patched_only_where_k0s_knows_patches() {
+        for (version, patched) in [("", true), ("--version 1.36.1", true), ("--version v1.35.7+k0s.0", false)]
+        {
+            let manifest = manifest(&format!("--workers 2 {version}")).unwrap();
+            assert_eq!(
+                manifest.pointer("/spec/k0sConfig/spec/network/coreDNS").is_some(),
+                patched,
+                "{version}"
+            );
+        }
+    }
+
+    #[test]
     fn bad_input_is_refused_with_its_remedy() {
         for (arguments, remedy) in [
             (&*"a".repeat(64), "at most 63"),
             (&format!("--workers 1 {}", "a".repeat(46)), "45 characters"),
             ("My.Cluster", "lower-case"),
+            ("--load app.tar", "--workers 1"),
             ("--ttl 2d", "48h"),
             ("--version latest", "--version"),
         ] {

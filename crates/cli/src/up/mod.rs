@@ -1,11 +1,16 @@
 //! The command `up`.
 
+mod add_ons;
 mod extend;
+mod lean;
+mod logs;
 mod manifest;
 mod wait;
+mod worker_pod;
 mod workers;
 
 use std::ffi::OsString;
+use std::path::PathBuf;
 use std::process::ExitCode;
 use std::time::Duration;
 
@@ -18,11 +23,11 @@ use serde_json::{Value, from_value, json};
 
 use crate::management::{Management, kind, refusal};
 use crate::object::{name, text};
-use crate::signals::{Signal, Signals};
-use crate::{access, command, connect, down, output};
+use crate::signals::Signals;
+use crate::{access, command, connect, down, load, output};
 pub use manifest::in_seconds;
 
-/// A control plane may take 20 s to end. After this time the manager is left to finish the deletion.
+/// After this time the manager is left to finish the deletion.
 const DELETION: Duration = Duration::from_mins(2);
 
 #[derive(clap::Args)]
@@ -40,6 +45,12 @@ pub struct Options {
     /// The limit for the memory of each worker, with all pods on it
     #[arg(long, default_value = "4Gi", requires = "workers")]
     worker_memory: String,
+    /// An image archive to load into the workers, or - for standard input; can be repeated
+    #[arg(long, value_name = "ARCHIVE", conflicts_with = "dry_run")]
+    load: Vec<PathBuf>,
+    /// If the start or the command fails, save a support bundle and the cluster's events and pod logs in this folder
+    #[arg(long, value_name = "FOLDER")]
+    logs_to: Option<PathBuf>,
     /// The version of k0s, such as v1.36.3+k0s.0; without one, the manager chooses
     #[arg(long, env = "K0SMOTRON_K0S_VERSION")]
     version: Option<String>,
@@ -68,6 +79,8 @@ pub async fn run(management: &Management, options: &Options) -> Result<ExitCode>
         output::result(&all.map(serde_saphyr::to_string).collect::<Result<Vec<_>, _>>()?.join("---\n"))?;
         return Ok(ExitCode::SUCCESS);
     }
+    let archives = load::open(&options.load)?;
+    options.logs_to.as_deref().map(logs::prepare).transpose()?;
     ensure_no_other_ca(management, name(&manifest)).await?;
     if let Some(workers) = workers {
         workers.ensure_admitted(management).await?;
@@ -83,31 +96,16 @@ pub async fn run(management: &Management, options: &Options) -> Result<ExitCode>
             _ => std::future::pending().await,
         }
     };
-    let outcome = tokio::select! {
-        outcome = Box::pin(use_cluster(management, options, &hosted, &mut signals)) => outcome,
+    let ended = tokio::select! {
+        ended = Box::pin(use_and_report(management, options, &hosted, archives, &mut signals)) => ended,
         never = extension => match never {},
     };
-    let code = match outcome {
-        Ok(Outcome::Kept) => return Ok(ExitCode::SUCCESS),
-        Ok(Outcome::Ended(code)) => code,
-        Ok(Outcome::Interrupted(signal)) => signal.exit_code().into(),
-        Err(error) => {
-            output::note(&format!("Error: {}", output::cause(&error)));
-            ExitCode::FAILURE
-        }
-    };
+    let Some(code) = ended else { return Ok(ExitCode::SUCCESS) };
     // The exit code is that of the command in any case: its result holds, and the time to live removes the cluster.
     if let Err(error) = delete(management, &hosted, &mut signals).await {
         output::note(&format!("Warning: {}", output::cause(&error)));
     }
     Ok(code)
-}
-
-enum Outcome {
-    /// There is no command, and the user has the kubeconfig.
-    Kept,
-    Ended(ExitCode),
-    Interrupted(Signal),
 }
 
 /// The manager would take the CA of another cluster with this name for one that the user has brought.
@@ -145,28 +143,71 @@ async fn create(management: &Management, manifest: &Value) -> Result<Value> {
     Ok(json!(hosted))
 }
 
+/// The exit code, or `None` if the cluster stays because the user has its kubeconfig.
+type Ended = Option<ExitCode>;
+
+async fn use_and_report(
+    management: &Management,
+    options: &Options,
+    hosted: &Value,
+    archives: Vec<load::Archive>,
+    signals: &mut Signals,
+) -> Ended {
+    let code = Box::pin(use_cluster(management, options, hosted, archives, signals)).await.unwrap_or_else(
+        |error| {
+            output::note(&format!("Error: {}", output::cause(&error)));
+            Some(ExitCode::FAILURE)
+        },
+    )?;
+    if let Some(folder) = options.logs_to.as_deref().filter(|_| code != ExitCode::SUCCESS) {
+        tokio::select! {
+            () = Box::pin(logs::save(management, hosted, folder)) => {}
+            _ = signals.next() => output::note("Warning: the logs are incomplete."),
+        }
+    }
+    Some(code)
+}
+
 async fn use_cluster(
     management: &Management,
     options: &Options,
     hosted: &Value,
+    archives: Vec<load::Archive>,
     signals: &mut Signals,
-) -> Result<Outcome> {
+) -> Result<Ended> {
     let ready = async {
-        let hosted = wait::until_usable(management, hosted, options).await?;
-        let kubeconfig = patiently(|| access::read(management, name(&hosted), Some(&hosted))).await?;
+        let reach = async |hosted: Value| {
+            let kubeconfig = patiently(|| access::read(management, name(&hosted), Some(&hosted))).await?;
+            let from_here = match (options.command.is_empty(), options.workers) {
+                (true, 0) => None,
+                // Without a command the user needs no permission to forward ports.
+                (true, _) => {
+                    connect::from_here(management, &hosted, &kubeconfig).await.inspect_err(add_ons::warn).ok()
+                }
+                (false, _) => Some(connect::from_here(management, &hosted, &kubeconfig).await?),
+            };
+            Ok((hosted, kubeconfig, from_here))
+        };
+        let (hosted, kubeconfig, from_here) = wait::until_usable(management, hosted, options, reach).await?;
+        if !archives.is_empty() {
+            load::into_workers(management, &hosted, archives).await?;
+        }
+        if let Some(from_here) = from_here.as_ref().filter(|_| options.workers > 0) {
+            add_ons::until_they_work(&access::client(from_here)?, &workers::names(&hosted, options)).await;
+        }
         if options.command.is_empty() {
             hand_over(management, &hosted, &kubeconfig).await?;
             return Ok(None);
         }
-        connect::from_here(management, &hosted, &kubeconfig).await.map(Some)
+        anyhow::Ok(from_here)
     };
     let kubeconfig = tokio::select! {
         ready = ready => ready?,
-        signal = signals.next() => return Ok(Outcome::Interrupted(signal)),
+        signal = signals.next() => return Ok(Some(signal.exit_code().into())),
     };
     match kubeconfig {
-        Some(kubeconfig) => command::run(&options.command, &kubeconfig, signals).await.map(Outcome::Ended),
-        None => Ok(Outcome::Kept),
+        Some(kubeconfig) => command::run(&options.command, &kubeconfig, signals).await.map(Some),
+        None => Ok(None),
     }
 }
 

@@ -16,24 +16,34 @@ use crate::output::{self, Progress};
 
 /// A control plane whose image is on the node is Available sooner, so that nobody needs an explanation.
 const USUAL_START: Duration = Duration::from_secs(15);
+const USUAL_START_WITH_WORKERS: Duration = Duration::from_mins(1);
 const EXPLAIN_AGAIN: Duration = Duration::from_secs(5);
 
-/// Returns the cluster as it is when it is Available. Its workers are started then, and waited for.
-pub async fn until_usable(management: &Management, hosted: &Value, options: &Options) -> Result<Value> {
+/// Starts the workers beside the control plane, and waits for both. `then` gets the cluster as soon as it is Available.
+pub async fn until_usable<T>(
+    management: &Management,
+    hosted: &Value,
+    options: &Options,
+    then: impl AsyncFnOnce(Value) -> Result<T>,
+) -> Result<T> {
     let (name, limit, mut explained) = (name(hosted), options.timeout, Progress::default());
-    let usable = async {
-        let hosted = until_available(management, hosted).await?;
+    let usable = Box::pin(async {
+        let (hosted, set) = tokio::try_join!(
+            until_available(management, hosted),
+            workers::start(management, hosted, options)
+        )?;
         output::note(&format!("Cluster {name} is Available."));
-        if options.workers > 0 {
-            workers::start(management, &hosted, options).await?;
-            output::note("Its workers are Ready.");
-        }
-        Ok(hosted)
-    };
+        let Some(set) = set else { return then(hosted).await };
+        let (result, ()) =
+            tokio::try_join!(then(hosted.clone()), workers::join(management, &hosted, options, &set))?;
+        output::note("Its workers are Ready.");
+        Ok(result)
+    });
+    let usual = if options.workers > 0 { USUAL_START_WITH_WORKERS } else { USUAL_START };
     let result = tokio::select! {
         result = usable => result,
         () = tokio::time::sleep(limit) => Err(anyhow!("cluster {name} is not ready after {limit:?}; see --timeout")),
-        never = explain(management, name, &mut explained) => match never {},
+        never = explain(management, name, usual, &mut explained) => match never {},
     };
     if result.is_err() {
         explained.show(&describe::without_times(management, name).await);
@@ -53,8 +63,13 @@ async fn until_available(management: &Management, hosted: &Value) -> Result<Valu
     available.await
 }
 
-async fn explain(management: &Management, name: &str, explained: &mut Progress) -> Infallible {
-    tokio::time::sleep(USUAL_START).await;
+async fn explain(
+    management: &Management,
+    name: &str,
+    usual: Duration,
+    explained: &mut Progress,
+) -> Infallible {
+    tokio::time::sleep(usual).await;
     loop {
         explained.show(&describe::without_times(management, name).await);
         tokio::time::sleep(EXPLAIN_AGAIN).await;

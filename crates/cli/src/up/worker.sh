@@ -1,4 +1,6 @@
 set -eu
+# A worker has nothing to save, and all its processes end with this one.
+trap 'exit 0' TERM
 mount -t tmpfs -o mode=755 tmpfs /run
 mount --make-rshared /
 if [ -e /sys/fs/cgroup/cgroup.controllers ]; then
@@ -25,4 +27,7 @@ else
   # With cgroups of version 1 the container sees only its own, but k0s has to be told to accept them.
   set -- --ignore-pre-flight-checks
 fi
-exec k0s worker --token-file=/etc/k0s-token/token "$@"
+until [ -s /etc/k0s-token/token ]; do sleep 0.1; done
+overlay &
+k0s worker --token-file=/etc/k0s-token/token "$@" &
+wait $!

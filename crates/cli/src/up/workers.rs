@@ -1,15 +1,17 @@
 //! Workers in privileged pods, for tests that run pods. They belong to the Cluster, so Kubernetes deletes them with it even if
 //! this program is killed.
 
+use std::time::Duration;
+
 use anyhow::{Context as _, Result, anyhow};
 use api::JoinTokenRequest;
 use api::defaults::{K0S_IMAGE, K0S_VERSION};
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
-use kube::api::{ApiResource, PostParams};
+use kube::api::{ApiResource, Patch, PatchParams, PostParams};
 use serde_json::{Value, from_value, json};
 
-use super::{Options, patiently};
+use super::{Options, patiently, worker_pod};
 use crate::management::{Management, kind, refusal};
 use crate::object::{WORKER, name, own_container, parts_of, text, uid};
 use crate::{output, token};
@@ -21,24 +23,13 @@ pub const LONGEST_NAME: usize = 52 - SUFFIX.len();
 /// What Pod Security and common policy engines say about a privileged pod.
 const REFUSALS: [&str; 3] = ["violates PodSecurity", "Privileged container", "Privileged mode"];
 
-const START: &str = include_str!("worker.sh");
-const IS_READY: &str = r#"k0s kubectl --kubeconfig /var/lib/k0s/kubelet.conf wait --for=condition=Ready --timeout=20s "node/$HOSTNAME""#;
+/// A change of this annotation makes the kubelet fill the token's volume now, and not a minute later.
+const TOKEN_ISSUED: &str = "k0smotron.io/token-issued";
+const LOOK_AGAIN: Duration = Duration::from_millis(250);
 
-/// Workers reach their control plane and DNS through Services of the management cluster. So the new cluster cannot have the
-/// ranges that are the default of k0s, kubeadm and kind. Workers see the disk of their node, whose own kubelet takes care
-/// of it.
-pub fn k0s_config() -> Value {
-    let kubelet = json!({
-        "evictionHard": {"nodefs.available": "0%", "imagefs.available": "0%"}, "imageGCHighThresholdPercent": 100,
-        "failCgroupV1": false,
-    });
-    json!({
-        "apiVersion": "k0s.k0sproject.io/v1beta1", "kind": "ClusterConfig",
-        "spec": {
-            "network": {"podCIDR": "10.242.0.0/16", "serviceCIDR": "10.243.0.0/16"},
-            "workerProfiles": [{"name": "default", "values": kubelet}],
-        },
-    })
+/// The names of the workers' pods, which are also those of their Nodes.
+pub fn names(hosted: &Value, options: &Options) -> Vec<String> {
+    (0..options.workers).map(|number| format!("{}{SUFFIX}-{number}", name(hosted))).collect()
 }
 
 pub struct Objects {
@@ -68,12 +59,14 @@ impl Objects {
             "apiVersion": "k0smotron.io/v1beta2", "kind": "JoinTokenRequest", "metadata": metadata,
             "spec": {"clusterName": cluster, "expiry": "0s"},
         });
+        // Nobody sets `TOKEN_ISSUED` on pods from `--dry-run`, so they start sooner if they wait for the Secret.
+        let pod = worker_pod::spec(image, &name, &options.worker_memory, !options.dry_run);
         let set = json!({
             "apiVersion": "apps/v1", "kind": "StatefulSet", "metadata": metadata,
             "spec": {
                 "replicas": options.workers, "serviceName": name, "podManagementPolicy": "Parallel",
                 "selector": {"matchLabels": labels},
-                "template": {"metadata": {"labels": labels}, "spec": pod(image, &name, &options.worker_memory)},
+                "template": {"metadata": {"labels": labels}, "spec": pod},
             },
         });
         Self { request, set }
@@ -112,56 +105,45 @@ impl Objects {
     }
 }
 
-fn pod(image: &str, secret: &str, memory: &str) -> Value {
-    json!({
-        "automountServiceAccountToken": false,
-        "enableServiceLinks": false,
-        "terminationGracePeriodSeconds": 5,
-        "nodeSelector": {"kubernetes.io/os": "linux"},
-        "containers": [{
-            "name": "worker", "image": image, "args": ["/bin/sh", "-c", START],
-            "securityContext": {"privileged": true},
-            // Without limits, a test could make the node kill or evict the control planes of other clusters.
-            "resources": {
-                "requests": {"cpu": "100m", "memory": "512Mi", "ephemeral-storage": "1Gi"},
-                "limits": {"memory": memory, "ephemeral-storage": "20Gi"},
-            },
-            "terminationMessagePolicy": "FallbackToLogsOnError",
-            "startupProbe": {
-                "exec": {"command": ["/bin/sh", "-c", IS_READY]},
-                "periodSeconds": 2, "timeoutSeconds": 30, "failureThreshold": 300,
-            },
-            "volumeMounts": [
-                // The root file system is an overlay, on which containerd cannot mount its own.
-                {"name": "data", "mountPath": "/var/lib/k0s"},
-                {"name": "token", "mountPath": "/etc/k0s-token", "readOnly": true},
-            ],
-        }],
-        "volumes": [
-            {"name": "data", "emptyDir": {}},
-            {"name": "token", "secret": {"secretName": secret, "defaultMode": 0o400}},
-        ],
-    })
+/// Creates the StatefulSet, if there are workers, as soon as the manager has chosen the image. Its pods are scheduled and
+/// pull that while the control plane starts.
+pub async fn start(management: &Management, hosted: &Value, options: &Options) -> Result<Option<Value>> {
+    if options.workers == 0 {
+        return Ok(None);
+    }
+    let sets = kind::<StatefulSet>();
+    let labels =
+        format!("{},component=cluster,{}={}", parts_of(name(hosted)), api::records::CLUSTER_UID, uid(hosted));
+    let control_plane = loop {
+        tokio::time::sleep(LOOK_AGAIN).await;
+        if let Some(found) = patiently(|| management.list(&sets, &labels)).await?.pop() {
+            break found;
+        }
+    };
+    let image = text(own_container(&control_plane["spec"]["template"]["spec"]), "/image");
+    let set = create(management, &sets, &Objects::of(hosted, options, image).set).await?;
+    output::note(
+        "Its workers are privileged pods: whoever can run pods in it can become root on their nodes.",
+    );
+    Ok(Some(set))
 }
 
-/// Creates the workers of a cluster that is Available, and waits until their Nodes are Ready.
-pub async fn start(management: &Management, hosted: &Value, options: &Options) -> Result<()> {
-    let (sets, labels) = (kind::<StatefulSet>(), format!("{},component=cluster", parts_of(name(hosted))));
-    let found = patiently(|| management.list(&sets, &labels)).await?;
-    let control_plane = found.first().context("the control plane has no StatefulSet")?;
-    let objects = Objects::of(
-        hosted,
-        options,
-        text(own_container(&control_plane["spec"]["template"]["spec"]), "/image"),
-    );
-    // The kubelet would look for a missing Secret less and less often.
-    token::until_issued(
-        management,
-        &create(management, &kind::<JoinTokenRequest>(), &objects.request).await?,
-    )
-    .await?;
-    let set = create(management, &sets, &objects.set).await?;
-    let ready = management.watch(&sets, &set, |state| {
+/// Hands the workers of an Available cluster their token, and waits until their Nodes are Ready.
+pub async fn join(management: &Management, hosted: &Value, options: &Options, set: &Value) -> Result<()> {
+    let request =
+        create(management, &kind::<JoinTokenRequest>(), &Objects::planned(hosted, options).request).await?;
+    token::until_issued(management, &request).await?;
+    let (sets, pods) = (kind::<StatefulSet>(), management.api(&kind::<Pod>()));
+    // The kubelet may hear of the first change before it hears of the Secret.
+    for round in ["1", "2"] {
+        let patch = Patch::Merge(json!({"metadata": {"annotations": {TOKEN_ISSUED: round}}}));
+        for pod in names(hosted, options) {
+            // This only saves time, and a pod that does not exist yet will find the Secret.
+            let _ = pods.patch(&pod, &PatchParams::default(), &patch).await;
+        }
+        tokio::time::sleep(Duration::from_secs(1)).await;
+    }
+    let ready = management.watch(&sets, set, |state| {
         let state = state.context("the workers were deleted")?;
         Ok((state["status"]["readyReplicas"].as_u64() >= Some(options.workers.into())).then_some(()))
     });

@@ -2,10 +2,9 @@
 
 mod application;
 mod cluster;
-mod images;
 mod lan;
 mod site;
-mod suite;
+pub mod suite;
 
 use anyhow::{Result, bail, ensure};
 use serde_json::json;
@@ -21,7 +20,7 @@ use site::Site;
 pub const PREFIX: &str = "kubernetes-";
 
 /// The tests that depend on how clients, Nodes and API servers reach each other.
-const CONNECTIONS: &str = r"\[sig-network\]|\[sig-cli\]|Webhook|Aggregator";
+pub const CONNECTIONS: &str = r"\[sig-network\]|\[sig-cli\]|Webhook|Aggregator";
 
 pub async fn scenario(shared: &TestRun, name: &str) -> Result<()> {
     let k0s = &shared.bed.k0s;
@@ -43,7 +42,7 @@ pub async fn scenario(shared: &TestRun, name: &str) -> Result<()> {
 
 async fn site_for_tests(run: &TestRun, hosts: usize) -> Result<Site> {
     let site = Site::start(run, hosts, &[&run.bed.k0s]).await?;
-    images::of_tests()?.iter().try_for_each(|image| site.registry.mirror(image))?;
+    e2e::mirrored::of_tests()?.iter().try_for_each(|image| site.registry.mirror(image))?;
     Ok(site)
 }
 
@@ -51,14 +50,14 @@ async fn hosted(run: &TestRun) -> Result<()> {
     let cluster = Cluster { run, site: &site_for_tests(run, 2).await?, name: &run.namespace };
     cluster.create(cluster.hosted(&[])?)?;
     cluster.until_whole(2).await?;
-    suite::passes(&cluster, ".", "").await.and(cluster.delete().await)
+    suite::passes(run, &cluster.kubeconfig().await?, ".", "").await.and(cluster.delete().await)
 }
 
 async fn on_machines(run: &TestRun) -> Result<()> {
     let cluster = Cluster { run, site: &site_for_tests(run, 3).await?, name: &run.namespace };
     cluster.create(cluster.on_machines(3, 0)?)?;
     cluster.until_whole(3).await?;
-    suite::passes(&cluster, CONNECTIONS, "").await.and(cluster.delete().await)
+    suite::passes(run, &cluster.kubeconfig().await?, CONNECTIONS, "").await.and(cluster.delete().await)
 }
 
 async fn behind_an_ingress(run: &TestRun) -> Result<()> {
@@ -82,5 +81,7 @@ async fn behind_an_ingress(run: &TestRun) -> Result<()> {
     let client = answer("a client", || workload_client(run, cluster.name)).await?;
     answer("the host names are known", || apply(&client, &names)).await?;
     cluster.until_whole(2).await?;
-    suite::passes(&cluster, CONNECTIONS, &format!("{NODE_IP} api{DOMAIN}")).await.and(cluster.delete().await)
+    suite::passes(run, &cluster.kubeconfig().await?, CONNECTIONS, &format!("{NODE_IP} api{DOMAIN}"))
+        .await
+        .and(cluster.delete().await)
 }

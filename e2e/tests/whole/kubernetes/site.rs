@@ -9,7 +9,6 @@ use testbed::machine::{Balancer, Machine, MachineOptions, Network, NetworkOption
 use testbed::registry::Registry;
 use tools::pages;
 
-use super::images;
 use crate::support::TestRun;
 
 /// All of it is removed when this value is dropped.
@@ -39,7 +38,7 @@ impl Site {
         let network = Network::create(NetworkOptions { name, subnet, ..NetworkOptions::default() }).await?;
         let registry = Registry::at(network.gateway(), &dir).await?;
         for k0s in versions {
-            images::of_k0s(k0s)?.iter().try_for_each(|image| registry.mirror(image))?;
+            e2e::mirrored::of_k0s(k0s)?.iter().try_for_each(|image| registry.mirror(image))?;
             let file = files.join(format!("k0s-{}", k0s.version));
             let _ = std::fs::remove_file(&file);
             std::os::unix::fs::symlink(k0s.binary.canonicalize()?, file)?;

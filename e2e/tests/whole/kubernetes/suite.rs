@@ -9,7 +9,7 @@ use anyhow::{Context, Result, ensure};
 use serde_json::Value;
 use tools::Tool;
 
-use super::cluster::Cluster;
+use crate::support::TestRun;
 
 /// Tests mostly wait, so two cores manage this many.
 const AT_ONCE: &str = "8";
@@ -25,8 +25,8 @@ fn setting(name: &str) -> Option<String> {
 }
 
 /// Runs the tests whose names match `focus`. `hosts` is added to their `/etc/hosts`.
-pub async fn passes(cluster: &Cluster<'_>, focus: &str, hosts: &str) -> Result<()> {
-    let folder = tools::own_cache_dir()?.join("kubernetes").join(cluster.name);
+pub async fn passes(run: &TestRun, kubeconfig: &Path, focus: &str, hosts: &str) -> Result<()> {
+    let folder = tools::own_cache_dir()?.join("kubernetes").join(&run.namespace);
     let resumes = setting("K0SMOTRON_RESUME").is_some();
     if !resumes && folder.exists() {
         fs::remove_dir_all(&folder)?;
@@ -36,7 +36,7 @@ pub async fn passes(cluster: &Cluster<'_>, focus: &str, hosts: &str) -> Result<(
     fs::write(attempt.join("hosts"), format!("127.0.0.1 localhost\n{hosts}\n"))?;
     let passed = results(&folder)?.into_iter().filter(|(_, outcomes)| last(outcomes) == "passed");
     let log = File::create(attempt.join("log"))?;
-    cluster.run.log(&format!("the tests write to {}/log", attempt.display()));
+    run.log(&format!("the tests write to {}/log", attempt.display()));
     let status = tokio::process::Command::new("unshare")
         .args(["--mount", "sh", "-c", r#"mount --bind hosts /etc/hosts && exec "$@""#, "sh"])
         .arg(tools::path(Tool::Ginkgo)?)
@@ -57,8 +57,8 @@ pub async fn passes(cluster: &Cluster<'_>, focus: &str, hosts: &str) -> Result<(
         .arg(tools::path(Tool::KubernetesTests)?)
         .args(["--", "--provider=skeleton", "--kubectl-path"])
         .arg(tools::path(Tool::Kubectl)?)
-        .env("KUBECONFIG", cluster.kubeconfig().await?)
-        .env("KUBECACHEDIR", cluster.run.folder(&format!("{}/kubectl", cluster.name))?)
+        .env("KUBECONFIG", kubeconfig)
+        .env("KUBECACHEDIR", run.folder(&format!("{}/kubectl", run.namespace))?)
         .env("NO_PROXY", "*")
         .current_dir(&attempt)
         .stdout(log.try_clone()?)
@@ -73,7 +73,7 @@ pub async fn passes(cluster: &Cluster<'_>, focus: &str, hosts: &str) -> Result<(
         writeln!(table, "{}\t{name}", outcomes.join(","))?;
     }
     fs::write(folder.join("results.tsv"), table)?;
-    cluster.run.log(&format!("{}: {counts:?} of {} conformance tests", cluster.name, results.len()));
+    run.log(&format!("{}: {counts:?} of {} conformance tests", run.namespace, results.len()));
     ensure!(
         status.success(),
         "see {}/results.tsv; K0SMOTRON_RESUME=1 skips the tests that passed",

@@ -3,17 +3,18 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
-use e2e::images::with_busybox;
-use e2e::k0s::K0s;
 use testbed::debian;
 use testbed::image::ImageBuilder;
 use testbed::run::run;
-use tools::{Files, Tool};
+use testbed::tools::{self, Files, Tool};
+
+use crate::images::{self, with_busybox};
+use crate::k0s::K0s;
 
 /// Whatever the pods of a cluster with this k0s pull.
 pub fn of_k0s(k0s: &K0s) -> Result<Vec<PathBuf>> {
     let listed = run(&k0s.binary, &["airgap", "list-images"])?;
-    let mut archives = vec![e2e::images::haproxy()?, e2e::images::curl()?];
+    let mut archives = vec![images::haproxy()?, images::curl()?];
     for name in listed.lines() {
         let alone = |tool| anyhow::Ok(running(ImageBuilder::new(name), tool)?.user("65534:65534"));
         let image = match short(name) {
@@ -21,8 +22,8 @@ pub fn of_k0s(k0s: &K0s) -> Result<Vec<PathBuf>> {
             "coredns" => alone(Tool::WorkloadCoredns)?,
             "metrics-server" => alone(Tool::WorkloadMetricsServer)?,
             "apiserver-network-proxy-agent" => alone(Tool::KonnectivityAgent)?,
-            "kube-proxy" => running(with_iptables(name)?, Tool::KubeProxy)?,
-            "kube-router" => running(with_iptables(name)?, Tool::WorkloadKubeRouter)?,
+            "kube-proxy" => running(with_network_tools(name)?, Tool::KubeProxy)?,
+            "kube-router" => running(with_network_tools(name)?, Tool::WorkloadKubeRouter)?,
             "cni-node" => cni_installer(name)?,
             _ => continue,
         };
@@ -83,9 +84,16 @@ fn with_programs(name: &str, paths: &[&str]) -> Result<ImageBuilder> {
     Ok(paths.iter().fold(with_busybox(name)?, |image, path| image.program(Path::new(path), path)))
 }
 
-fn with_iptables(name: &str) -> Result<ImageBuilder> {
+fn with_network_tools(name: &str) -> Result<ImageBuilder> {
+    with_iptables(with_programs(
+        name,
+        &["/usr/sbin/ipset", "/usr/sbin/conntrack", "/sbin/ip", "/sbin/bridge"],
+    )?)
+}
+
+pub(crate) fn with_iptables(image: ImageBuilder) -> Result<ImageBuilder> {
     const IPTABLES: &str = "/usr/sbin/xtables-nft-multi";
-    let mut image = with_programs(name, &[IPTABLES, "/usr/sbin/ipset", "/usr/sbin/conntrack", "/bin/ip"])?;
+    let mut image = image.program(Path::new(IPTABLES), IPTABLES);
     for family in ["iptables", "ip6tables"] {
         for verb in ["", "-save", "-restore"] {
             image = image.symlink(IPTABLES, &format!("/usr/sbin/{family}{verb}"));
