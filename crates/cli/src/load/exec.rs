@@ -107,8 +107,12 @@ pub async fn outcome(mut frames: impl Stream<Item = Result<Vec<u8>>> + Unpin) ->
             }
             [STATUS, bytes @ ..] if !bytes.is_empty() => {
                 let status: Value = serde_json::from_slice(bytes).context("the exit status is unreadable")?;
-                let why = if errors.is_empty() { text(&status, "/message").as_bytes() } else { &errors };
-                ensure!(status["status"] == "Success", as_text(why));
+                // Each call of `ctr` repeats containerd's deprecation warnings.
+                let errors = as_text(&errors);
+                let errors: Vec<_> = errors.lines().filter(|it| !it.contains("DEPRECATION: ")).collect();
+                let why =
+                    if errors.is_empty() { text(&status, "/message").to_owned() } else { errors.join("\n") };
+                ensure!(status["status"] == "Success", why);
                 return Ok(as_text(&output));
             }
             _ => {}

@@ -268,6 +268,7 @@ async fn only_its_status_makes_a_command_a_success() {
         |frames: [&str; 3]| exec::outcome(futures::stream::iter(frames.map(|it| Ok(Vec::from(it)))));
     assert_eq!(outcome(["\x03", "\x01done\n", "\x03{\"status\":\"Success\"}"]).await.unwrap(), "done");
     assert_refused(outcome(["\x02no ", "\x02space", "\x03{\"status\":\"Failure\"}"]).await, "no space");
+    assert_refused(outcome(["", "\x02DEPRECATION: v1", "\x03{\"message\":\"killed\"}"]).await, "killed");
     assert_refused(outcome(["", "\x01done", ""]).await, "the connection broke");
 }
 
