@@ -14,8 +14,8 @@ use crate::ready::by_hand;
 use crate::usage::Usage;
 
 /// k0s goes on starting its components after the API answers.
-const SETTLE: Duration = Duration::from_secs(30);
-const IDLE: Duration = Duration::from_secs(30);
+pub const SETTLE: Duration = Duration::from_secs(30);
+pub const IDLE: Duration = Duration::from_secs(30);
 
 pub struct Idle {
     /// Without watches and the renewals of the Lease.
@@ -38,6 +38,12 @@ pub async fn idle(bed: &Bed, name: &str) -> Result<Idle> {
 
 /// The CPU seconds and the own memory of all processes in its pod.
 fn usage(name: &str) -> Result<(f64, f64)> {
+    let all = processes(name)?.into_iter().filter_map(|pid| Usage::of(pid).ok()).map(|it| (it.cpu, it.own));
+    all.reduce(|sum, one| (sum.0 + one.0, sum.1 + one.1)).context("the pod has no process")
+}
+
+/// The processes in its control plane's pod.
+pub fn processes(name: &str) -> Result<Vec<i32>> {
     let variable = format!("HOSTNAME=kmc-{name}-0");
     let is_in_pod = |pid: &i32| {
         let environment = std::fs::read(format!("/proc/{pid}/environ")).unwrap_or_default();
@@ -45,8 +51,7 @@ fn usage(name: &str) -> Result<(f64, f64)> {
     };
     let pids =
         std::fs::read_dir("/proc")?.flatten().filter_map(|entry| entry.file_name().to_str()?.parse().ok());
-    let all = pids.filter(is_in_pod).filter_map(|pid| Usage::of(pid).ok()).map(|it| (it.cpu, it.own));
-    all.reduce(|sum, one| (sum.0 + one.0, sum.1 + one.1)).context("the pod has no process")
+    Ok(pids.filter(is_in_pod).collect())
 }
 
 /// Its seconds and its requests.

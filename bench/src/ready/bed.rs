@@ -1,7 +1,7 @@
 //! The test bed: a cluster with one node and all images, and the manager, installed as users install it.
 
 use std::fs;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result};
 use e2e::images;
@@ -52,11 +52,7 @@ impl Bed {
             cluster.import(file)?;
         }
         let admin = cluster.client().await?;
-        let bundle = json!({"apiVersion": "v1", "kind": "List", "items": manager.objects});
-        let path = cluster.dir().join("standalone.json");
-        fs::write(&path, bundle.to_string()).with_context(|| path.display().to_string())?;
-        let path = path.display().to_string();
-        cluster.kubectl(&["apply", "--server-side", "-f", &path])?;
+        install(&cluster, manager)?;
         let namespace = json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": NAMESPACE}});
         apply(&admin, &[namespace]).await?;
         cluster_api::available(&cluster, e2e::bed::NAMESPACE).await?;
@@ -73,6 +69,19 @@ impl Bed {
         cluster.import(&images::etcd()?)?;
         cluster.kubectl(&["create", "namespace", NAMESPACE])?;
         Ok(Self { cluster, manager, admin, version: k0s.version.clone(), k0s: k0s.describe() })
+    }
+
+    /// Replaces the manager with another release.
+    pub fn upgrade(&mut self, program: &Path) -> Result<()> {
+        let kubectl =
+            |args: &[&str]| self.cluster.kubectl(&[args, &["--namespace", e2e::bed::NAMESPACE]].concat());
+        // Both images have the same name, so the pods might not restart otherwise.
+        kubectl(&["delete", "deployments", "--all", "--cascade=foreground", "--timeout=2m"])?;
+        self.cluster.import(&images::manager(program)?)?;
+        install(&self.cluster, &Implementation::ours(program)?)?;
+        kubectl(&["wait", "deployments", "--all", "--for=condition=Available", "--timeout=3m"])?;
+        program.clone_into(&mut self.manager);
+        Ok(())
     }
 
     /// The requests of the manager so far.
@@ -92,4 +101,12 @@ impl Bed {
     pub fn down(self) -> Result<()> {
         self.cluster.down()
     }
+}
+
+fn install(cluster: &Cluster, manager: &Implementation) -> Result<()> {
+    let bundle = json!({"apiVersion": "v1", "kind": "List", "items": manager.objects});
+    let path = cluster.dir().join("standalone.json");
+    fs::write(&path, bundle.to_string()).with_context(|| path.display().to_string())?;
+    let path = path.display().to_string();
+    cluster.kubectl(&["apply", "--server-side", "--force-conflicts", "-f", &path]).map(drop)
 }
