@@ -60,7 +60,7 @@ pub struct Options {
     /// The type of the Service of the API
     #[arg(long, default_value = "ClusterIP", value_parser = ["ClusterIP", "NodePort", "LoadBalancer"])]
     expose: String,
-    /// How long to wait until the cluster is Available and its workers are Ready; after that it is deleted
+    /// How long to wait until the cluster is Available and its workers are Ready, and again for --load; after that it is deleted
     #[arg(long, default_value = "10m", value_parser = api::time_to_live::parse)]
     timeout: Duration,
     /// Print the manifests instead of creating them
@@ -190,7 +190,11 @@ async fn use_cluster(
         };
         let (hosted, kubeconfig, from_here) = wait::until_usable(management, hosted, options, reach).await?;
         if !archives.is_empty() {
-            load::into_workers(management, &hosted, archives).await?;
+            let loaded =
+                tokio::time::timeout(options.timeout, load::into_workers(management, &hosted, archives));
+            loaded.await.ok().with_context(|| {
+                format!("the images are not loaded after {:?}; see --timeout", options.timeout)
+            })??;
         }
         if let Some(from_here) = from_here.as_ref().filter(|_| options.workers > 0) {
             add_ons::until_they_work(&access::client(from_here)?, &workers::names(&hosted, options)).await;

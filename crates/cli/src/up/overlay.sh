@@ -2,7 +2,13 @@
 # Joins the workers' pod networks by VXLAN, because many management networks drop packets whose source is not the pod's own
 # address. The k0s image has no iproute2 and a kubelet may not list Nodes, so this uses kube-router's binaries and account.
 
-in_router() { chroot "/proc/$router/root" "$@"; }
+# With a full path, because some busybox builds would run their own applet instead.
+in_router() {
+  local name="$1" folder
+  shift
+  for folder in /sbin /usr/sbin /bin; do [ ! -e "/proc/$router/root$folder/$name" ] || break; done
+  chroot "/proc/$router/root" "$folder/$name" "$@"
+}
 
 # The MAC address of the worker with this name.
 mac_of() { printf '02:6b:30:73:%02x:%02x' "$((${1##*-} / 256))" "$((${1##*-} % 256))"; }
@@ -10,16 +16,16 @@ mac_of() { printf '02:6b:30:73:%02x:%02x' "$((${1##*-} / 256))" "$((${1##*-} % 2
 add_device() {
   [ ! -e /sys/class/net/overlay ] || return 0
   # Calico drops the standard port. The ID keeps apart clusters that get each other's former addresses.
-  in_router /sbin/ip link add overlay up address "$(mac_of "$HOSTNAME")" type vxlan dstport 8473 nolearning dev eth0 \
+  in_router ip link add overlay up address "$(mac_of "$HOSTNAME")" type vxlan dstport 8473 nolearning dev eth0 \
     id "$((0x$(sha256sum /run/overlay/ca.crt | cut -c1-6)))" &&
-    in_router /sbin/ip rule add lookup 242
+    in_router ip rule add lookup 242
 }
 
 # Each worker has the first address of its pod range.
 add_peer() {
-  in_router /sbin/bridge fdb replace "$3" dev overlay dst "$2" &&
-    in_router /sbin/ip neighbour replace "${1%/*}" lladdr "$3" dev overlay &&
-    in_router /sbin/ip route replace "$1" via "${1%/*}" dev overlay onlink table 242
+  in_router bridge fdb replace "$3" dev overlay dst "$2" &&
+    in_router ip neighbour replace "${1%/*}" lladdr "$3" dev overlay &&
+    in_router ip route replace "$1" via "${1%/*}" dev overlay onlink table 242
 }
 
 # Prints the name, pod range and address of each Node, and again when it changes.
@@ -31,7 +37,7 @@ nodes() {
 follow_nodes() {
   local file name range address
   for file in ca.crt token; do
-    in_router /bin/cat "/var/run/secrets/kubernetes.io/serviceaccount/$file" >"/run/overlay/$file" || return
+    in_router cat "/var/run/secrets/kubernetes.io/serviceaccount/$file" >"/run/overlay/$file" || return
   done
   cat >/run/overlay/kubeconfig <<END
 current-context: c
@@ -50,9 +56,14 @@ END
     case ${name##*-} in *[!0-9]* | 0?*) continue ;; esac
     find_router
     if [ "$name" = "$HOSTNAME" ]; then
-      in_router /sbin/ip address replace "${range%/*}/32" dev overlay && touch /run/overlay/ready
+      in_router ip address replace "${range%/*}/32" dev overlay && touch /run/overlay/ready
     else
-      add_peer "$range" "$address" "$(mac_of "$name")"
+      # kube-router may be restarting.
+      for _ in 1 2 3; do
+        add_peer "$range" "$address" "$(mac_of "$name")" && break
+        sleep 1
+        find_router
+      done
     fi
   done
 }
@@ -76,7 +87,8 @@ prepare_for_pods() {
   # A connection to the API's Service that left before kube-proxy had started would stay untranslated, and hang for 30 s.
   add_rule POSTROUTING -t mangle -d 10.243.0.1 -o eth0 -p tcp --dport 443 -j DROP
   # The Node is Ready as soon as this file exists, but pods fail and wait 10 s if kube-router has not added the range yet.
-  until [ -e $config ]; do sleep 0.05; done
+  until set -- /etc/cni/net.d/* && [ -e "$1" ]; do sleep 0.05; done
+  [ -e $config ] || exit
   grep -q subnet $config || sed -i "s|\"host-local\"|&,\"subnet\":\"$range\"|" $config
 }
 

@@ -15,6 +15,7 @@ k0s kubectl --kubeconfig /var/lib/k0s/kubelet.conf wait --for=condition=Ready --
 
 /// Leaves room for VXLAN inside a management network that is an encrypted overlay itself.
 const MTU: u16 = 1280;
+const HAS_ROUTER_ARGUMENTS: [u32; 3] = [1, 29, 0];
 
 /// Workers reach their control plane and DNS through Services of the management cluster. So the new cluster cannot have the
 /// ranges that are the default of k0s, kubeadm and kind. Workers see the disk of their node, whose own kubelet takes care
@@ -26,11 +27,14 @@ pub fn k0s_config(version: Option<&str>) -> Value {
     });
     let mut network = json!({
         "podCIDR": "10.242.0.0/16", "serviceCIDR": "10.243.0.0/16",
-        // overlay.sh replaces kube-router's IP-in-IP tunnels, which management networks such as Calico drop.
-        "kuberouter": {"autoMTU": false, "mtu": MTU, "extraArgs": {"enable-overlay": "false"}},
+        "kuberouter": {"autoMTU": false, "mtu": MTU},
     });
-    if Version::parse_lenient(version.unwrap_or(K0S_VERSION)).is_ok_and(|it| Feature::Patches.in_version(&it))
-    {
+    let version = Version::parse_lenient(version.unwrap_or(K0S_VERSION)).ok();
+    // overlay.sh replaces kube-router's IP-in-IP tunnels, which management networks such as Calico drop.
+    if version.as_ref().is_some_and(|it| it.numbers() >= HAS_ROUTER_ARGUMENTS) {
+        network["kuberouter"]["extraArgs"] = json!({"enable-overlay": "false"});
+    }
+    if version.is_some_and(|it| Feature::Patches.in_version(&it)) {
         network["coreDNS"] = json!({"patches": [quick_dns()]});
     }
     json!({
