@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context, Result, ensure};
 use serde_json::json;
-use testbed::cluster::network::NODE_IP;
+use testbed::cluster::network::{BRIDGE, NODE_IP, TABLE};
 use testbed::registry::Registry;
 use testbed::{Cluster, debian};
 
@@ -27,6 +27,11 @@ restrict_oom_score_adj = true
 pub async fn serve(cluster: &Cluster, k0s: &K0s) -> Result<Registry> {
     ensure!(k0s.genuine(), "whole workers cannot use {}; set K0S_BINARY", k0s.describe());
     cluster.import(&image(k0s)?)?;
+    // Workers send what they cannot route to their gateway, and it must not leave this computer.
+    let rule = format!("iifname {BRIDGE} oifname != {BRIDGE} ip daddr 10.242.0.0/15 drop");
+    let chain =
+        format!("table ip {TABLE} {{ chain workers {{ type filter hook forward priority 0; {rule}; }}; }}");
+    testbed::run::run("nft", &[&chain])?;
     let folder = cluster.dir().join("mirror");
     std::fs::create_dir_all(&folder)?;
     let registry = Registry::at(NODE_IP.parse()?, &folder).await?;

@@ -57,6 +57,8 @@ pub(super) fn of(options: &Options, namespace: &str, seed: u64) -> Result<Value>
             workers::LONGEST_NAME
         );
         spec["k0sConfig"] = worker_pod::k0s_config(options.version.as_deref());
+        // Without a request like theirs, busy workers on the same node would starve their control plane.
+        spec["resources"] = json!({"requests": {"cpu": "100m"}});
         // Workers wait for the endpoints of the Service `kubernetes`, which k0s first writes after ten seconds. The API server
         // writes its pod's address at once, but hosts outside cannot reach that.
         if options.expose == "ClusterIP" {

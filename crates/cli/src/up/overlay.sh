@@ -84,8 +84,10 @@ prepare_for_pods() {
   done
   # kube-router does not masquerade what pods send to other Nodes.
   add_rule POSTROUTING -t nat -s "$range" -o eth0 -j MASQUERADE
-  # A connection to the API's Service that left before kube-proxy had started would stay untranslated, and hang for 30 s.
-  add_rule POSTROUTING -t mangle -d 10.243.0.1 -o eth0 -p tcp --dport 443 -j DROP
+  # What kube-proxy has not translated, or not yet, would hang or reach a stranger in the management network.
+  if grep -qF 10.243.0.10 /var/lib/k0s/worker-profile.yaml; then
+    add_rule POSTROUTING -t mangle -d 10.243.0.0/16 -o eth0 -j DROP
+  fi
   # The Node is Ready as soon as this file exists, but pods fail and wait 10 s if kube-router has not added the range yet.
   until set -- /etc/cni/net.d/* && [ -e "$1" ]; do sleep 0.05; done
   [ -e $config ] || exit

@@ -8,9 +8,10 @@ const START: &str = concat!(include_str!("overlay.sh"), include_str!("worker.sh"
 /// It waits instead of failing, because each new probe costs CPU that the start needs.
 const IS_READY: &str = r#"set -e
 exists() { for _ in $(seq 100); do ! ls $1 >/dev/null 2>&1 || return 0; sleep 0.2; done; echo "$2"; false; }
-exists '/etc/cni/net.d/*' 'the pod network has not started yet' || true
+exists '/etc/cni/net.d/*' >/dev/null || true
 exists /var/lib/k0s/kubelet.conf 'the worker has not joined yet'
-k0s kubectl --kubeconfig /var/lib/k0s/kubelet.conf wait --for=condition=Ready --timeout=20s "node/$HOSTNAME"
+k0s kubectl --kubeconfig /var/lib/k0s/kubelet.conf wait --for=condition=Ready --timeout=20s "node/$HOSTNAME" >/dev/null 2>&1 ||
+  { echo "its Node is not Ready yet"; false; }
 [ ! -e /etc/cni/net.d/10-kuberouter.conflist ] || exists /run/overlay/ready 'kube-router has not started yet'"#;
 
 /// Leaves room for VXLAN inside a management network that is an encrypted overlay itself.
@@ -39,7 +40,11 @@ pub fn k0s_config(version: Option<&str>) -> Value {
     }
     json!({
         "apiVersion": "k0s.k0sproject.io/v1beta1", "kind": "ClusterConfig",
-        "spec": {"network": network, "workerProfiles": [{"name": "default", "values": kubelet}]},
+        "spec": {
+            "network": network, "workerProfiles": [{"name": "default", "values": kubelet}],
+            // It signs the kubelets' certificates only after it has created an account for each of its controllers.
+            "controllerManager": {"extraArgs": {"kube-api-burst": "200"}},
+        },
     })
 }
 
@@ -75,11 +80,14 @@ pub fn spec(image: &str, secret: &str, memory: &str, starts_without_token: bool)
             "volumeMounts": [
                 // The root file system is an overlay, on which containerd cannot mount its own.
                 {"name": "data", "mountPath": "/var/lib/k0s"},
+                // They are needed most after the worker has run out of memory.
+                {"name": "logs", "mountPath": "/var/log/pods"},
                 {"name": "token", "mountPath": "/etc/k0s-token", "readOnly": true},
             ],
         }],
         "volumes": [
             {"name": "data", "emptyDir": {}},
+            {"name": "logs", "emptyDir": {}},
             {"name": "token", "secret": {"secretName": secret, "defaultMode": 0o400, "optional": starts_without_token}},
         ],
     })

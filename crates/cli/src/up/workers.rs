@@ -98,6 +98,9 @@ impl Objects {
                     "--workers needs privileged pods, which namespace {namespace} refuses. Choose one with the label \
                      pod-security.kubernetes.io/enforce=privileged, or let hosts join with `kubectl k0smotron token`"
                 )),
+                Some(400 | 422) if ["quantit", "memory limit"].iter().any(|it| output::cause(&error).contains(it)) => {
+                    error.context("--worker-memory must be a size such as 4Gi, and at least 512Mi")
+                }
                 _ => error.context(format!("cannot create the {} of the workers", kind.kind)),
             });
         }

@@ -87,6 +87,20 @@ pub async fn pods_reach_each_other(run: &TestRun, user: &PlugIn<'_>) -> Result<(
     overlay("add").await?;
     ensure!(without.is_err(), "the pods reach each other without the overlay");
 
+    let rules = ["exec", "nested-worker-0", "--", "iptables", "-t", "mangle", "-vnL", "POSTROUTING"];
+    let dropped = kubectl(kubeconfig, &rules).await?;
+    inside(user, "! kubectl exec web0 -- nc -w 1 10.243.0.10 1").await?;
+    ensure!(
+        kubectl(kubeconfig, &rules).await? != dropped,
+        "a packet for a closed Service port has left the worker"
+    );
+
+    // The command ends with the container.
+    let _ = kubectl(kubeconfig, &["exec", "nested-worker-1", "--", "killall", "-9", "k0s"]).await;
+    answer("logs outlive a worker's crash", || {
+        inside(user, "kubectl logs web1 --previous | grep -x started")
+    })
+    .await?;
     kubectl(kubeconfig, &["delete", "pod", "nested-worker-0"]).await?;
     answer("they reach each other after a worker got a new address", || inside(user, FETCH)).await.map(drop)
 }

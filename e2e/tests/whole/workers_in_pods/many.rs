@@ -16,7 +16,7 @@ use crate::support::{PlugIn, TestRun, answer, kubectl};
 const JOBS: u64 = 50;
 const KILLED: usize = 10;
 /// About as long as a job takes, in milliseconds.
-const LATEST_KILL: u64 = 60_000;
+const LATEST_KILL: u64 = 100_000;
 
 pub async fn killed_jobs_leave_nothing(run: &TestRun, user: &PlugIn<'_>) -> Result<()> {
     let seed =
@@ -29,7 +29,24 @@ pub async fn killed_jobs_leave_nothing(run: &TestRun, user: &PlugIn<'_>) -> Resu
     let before = traces(run).await?;
     let each = stream::iter(0..JOBS).map(async |number| {
         let kill = kills.get(&number).copied();
-        let result = job(user, kill).await;
+        // Workers take most of the CPU, so only every third job and each killed one has one.
+        let result = if kill.is_some() || number % 3 == 0 {
+            job(user, kill).await
+        } else {
+            user.output(&[
+                "up",
+                "--ttl=20s",
+                "--image",
+                IMAGE,
+                "--",
+                "kubectl",
+                "create",
+                "namespace",
+                "test",
+            ])
+            .await
+            .map(drop)
+        };
         run.log(&format!("job {number}, killed after {kill:?}: {result:?}"));
         result
     });

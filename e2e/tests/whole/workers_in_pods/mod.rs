@@ -22,7 +22,7 @@ pub async fn serve_ci_jobs(shared: &TestRun) -> Result<()> {
     enforce(run, "privileged").await?;
     let user = &PlugIn::with_role(run, "edit").await?;
     let step = async |name: &str| match name {
-        "refusal" => a_namespace_without_privileged_pods_is_named(run, user).await,
+        "refusal" => refusals_name_their_remedy(run, user).await,
         "tutorial" => tutorial::jobs_pass_and_leave_nothing(run).await,
         "failure" => tutorial::a_failed_job_leaves_its_logs(run, user).await,
         "up" => kept::is_whole_at_once(run, user).await,
@@ -41,7 +41,7 @@ async fn enforce(run: &TestRun, level: &str) -> Result<()> {
     run.apply(&[json!({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata})]).await
 }
 
-async fn a_namespace_without_privileged_pods_is_named(run: &TestRun, user: &PlugIn<'_>) -> Result<()> {
+async fn refusals_name_their_remedy(run: &TestRun, user: &PlugIn<'_>) -> Result<()> {
     enforce(run, "baseline").await?;
     let refusal = user.ends_with(1, &["up", "--workers=1", "--image", IMAGE]).await?.1;
     enforce(run, "privileged").await?;
@@ -49,11 +49,15 @@ async fn a_namespace_without_privileged_pods_is_named(run: &TestRun, user: &Plug
         refusal.contains("needs privileged pods") && refusal.contains("violates PodSecurity"),
         "{refusal}"
     );
+    for memory in ["4GB", "512"] {
+        let refusal = user.ends_with(1, &["up", "--workers=1", "--worker-memory", memory]).await?.1;
+        ensure!(refusal.contains("--worker-memory must"), "{refusal}");
+    }
     ensure!(run.list(CLUSTER, "").await?.is_empty(), "a cluster was created");
     Ok(())
 }
 
-/// While it exists, the management network drops foreign source addresses and the usual tunnels.
+/// While it exists, the management network drops foreign sources and destinations, and the usual tunnels.
 struct SourceChecks;
 
 impl SourceChecks {
@@ -62,6 +66,7 @@ impl SourceChecks {
             "table ip {TABLE} {{ chain sources {{
                 type filter hook prerouting priority raw
                 iifname {BRIDGE} ip saddr != {POD_SUBNET} counter drop
+                iifname {BRIDGE} ip daddr != 10.208.0.0/13 drop
                 iifname {BRIDGE} ip protocol 4 drop
                 iifname {BRIDGE} udp dport 4789 drop
             }}; }}"
