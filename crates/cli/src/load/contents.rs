@@ -155,6 +155,7 @@ pub fn header(path: &str, size: u64) -> io::Result<tar::Header> {
 }
 
 /// Attestations are JSON too, and can be large.
+#[allow(clippy::zero_sized_map_values)] // a set cannot be read from a JSON object
 fn describes_image(bytes: &[u8]) -> bool {
     serde_json::from_slice::<HashMap<String, IgnoredAny>>(bytes)
         .is_ok_and(|fields| fields.contains_key("schemaVersion") || fields.contains_key("rootfs"))

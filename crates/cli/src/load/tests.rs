@@ -227,7 +227,7 @@ fn a_silent_pipe_is_read_later() {
     let meter = archive.meter.clone();
     assert_eq!(meter.text(), "Waiting for the archive");
     std::thread::spawn(move || {
-        std::fs::write(&paths[0], oci("amd64", "app:1", &vec![1; 1 << 20]).tar()).unwrap()
+        std::fs::write(&paths[0], oci("amd64", "app:1", &vec![1; 1 << 20]).tar()).unwrap();
     });
     send(archive.tar().unwrap(), &mut [(AMD.to_owned(), Vec::new())]).unwrap();
     assert_eq!(meter.text(), "Sent 1 MiB; unpacking");
