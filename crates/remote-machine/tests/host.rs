@@ -230,7 +230,7 @@ async fn r2_two_managers_at_once_run_each_command_once() {
     let access = access(&host, host.port);
     let job = job(payload(vec![], &["sleep 1; echo ran >> /var/tmp/log", SENTINEL]));
     let results = futures::future::join_all((0..4).map(|_| run(&access, &job))).await;
-    assert!(results.iter().any(Result::is_ok));
+    assert!(results.iter().any(Result::is_ok), "{results:#?}");
     for failure in results.into_iter().filter_map(Result::err) {
         assert_eq!(failure.reason, Reason::HostBusy, "{failure}");
     }
@@ -281,6 +281,25 @@ async fn r10_a_command_that_exceeds_its_time_limit_is_stopped() {
     assert_eq!(failure.reason, Reason::Timeout, "{failure}");
     assert!(failure.message.contains("commandSeconds"), "{failure}");
     assert!(!host.test("pgrep -f 'sleep [1]000' > /dev/null"));
+}
+
+/// Slow programs keep the runner at the points where the start time of a command is empty, or that of a former attempt.
+#[tokio::test]
+async fn r10_a_command_whose_start_is_not_yet_recorded_has_not_exceeded_its_time_limit() {
+    let host = Host::start();
+    let (access, job) = (access(&host, host.port), job(payload(vec![], &["[ -e /var/tmp/go ]", SENTINEL])));
+    host.program(
+        "/usr/local/bin/date",
+        "#!/bin/sh\ncase $(readlink /proc/$$/fd/1) in */1.start) sleep 1 ;; esac\nexec /bin/date \"$@\"\n",
+    );
+    let failure = run(&access, &job).await.unwrap_err();
+    assert_eq!(failure.reason, Reason::CommandFailed, "{failure}");
+    host.sh("rm /usr/local/bin/date; touch /var/tmp/go; echo 1 | tee /etc/k0smotron/run/*/1.start");
+    host.program(
+        "/usr/local/bin/rm",
+        "#!/bin/sh\ncase $2 in */1.code) sleep 1 ;; esac\nexec /bin/rm \"$@\"\n",
+    );
+    run(&access, &job).await.unwrap();
 }
 
 const AWKWARD: &str = "cd /tmp && echo \"a  'b' $HOME `echo c` \\$d\" | tr a-z A-Z >> /var/tmp/out; echo 'é;&|' >> /var/tmp/out\nx=1\necho \"${x:-2} !\" >> /var/tmp/out\n# comment";

@@ -5,8 +5,10 @@ while :; do
   i=1
   while [ "$i" -le "$STEPS" ] && [ "$(cat "$D/$i.code" 2>/dev/null)" = 0 ]; do i=$((i + 1)); done
   now=$(date +%s)
-  since=$(cat "$D/since" 2>/dev/null || echo "$now")
-  start=$(cat "$D/$i.start" 2>/dev/null || echo "$now")
+  since=$(cat "$D/since" 2>/dev/null)
+  start=$(cat "$D/$i.start" 2>/dev/null)
+  # A file is empty while it is being written. Read as 0, it would exceed every time limit.
+  since=${since:-$now} start=${start:-$now}
   if [ "$alive" = no ]; then
     # Read again: it may have ended between the two looks.
     i=1

@@ -3,6 +3,8 @@ locked
 cat > "$D/runner.sh"
 # "sentinel" stays: a reboot has removed the file that it speaks of, and the steps that are done are not run again.
 rm -f "$D/pid" "$D/begun" "$D/ran"
+# The time limit of a step must not count from its former attempt.
+rm -f "$D"/*.start
 [ -e "$D/started" ] || : > "$D/started"
 date +%s > "$D/since"
 a=$(cat "$D/attempt" 2>/dev/null || echo 0)
