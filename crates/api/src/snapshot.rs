@@ -6,8 +6,10 @@ use serde::{Deserialize, Serialize};
 
 use crate::{Sensitive, backup::S3, cel, reasons::snapshot::ready};
 
-/// The value of [`Stored::format`] that this release writes and reads.
+/// The value of [`Stored::format`] for a cluster without `spec.secretsEncryption`. Every release reads it.
 pub const FORMAT: i32 = 1;
+/// Its value if the keys of the cluster's Secrets are sealed too. A release that would ignore them refuses it.
+pub const FORMAT_WITH_KEYRING: i32 = 2;
 /// A label on the Snapshots that the manager has requested: [`SCHEDULED`], [`FINAL`] or [`SETTINGS`]. Retention
 /// deletes no others.
 pub const TRIGGER: &str = "k0smotron.io/snapshot-trigger";
@@ -45,7 +47,7 @@ pub struct SnapshotSpec {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct Stored {
-    /// Version of the snapshot format.
+    /// Version of the snapshot format: 2 if it has the keys of `spec.secretsEncryption`, or else 1.
     pub format: i32,
     /// The bucket.
     pub s3: S3,
@@ -84,7 +86,7 @@ pub struct Stored {
     #[serde(rename = "dataID")]
     #[schemars(length(max = 256))]
     pub data_id: String,
-    /// The key of the file, the CAs and the service account key, encrypted with age.
+    /// The key of the file, the CAs, the service account key and any keys of Secrets, encrypted with age.
     #[schemars(length(max = 262_144))]
     pub sealed_keys: Sensitive,
 }

@@ -68,7 +68,7 @@ fn s_6_what_a_user_writes_into_stored_cannot_leave_its_namespace_or_folder() {
     let stored = json!({"format": 1, "s3": s3(), "encryptionSecretName": "k", "path": "n/c/a.age", "size": 1,
         "sha256": "0".repeat(64), "storage": "etcd", "version": "v1.36.3+k0s.0", "dataID": "d", "sealedKeys": "x"});
     for (field, value) in [
-        ("format", json!(2)),
+        ("format", json!(3)),
         ("s3.secretName", json!("../../other/secrets/s")),
         ("encryptionSecretName", json!("other/k")),
         ("path", json!("n/c/../../other/c/a.age")),

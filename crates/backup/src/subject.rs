@@ -3,7 +3,7 @@
 use api::Snapshot;
 use api::backup::Backup;
 use api::defaults::BackupSource;
-use api::reasons::cluster::restoring;
+use api::reasons::cluster::{restoring, secrets_encrypted};
 use api::reasons::snapshot::backup_ready;
 use cluster_api::conditions::{AVAILABLE, PAUSED, find, is_true};
 use jiff::Timestamp;
@@ -26,6 +26,15 @@ pub struct Subject {
     /// Since when only a new Snapshot can make `BackupReady` true.
     pub untried_since: Option<Timestamp>,
     pub state: State,
+    pub encryption: Encryption,
+}
+
+/// What its spec and status say about the keys of its Secrets.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Encryption {
+    Off,
+    On,
+    Unusable,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -56,7 +65,13 @@ impl Subject {
         let untried = find(control_plane.conditions(), backup_ready::TYPE).filter(|it| {
             it.reason == backup_ready::SETTINGS_CHANGED || it.reason == backup_ready::NOT_RESTORABLE
         });
+        let encryption = match find(control_plane.conditions(), secrets_encrypted::TYPE) {
+            Some(it) if it.reason == secrets_encrypted::KEYS_UNUSABLE => Encryption::Unusable,
+            None if !control_plane.wants_keyring() => Encryption::Off,
+            _ => Encryption::On,
+        };
         Self {
+            encryption,
             restored_at,
             restored_to: None,
             untried_since: untried.map(|it| it.last_transition_time.0),

@@ -24,6 +24,10 @@ pub trait ControlPlane: Primary {
     fn hibernates(&self) -> bool;
     /// Its conditions.
     fn conditions(&self) -> &[v1::Condition];
+    /// Whether it has `spec.secretsEncryption`, and no flag of the user's stands in the way.
+    fn wants_keyring(&self) -> bool {
+        false
+    }
 }
 
 impl ControlPlane for HostedCluster {
@@ -50,6 +54,10 @@ impl ControlPlane for HostedCluster {
     fn conditions(&self) -> &[v1::Condition] {
         self.status.as_ref().map_or(&[], |status| &status.conditions)
     }
+
+    fn wants_keyring(&self) -> bool {
+        self.spec.key_generation().is_some() && !self.spec.own_encryption_flag()
+    }
 }
 
 impl ControlPlane for K0sControlPlane {
@@ -75,6 +83,10 @@ impl ControlPlane for K0sControlPlane {
 
     fn conditions(&self) -> &[v1::Condition] {
         self.status.as_ref().map_or(&[], |status| &status.conditions)
+    }
+
+    fn wants_keyring(&self) -> bool {
+        self.spec.key_generation().is_some() && !self.spec.own_encryption_flag()
     }
 }
 

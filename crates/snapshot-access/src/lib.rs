@@ -9,6 +9,7 @@
 mod control_plane;
 mod jobs;
 mod readiness;
+mod sealing;
 mod secrets;
 mod verdicts;
 
@@ -26,6 +27,7 @@ use snapshot_jobs::{JobFacts, PodFacts};
 pub use control_plane::{ControlPlane, backup_ready};
 pub use jobs::{JobState, remove_job, start_job};
 pub use readiness::TAKEN_WITH;
+pub use sealing::{seal, unseal};
 pub use secrets::{Opened, storage};
 use verdicts::Verdicts;
 
@@ -113,6 +115,25 @@ impl Snapshots {
             Err(_) if matches!(self.kind.now(), Served::No) => Ok(None),
             Err(why) => anyhow::bail!(why),
         }
+    }
+
+    /// The name of a Snapshot of a cluster that is neither stored nor has failed.
+    pub async fn pending<K>(
+        &self,
+        reconcile: &Reconcile<K>,
+        cluster: &str,
+    ) -> anyhow::Result<Option<String>> {
+        let all = match self.cache().await {
+            Ok(cache) => reconcile.list_here(&cache, &[]).await?,
+            Err(_) if matches!(self.kind.now(), Served::No) => return Ok(None),
+            Err(why) => anyhow::bail!(why),
+        };
+        // One that is being deleted never ends.
+        let under_way = all
+            .iter()
+            .map(|it| &it.fact)
+            .filter(|it| it.is_pending() && it.metadata.deletion_timestamp.is_none());
+        Ok(under_way.filter(|it| it.spec.cluster_name == cluster).map(Snapshot::name_any).min())
     }
 
     /// The cached Snapshots of a cluster, oldest first, or why they are not known.

@@ -13,7 +13,7 @@ use snapshot_format::{Bucket, IDENTITY_KEY, Identities, Keys, Storage, Store};
 use snapshot_jobs::File;
 use tokio::task::spawn_blocking;
 
-use crate::Snapshots;
+use crate::{Snapshots, unseal};
 
 /// All that a restore needs of a Snapshot.
 #[derive(Clone, Debug)]
@@ -24,6 +24,8 @@ pub struct Opened {
     pub store: Store,
     /// The content of `sealedKeys`.
     pub keys: Keys,
+    /// The keys of its Secrets, if those are encrypted.
+    pub keyring: Option<pki::Keyring>,
 }
 
 impl Opened {
@@ -93,9 +95,9 @@ impl Snapshots {
         let secret = &stored.encryption_secret_name;
         let keys = match self.identities(namespace, secret).await? {
             Ok(identities) => {
-                let (sealed, sha256) = (stored.sealed_keys.clone(), stored.sha256.clone());
+                let (snapshot, stored) = (name.to_owned(), stored.clone());
                 // Tenants choose how much work this is, and the runtime's threads serve all of them.
-                let keys = spawn_blocking(move || identities.open(&sealed, &sha256)).await?;
+                let keys = spawn_blocking(move || unseal(&identities, &snapshot, &stored)).await?;
                 keys.map_err(|failure| {
                     format!("Secret {namespace}/{secret} does not open Snapshot {name}: {failure}")
                 })
@@ -103,6 +105,6 @@ impl Snapshots {
             Err(why) => Err(why),
         };
         let store = self.store(namespace, &stored.s3).await?;
-        Ok(keys.and_then(|keys| Ok(Opened { stored, store: store?, keys })))
+        Ok(keys.and_then(|(keys, keyring)| Ok(Opened { stored, store: store?, keys, keyring })))
     }
 }

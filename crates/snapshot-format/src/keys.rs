@@ -10,7 +10,7 @@ use base64::prelude::{BASE64_STANDARD, Engine as _};
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
-use crate::{Cause, FORMAT, Failure, Hidden, check_format};
+use crate::{Cause, EXTENDED, Extension, FORMAT, Failure, Hidden, check_format};
 
 /// The key under which the user's Secret has the identities.
 pub const IDENTITY_KEY: &str = "identity";
@@ -52,6 +52,14 @@ struct Versioned<T> {
     content: T,
 }
 
+#[derive(Serialize)]
+struct Content<'a> {
+    #[serde(flatten)]
+    keys: &'a Keys,
+    #[serde(flatten)]
+    extension: Option<&'a Extension>,
+}
+
 /// An age identity that opens a single file, so that Jobs never need the user's.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(try_from = "Hidden", into = "Hidden")]
@@ -85,17 +93,19 @@ impl FileKey {
     }
 
     /// Anyone can encrypt for a recipient, but only the holder of the identity can compute this.
-    fn mac(&self, keys: &Keys, sha256: &str) -> String {
+    fn mac(&self, keys: &Keys, extension: Option<&Extension>, sha256: &str) -> String {
         let mut fields = vec![sha256, keys.file.text.expose()];
         for (purpose, pair) in &keys.cluster {
             fields.extend([purpose.as_str(), pair.public.as_str(), pair.private.expose()]);
         }
+        fields.extend(extension.into_iter().flat_map(Extension::fields));
         let mut content = digest::Context::new(&digest::SHA256);
         for field in fields {
             content.update(format!("{}:", field.len()).as_bytes());
             content.update(field.as_bytes());
         }
-        hex::encode(self.derive("mac", &hex::encode(content.finish())))
+        // With a purpose of its own, no MAC of format 2 is valid for format 1.
+        hex::encode(self.derive(extension.map_or("mac", |_| "mac2"), &hex::encode(content.finish())))
     }
 
     fn derive(&self, purpose: &str, nonce: &str) -> hmac::Tag {
@@ -192,17 +202,41 @@ impl Identities {
 
     /// The value of `sealedKeys` for the file with this checksum. It is different each time.
     pub fn seal(&self, keys: &Keys, sha256: &str) -> Result<String, Failure> {
-        let mac = self.first.mac(keys, sha256);
+        self.seal_extended(keys, None, sha256)
+    }
+
+    /// The same, in format 2 if there is an extension.
+    pub fn seal_extended(
+        &self,
+        keys: &Keys,
+        extension: Option<&Extension>,
+        sha256: &str,
+    ) -> Result<String, Failure> {
+        let (format, mac) = (extension.map_or(FORMAT, |_| EXTENDED), self.first.mac(keys, extension, sha256));
         let sealed = encryptor(&[self.recipient()])?.wrap_output(Vec::new()).and_then(|mut output| {
-            serde_json::to_writer(&mut output, &Versioned { format: FORMAT, mac, content: keys })?;
+            serde_json::to_writer(
+                &mut output,
+                &Versioned { format, mac, content: Content { keys, extension } },
+            )?;
             output.finish()
         });
         Ok(BASE64_STANDARD
             .encode(sealed.map_err(|_| Failure::new(Cause::Unexpected, "cannot seal the keys"))?))
     }
 
-    /// Opens `sealedKeys`, if one of the identities sealed it for the file with this checksum.
+    /// Opens `sealedKeys` of format 1, if one of the identities sealed it for the file with this checksum.
     pub fn open(&self, sealed: &str, sha256: &str) -> Result<Keys, Failure> {
+        match self.open_extended(sealed, sha256)? {
+            (keys, None) => Ok(keys),
+            _ => Err(Failure::new(
+                Cause::UnknownFormat,
+                "the snapshot has format 2, and its keyring would be lost",
+            )),
+        }
+    }
+
+    /// The same for both formats. The caller [checks](crate::Origin::check) the manifest against the extension.
+    pub fn open_extended(&self, sealed: &str, sha256: &str) -> Result<(Keys, Option<Extension>), Failure> {
         #[derive(Deserialize)]
         struct Version {
             format: u32,
@@ -226,12 +260,18 @@ impl Identities {
             };
             check_format(serde_json::from_slice::<Version>(&plain).map_err(|_| damaged())?.format)?;
             let found: Versioned<Keys> = serde_json::from_slice(&plain).map_err(|_| damaged())?;
+            let extension = (found.format == EXTENDED).then(|| serde_json::from_slice::<Extension>(&plain));
+            let extension = extension.transpose().map_err(|_| damaged())?;
             let is_authentic = [&self.first].into_iter().chain(&self.older).any(|it| {
-                let expected = it.mac(&found.content, sha256);
+                let expected = it.mac(&found.content, extension.as_ref(), sha256);
                 constant_time::verify_slices_are_equal(expected.as_bytes(), found.mac.as_bytes()).is_ok()
             });
             let detail = "spec.stored.sealedKeys or spec.stored.sha256 was changed or forged";
-            return if is_authentic { Ok(found.content) } else { Err(Failure::new(Cause::Damaged, detail)) };
+            return if is_authentic {
+                Ok((found.content, extension))
+            } else {
+                Err(Failure::new(Cause::Damaged, detail))
+            };
         }
         Err(Failure::new(Cause::WrongKey, "the encryption key does not open the snapshot"))
     }

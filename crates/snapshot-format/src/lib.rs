@@ -3,6 +3,7 @@
 //! Whatever a release has stored stays readable (docs/snapshot-format.md), and no `Debug` output or [`Failure`] holds a key
 //! or a signed URL. This crate knows nothing of Kubernetes, opens no connection and reads no clock.
 
+mod extension;
 mod failure;
 mod hidden;
 mod keys;
@@ -13,6 +14,7 @@ pub mod task;
 #[cfg(test)]
 mod tests;
 
+pub use extension::{Extension, Origin};
 pub use failure::{Cause, Failure};
 pub use hidden::Hidden;
 pub use keys::{FileKey, IDENTITY_KEY, Identities, Keys, PURPOSES, Pair, encryptor};
@@ -20,8 +22,9 @@ pub use report::{Report, message, read_message};
 pub use store::{Bucket, Method, Store, copy_path, file_path, manifest_path};
 pub use task::Storage;
 
-/// The version of the format in which snapshots are written.
+/// The version of the format in which snapshots without an [`Extension`] are written.
 pub const FORMAT: u32 = 1;
+const EXTENDED: u32 = 2;
 
 /// The size of the largest file, which is what S3 accepts in one request.
 pub const MAX_SIZE: u64 = 5 << 30;
@@ -31,9 +34,10 @@ pub const OPENSSL_ARGUMENTS: &str = "enc -d -aes-256-ctr -pbkdf2 -md sha256";
 
 /// Refuses a format that this release cannot read.
 pub fn check_format(format: u32) -> Result<(), Failure> {
-    if format == FORMAT {
+    if [FORMAT, EXTENDED].contains(&format) {
         return Ok(());
     }
-    let detail = format!("the snapshot has format {format}, and this release reads format {FORMAT}");
+    let detail =
+        format!("the snapshot has format {format}, and this release reads formats {FORMAT} and {EXTENDED}");
     Err(Failure::new(Cause::UnknownFormat, detail))
 }

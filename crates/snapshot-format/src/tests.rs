@@ -78,7 +78,7 @@ fn a_later_format_is_not_taken_for_damage() {
     let identity = age::pq::Identity::generate();
     let identities = parse(identity.to_string().expose_secret());
     let recipient = identity.to_public();
-    let sealed = BASE64_STANDARD.encode(age::encrypt(&recipient, br#"{"format":2,"file":[]}"#).unwrap());
+    let sealed = BASE64_STANDARD.encode(age::encrypt(&recipient, br#"{"format":3,"file":[]}"#).unwrap());
     assert_eq!(identities.open(&sealed, "a").unwrap_err().cause, Cause::UnknownFormat);
 }
 
@@ -99,6 +99,30 @@ fn the_recipient_is_not_enough_to_forge_a_snapshot() {
         let failure = open(&plain.replace(part, "other")).unwrap_err();
         assert!(failure.detail.contains("forged"), "{failure}");
     }
+}
+
+#[test]
+fn format_2_can_be_neither_changed_nor_downgraded() {
+    let identity = age::pq::Identity::generate();
+    let identities = parse(identity.to_string().expose_secret());
+    let parts = ["<keyring>", "<rotation>", "<name>", "<time>", "<data>", "<prefix>"];
+    let [keyring, rotation, name, taken_at, data_id, etcd_prefix] = parts.map(String::from);
+    let snapshot = Origin { name, taken_at, data_id, etcd_prefix };
+    let extension = Extension { keyring: Hidden::new(keyring), rotation, snapshot };
+    assert!(!format!("{extension:?}").contains("<keyring>"));
+    let sealed = identities.seal_extended(&keys(), Some(&extension), "a").unwrap();
+    assert_eq!(identities.open(&sealed, "a").unwrap_err().cause, Cause::UnknownFormat);
+    let plain = age::decrypt(&identity, &BASE64_STANDARD.decode(sealed).unwrap()).unwrap();
+    let plain = String::from_utf8(plain).unwrap();
+    let open = |text: &str| {
+        let bytes = age::encrypt(&identity.to_public(), text.as_bytes()).unwrap();
+        identities.open_extended(&BASE64_STANDARD.encode(bytes), "a")
+    };
+    assert_eq!(open(&plain).unwrap().1, Some(extension));
+    for part in parts.into_iter().chain(["hunter2", "etcdPrefix"]) {
+        assert_eq!(open(&plain.replace(part, "other")).unwrap_err().cause, Cause::Damaged, "{part}");
+    }
+    assert_eq!(open(&plain.replace(r#""format":2"#, r#""format":1"#)).unwrap_err().cause, Cause::Damaged);
 }
 
 #[test]

@@ -52,7 +52,7 @@ reasons! {
             remedy: "Create a new Snapshot when the cluster runs.",
         }
         SECRET_UNUSABLE "SecretUnusable" {
-            meaning: "A Secret with the credentials of the store, the identity or a CA is missing or malformed.",
+            meaning: "A Secret with the credentials of the store, the identity, a CA or the keyring is missing or malformed.",
             next: "No Snapshot succeeds until that is corrected, and one that has failed is not tried again.",
             remedy: "Correct the Secret that the message names. Without a schedule, then run `kubectl k0smotron backup`.",
         }

@@ -5,7 +5,7 @@ use cluster_api::{Validate, ValidationError};
 use super::text;
 use crate::Schedule;
 use crate::backup::{Backup, Restore, S3};
-use crate::snapshot::{FORMAT, SnapshotSpec};
+use crate::snapshot::{FORMAT, FORMAT_WITH_KEYRING, SnapshotSpec};
 
 const PATH: &str =
     "must be folder names of letters, digits, '.', '_', '=' and '-', separated by single slashes";
@@ -35,8 +35,10 @@ impl Validate for SnapshotSpec {
     fn errors(&self) -> Vec<ValidationError> {
         let mut errors = Vec::from_iter(name("spec.clusterName", &self.cluster_name, "Cluster"));
         let Some(stored) = &self.stored else { return errors };
-        if stored.format != FORMAT {
-            let remedy = format!("this release reads only format {FORMAT}; upgrade k0smotron");
+        if ![FORMAT, FORMAT_WITH_KEYRING].contains(&stored.format) {
+            let remedy = format!(
+                "this release reads only formats {FORMAT} and {FORMAT_WITH_KEYRING}; upgrade k0smotron"
+            );
             return vec![ValidationError::new("spec.stored.format", stored.format, remedy)];
         }
         errors.extend(store("spec.stored", &stored.s3, &stored.encryption_secret_name));

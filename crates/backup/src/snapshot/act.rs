@@ -9,18 +9,19 @@ use api::snapshot::{FAILED, KEEP, Stored};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Resource as _, ResourceExt as _};
+use pki::Keyring;
 use reconcile::{Holder, ObjectId, Reconcile, read_secret, read_value};
 use serde_json::{Value, json};
-use snapshot_access::{Opened, TAKEN_WITH, remove_job, start_job};
+use snapshot_access::{Opened, TAKEN_WITH, remove_job, seal, start_job, unseal};
 use snapshot_format::{Hidden, Identities, Keys, Pair, Store, manifest_path};
 use snapshot_jobs::{Objects, Request, Source, Work};
 use workload::KUBE_SYSTEM;
 
-use super::decide::Action;
+use super::decide::{Action, FOR_SPEC};
 use super::observe::{self, Observed};
 use super::record::{self, Record, Stage};
 use super::source::{self, Found};
-use super::{Refusal, Taker, node_job, remote_etcd};
+use super::{Refusal, Taker, keyring, node_job, remote_etcd};
 use crate::retention;
 
 /// Messages quote what stores and pods say, and stay in an annotation.
@@ -98,6 +99,11 @@ impl Actor<'_> {
 
     async fn begin(&self, record: &Record) -> anyhow::Result<bool> {
         let identities = self.identities(&record.draft).await?;
+        let ring = self.keyring().await?;
+        match keyring::check(self.seen, ring.as_ref(), ring.as_ref()) {
+            Err(_) if self.seen.now < self.seen.snapshot.time() + FOR_SPEC => return Ok(false),
+            result => result?,
+        }
         let mut cluster = BTreeMap::new();
         for (purpose, name) in &self.database()?.keys {
             let secret = read_secret(self.taker.context.client(), self.namespace, name).await?;
@@ -111,22 +117,29 @@ impl Actor<'_> {
             cluster.insert(purpose.as_str().to_owned(), Pair { public, private: Hidden::new(private) });
         }
         let file = identities.file_key(&self.seen.snapshot.uid().unwrap_or_default());
-        let sealed = file.and_then(|file| identities.seal(&Keys { file, cluster }, ""));
+        let (name, mut record) = (&self.reconcile.key.name, record.clone());
+        let sealed = file.and_then(|file| {
+            seal(&identities, name, &mut record.draft, &Keys { file, cluster }, ring.as_ref())
+        });
         let sealed = sealed.map_err(|failure| unusable(failure.to_string()))?;
         self.reconcile.create(&record.secret(&self.seen.snapshot, sealed)).await
     }
 
     /// The checksum and the keys that are sealed for it are recorded in one write.
     async fn advanced(&self, next: &Record) -> anyhow::Result<Value> {
-        let mut body = next.body();
-        if next.draft.sha256 != self.record()?.0.draft.sha256 {
-            let stored = self.with_keys().await?;
-            let identities = self.identities(&stored).await?;
-            let keys = identities.open(&stored.sealed_keys, &stored.sha256);
-            let sealed = keys.and_then(|keys| identities.seal(&keys, &next.draft.sha256));
-            let sealed = sealed.map_err(|failure| unusable(failure.to_string()))?;
-            body["data"][record::FINAL_KEYS] = json!(ByteString(sealed.into_bytes()));
+        if next.draft.sha256 == self.record()?.0.draft.sha256 {
+            return Ok(next.body());
         }
+        let (name, stored, mut next) = (&self.reconcile.key.name, self.with_keys().await?, next.clone());
+        let identities = self.identities(&stored).await?;
+        let (keys, before) =
+            unseal(&identities, name, &stored).map_err(|failure| unusable(failure.to_string()))?;
+        let ring = self.keyring().await?;
+        keyring::check(self.seen, before.as_ref(), ring.as_ref())?;
+        let sealed = seal(&identities, name, &mut next.draft, &keys, ring.as_ref());
+        let sealed = sealed.map_err(|failure| unusable(failure.to_string()))?;
+        let mut body = next.body();
+        body["data"][record::FINAL_KEYS] = json!(ByteString(sealed.into_bytes()));
         Ok(body)
     }
 
@@ -146,14 +159,13 @@ impl Actor<'_> {
         }
         let stored = self.with_keys().await?;
         let identities = self.identities(&stored).await?;
-        let keys = identities
-            .open(&stored.sealed_keys, &stored.sha256)
+        let (keys, keyring) = unseal(&identities, &snapshot.name_any(), &stored)
             .map_err(|failure| unusable(failure.to_string()))?;
         let store = snapshots.store(self.namespace, &stored.s3).await?.map_err(unusable)?;
         let store =
             if self.record()?.0.refused_job.is_some() { store.without_conditional_writes() } else { store };
         let (recipient, manifest) = (identities.recipient(), record::manifest(snapshot, &stored)?);
-        let opened = Opened { stored, store, keys };
+        let opened = Opened { stored, store, keys, keyring };
         let path = &opened.stored.path;
         let work = match stage {
             Stage::ReadBack => Work::ReadBack { file: opened.file() },
@@ -243,6 +255,11 @@ impl Actor<'_> {
     async fn identities(&self, stored: &Stored) -> anyhow::Result<Identities> {
         let snapshots = &self.taker.backups.snapshots;
         Ok(snapshots.identities(self.namespace, &stored.encryption_secret_name).await?.map_err(unusable)?)
+    }
+
+    async fn keyring(&self) -> anyhow::Result<Option<Keyring>> {
+        encryption::read(self.taker.context.client(), self.namespace, &self.seen.snapshot.spec.cluster_name)
+            .await
     }
 
     fn record(&self) -> anyhow::Result<&(Record, String)> {

@@ -35,7 +35,7 @@ use crate::retention;
 use crate::subject::State;
 
 /// A Snapshot may be applied together with the change of its cluster, which passes through other controllers first.
-const FOR_SPEC: SignedDuration = SignedDuration::from_secs(15);
+pub const FOR_SPEC: SignedDuration = SignedDuration::from_secs(15);
 /// Long enough for a cluster to start.
 const FOR_DATABASE: SignedDuration = SignedDuration::from_mins(10);
 /// Longer than a Job may run. That in a workload cluster is not ours alone, and could be kept from ending.

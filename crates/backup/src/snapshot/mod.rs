@@ -2,6 +2,7 @@
 
 mod act;
 pub mod decide;
+pub mod keyring;
 mod node_job;
 pub mod observe;
 pub mod plan;

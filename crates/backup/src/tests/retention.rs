@@ -46,7 +46,7 @@ fn s_4_s_6_what_may_be_needed_or_is_not_ours_stays() {
         |seen| seen.siblings[2] = failed(3),
         |seen| seen.siblings[2] = pending(3),
         |seen| file(seen).data_id = "former".into(),
-        |seen| file(seen).format = 2,
+        |seen| file(seen).format = 3,
         |seen| file(seen).s3.bucket = "other".into(),
         |seen| file(seen).s3.endpoint = Some("https://example.com".into()),
         |seen| file(seen).path = "p/other/shop/s1-0123abcd.age".into(),

@@ -80,3 +80,17 @@ fn the_manifests_and_keys_that_5146e430_stored_open_whole() {
         }
     }
 }
+
+#[test]
+fn a_stored_manifest_of_format_2_opens_with_its_keyring() {
+    let identity = include_bytes!("../../../snapshot/tests/buckets/format-2/identity.txt");
+    let identities = snapshot_format::Identities::parse(identity).unwrap();
+    let manifest = include_str!("../../../snapshot/tests/buckets/format-2/etcd.yaml");
+    let snapshot: Snapshot = serde_saphyr::from_str(manifest).unwrap();
+    assert!(snapshot_access::is_ready(&snapshot));
+    let (keys, ring) = snapshot_access::unseal(&identities, "etcd", &snapshot.spec.stored.unwrap()).unwrap();
+    assert_eq!(keys.cluster["sa"].private.expose(), "private sa\n");
+    let fact = ring.unwrap().fact().clone();
+    assert_eq!(fact.names, ["72cd6e8422c4", "75877bb41d39"]);
+    assert_eq!((fact.generation, fact.incoming.as_ref(), fact.rewritten), (2, fact.names.last(), false));
+}

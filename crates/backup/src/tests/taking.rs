@@ -138,7 +138,7 @@ fn the_snapshot_of_another_manager_is_left_alone() {
 
 #[test]
 fn a_manifest_from_a_bucket_is_ready_without_a_cluster_unless_its_format_is_newer() {
-    for (format, reason) in [(1, "Stored"), (2, "InvalidSpec")] {
+    for (format, reason) in [(1, "Stored"), (2, "Stored"), (3, "InvalidSpec")] {
         let mut snapshot = stored(1);
         snapshot.spec.stored.as_mut().unwrap().format = format;
         assert_eq!(
