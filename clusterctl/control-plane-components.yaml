@@ -101,6 +101,23 @@ spec:
           spec:
             description: Desired state of a control plane on Machines.
             properties:
+              audit:
+                description: Audit log in `/var/log/k0s-audit` on each host. A change replaces the Machines.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -779,6 +796,18 @@ spec:
                       needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                     type: boolean
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               updateStrategy:
                 default: InPlace
                 description: |-
@@ -1016,6 +1045,16 @@ spec:
                 type: array
             type: object
         type: object
+        x-kubernetes-validations:
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: true
     subresources:
@@ -1075,6 +1114,23 @@ spec:
           spec:
             description: Desired state of a control plane on Machines.
             properties:
+              audit:
+                description: Audit log in `/var/log/k0s-audit` on each host. A change replaces the Machines.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -1757,6 +1813,18 @@ spec:
                       needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                     type: boolean
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               updateStrategy:
                 default: InPlace
                 description: |-
@@ -1987,6 +2055,16 @@ spec:
                 type: array
             type: object
         type: object
+        x-kubernetes-validations:
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: false
     subresources:
@@ -2085,6 +2163,23 @@ spec:
                   spec:
                     description: Their spec.
                     properties:
+                      audit:
+                        description: Audit log in `/var/log/k0s-audit` on each host. A change replaces the Machines.
+                        properties:
+                          enabled:
+                            description: Whether requests are logged.
+                            type: boolean
+                          rules:
+                            description: |-
+                              Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                              checks and the system's lease renewals.
+                            items:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                            type: array
+                        required:
+                        - enabled
+                        type: object
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
@@ -2681,6 +2776,18 @@ spec:
                               needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                             type: boolean
                         type: object
+                      secretsEncryption:
+                        description: >-
+                          Encrypts the cluster's Secrets at rest, with keys in the Secret
+                          `<cluster>-encryption`. It cannot be removed.
+                        properties:
+                          keyGeneration:
+                            default: 1
+                            description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                            format: int32
+                            minimum: 1.0
+                            type: integer
+                        type: object
                       updateStrategy:
                         default: InPlace
                         description: |-
@@ -2759,6 +2866,23 @@ spec:
                   spec:
                     description: Their spec.
                     properties:
+                      audit:
+                        description: Audit log in `/var/log/k0s-audit` on each host. A change replaces the Machines.
+                        properties:
+                          enabled:
+                            description: Whether requests are logged.
+                            type: boolean
+                          rules:
+                            description: |-
+                              Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                              checks and the system's lease renewals.
+                            items:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                            type: array
+                        required:
+                        - enabled
+                        type: object
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
@@ -3359,6 +3483,18 @@ spec:
                               needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                             type: boolean
                         type: object
+                      secretsEncryption:
+                        description: >-
+                          Encrypts the cluster's Secrets at rest, with keys in the Secret
+                          `<cluster>-encryption`. It cannot be removed.
+                        properties:
+                          keyGeneration:
+                            default: 1
+                            description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                            format: int32
+                            minimum: 1.0
+                            type: integer
+                        type: object
                       updateStrategy:
                         default: InPlace
                         description: |-
@@ -3467,6 +3603,23 @@ spec:
           spec:
             description: Desired state of a hosted control plane.
             properties:
+              audit:
+                description: Audit log, printed by the container `audit`. A change restarts the pods.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -6861,6 +7014,18 @@ spec:
                     - durationMinutes
                     type: object
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               service:
                 default:
                   apiPort: 30443
@@ -7489,6 +7654,16 @@ spec:
                 type: array
             type: object
         type: object
+        x-kubernetes-validations:
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: true
     subresources:
@@ -7550,6 +7725,23 @@ spec:
           spec:
             description: Desired state of a hosted control plane.
             properties:
+              audit:
+                description: Audit log, printed by the container `audit`. A change restarts the pods.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -10357,6 +10549,18 @@ spec:
                     - durationMinutes
                     type: object
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               service:
                 default:
                   apiPort: 30443
@@ -10751,6 +10955,16 @@ spec:
                 type: array
             type: object
         type: object
+        x-kubernetes-validations:
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: false
     subresources:
@@ -10849,6 +11063,23 @@ spec:
                   spec:
                     description: Their spec.
                     properties:
+                      audit:
+                        description: Audit log, printed by the container `audit`. A change restarts the pods.
+                        properties:
+                          enabled:
+                            description: Whether requests are logged.
+                            type: boolean
+                          rules:
+                            description: |-
+                              Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                              checks and the system's lease renewals.
+                            items:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                            type: array
+                        required:
+                        - enabled
+                        type: object
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
@@ -14242,6 +14473,18 @@ spec:
                             - durationMinutes
                             type: object
                         type: object
+                      secretsEncryption:
+                        description: >-
+                          Encrypts the cluster's Secrets at rest, with keys in the Secret
+                          `<cluster>-encryption`. It cannot be removed.
+                        properties:
+                          keyGeneration:
+                            default: 1
+                            description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                            format: int32
+                            minimum: 1.0
+                            type: integer
+                        type: object
                       service:
                         default:
                           apiPort: 30443
@@ -14742,6 +14985,23 @@ spec:
                   spec:
                     description: Their spec.
                     properties:
+                      audit:
+                        description: Audit log, printed by the container `audit`. A change restarts the pods.
+                        properties:
+                          enabled:
+                            description: Whether requests are logged.
+                            type: boolean
+                          rules:
+                            description: |-
+                              Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                              checks and the system's lease renewals.
+                            items:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                            type: array
+                        required:
+                        - enabled
+                        type: object
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
@@ -17543,6 +17803,18 @@ spec:
                             - durationMinutes
                             type: object
                         type: object
+                      secretsEncryption:
+                        description: >-
+                          Encrypts the cluster's Secrets at rest, with keys in the Secret
+                          `<cluster>-encryption`. It cannot be removed.
+                        properties:
+                          keyGeneration:
+                            default: 1
+                            description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                            format: int32
+                            minimum: 1.0
+                            type: integer
+                        type: object
                       service:
                         default:
                           apiPort: 30443
@@ -17844,6 +18116,23 @@ spec:
                 type: NodePort
             description: Desired state of a hosted control plane.
             properties:
+              audit:
+                description: Audit log, printed by the container `audit`. A change restarts the pods.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -21238,6 +21527,18 @@ spec:
                     - durationMinutes
                     type: object
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               service:
                 default:
                   apiPort: 30443
@@ -22004,6 +22305,15 @@ spec:
           rule: >-
             oldSelf.hasValue() || (self.metadata.name.size() <= 63 &&
             !self.metadata.name.contains('.'))
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: true
     subresources:
@@ -22052,6 +22362,23 @@ spec:
                 type: NodePort
             description: Desired state of a hosted control plane.
             properties:
+              audit:
+                description: Audit log, printed by the container `audit`. A change restarts the pods.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -24859,6 +25186,18 @@ spec:
                     - durationMinutes
                     type: object
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               service:
                 default:
                   apiPort: 30443
@@ -25378,6 +25717,15 @@ spec:
           rule: >-
             oldSelf.hasValue() || (self.metadata.name.size() <= 63 &&
             !self.metadata.name.contains('.'))
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: false
     subresources:
@@ -25856,7 +26204,7 @@ spec:
                     maxLength: 256
                     type: string
                   format:
-                    description: Version of the snapshot format.
+                    description: "Version of the snapshot format: 2 if it has the keys of `spec.secretsEncryption`, or else 1."
                     format: int32
                     type: integer
                   path:
@@ -25889,7 +26237,9 @@ spec:
                     - secretName
                     type: object
                   sealedKeys:
-                    description: The key of the file, the CAs and the service account key, encrypted with age.
+                    description: >-
+                      The key of the file, the CAs, the service account key and any keys of Secrets,
+                      encrypted with age.
                     maxLength: 262144
                     type: string
                   sha256:
@@ -26096,7 +26446,7 @@ spec:
                     maxLength: 256
                     type: string
                   format:
-                    description: Version of the snapshot format.
+                    description: "Version of the snapshot format: 2 if it has the keys of `spec.secretsEncryption`, or else 1."
                     format: int32
                     type: integer
                   path:
@@ -26129,7 +26479,9 @@ spec:
                     - secretName
                     type: object
                   sealedKeys:
-                    description: The key of the file, the CAs and the service account key, encrypted with age.
+                    description: >-
+                      The key of the file, the CAs, the service account key and any keys of Secrets,
+                      encrypted with age.
                     maxLength: 262144
                     type: string
                   sha256:

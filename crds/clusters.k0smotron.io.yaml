@@ -68,6 +68,23 @@ spec:
                 type: NodePort
             description: Desired state of a hosted control plane.
             properties:
+              audit:
+                description: Audit log, printed by the container `audit`. A change restarts the pods.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -3462,6 +3479,18 @@ spec:
                     - durationMinutes
                     type: object
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               service:
                 default:
                   apiPort: 30443
@@ -4228,6 +4257,15 @@ spec:
           rule: >-
             oldSelf.hasValue() || (self.metadata.name.size() <= 63 &&
             !self.metadata.name.contains('.'))
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: true
     subresources:
@@ -4276,6 +4314,23 @@ spec:
                 type: NodePort
             description: Desired state of a hosted control plane.
             properties:
+              audit:
+                description: Audit log, printed by the container `audit`. A change restarts the pods.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -7083,6 +7138,18 @@ spec:
                     - durationMinutes
                     type: object
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               service:
                 default:
                   apiPort: 30443
@@ -7602,6 +7669,15 @@ spec:
           rule: >-
             oldSelf.hasValue() || (self.metadata.name.size() <= 63 &&
             !self.metadata.name.contains('.'))
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: false
     subresources:

@@ -80,6 +80,23 @@ spec:
           spec:
             description: Desired state of a control plane on Machines.
             properties:
+              audit:
+                description: Audit log in `/var/log/k0s-audit` on each host. A change replaces the Machines.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -758,6 +775,18 @@ spec:
                       needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                     type: boolean
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               updateStrategy:
                 default: InPlace
                 description: |-
@@ -995,6 +1024,16 @@ spec:
                 type: array
             type: object
         type: object
+        x-kubernetes-validations:
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: true
     subresources:
@@ -1054,6 +1093,23 @@ spec:
           spec:
             description: Desired state of a control plane on Machines.
             properties:
+              audit:
+                description: Audit log in `/var/log/k0s-audit` on each host. A change replaces the Machines.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -1736,6 +1792,18 @@ spec:
                       needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                     type: boolean
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               updateStrategy:
                 default: InPlace
                 description: |-
@@ -1966,6 +2034,16 @@ spec:
                 type: array
             type: object
         type: object
+        x-kubernetes-validations:
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: false
     subresources:

@@ -82,6 +82,23 @@ spec:
                   spec:
                     description: Their spec.
                     properties:
+                      audit:
+                        description: Audit log in `/var/log/k0s-audit` on each host. A change replaces the Machines.
+                        properties:
+                          enabled:
+                            description: Whether requests are logged.
+                            type: boolean
+                          rules:
+                            description: |-
+                              Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                              checks and the system's lease renewals.
+                            items:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                            type: array
+                        required:
+                        - enabled
+                        type: object
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
@@ -678,6 +695,18 @@ spec:
                               needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                             type: boolean
                         type: object
+                      secretsEncryption:
+                        description: >-
+                          Encrypts the cluster's Secrets at rest, with keys in the Secret
+                          `<cluster>-encryption`. It cannot be removed.
+                        properties:
+                          keyGeneration:
+                            default: 1
+                            description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                            format: int32
+                            minimum: 1.0
+                            type: integer
+                        type: object
                       updateStrategy:
                         default: InPlace
                         description: |-
@@ -756,6 +785,23 @@ spec:
                   spec:
                     description: Their spec.
                     properties:
+                      audit:
+                        description: Audit log in `/var/log/k0s-audit` on each host. A change replaces the Machines.
+                        properties:
+                          enabled:
+                            description: Whether requests are logged.
+                            type: boolean
+                          rules:
+                            description: |-
+                              Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                              checks and the system's lease renewals.
+                            items:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                            type: array
+                        required:
+                        - enabled
+                        type: object
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
@@ -1355,6 +1401,18 @@ spec:
                               Whether changed content behind `contentFrom` or `customUserDataRef` replaces Machines. The Secret or ConfigMap
                               needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                             type: boolean
+                        type: object
+                      secretsEncryption:
+                        description: >-
+                          Encrypts the cluster's Secrets at rest, with keys in the Secret
+                          `<cluster>-encryption`. It cannot be removed.
+                        properties:
+                          keyGeneration:
+                            default: 1
+                            description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                            format: int32
+                            minimum: 1.0
+                            type: integer
                         type: object
                       updateStrategy:
                         default: InPlace

@@ -77,6 +77,23 @@ spec:
           spec:
             description: Desired state of a hosted control plane.
             properties:
+              audit:
+                description: Audit log, printed by the container `audit`. A change restarts the pods.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -3471,6 +3488,18 @@ spec:
                     - durationMinutes
                     type: object
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               service:
                 default:
                   apiPort: 30443
@@ -4099,6 +4128,16 @@ spec:
                 type: array
             type: object
         type: object
+        x-kubernetes-validations:
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: true
     subresources:
@@ -4160,6 +4199,23 @@ spec:
           spec:
             description: Desired state of a hosted control plane.
             properties:
+              audit:
+                description: Audit log, printed by the container `audit`. A change restarts the pods.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -6967,6 +7023,18 @@ spec:
                     - durationMinutes
                     type: object
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               service:
                 default:
                   apiPort: 30443
@@ -7361,6 +7429,16 @@ spec:
                 type: array
             type: object
         type: object
+        x-kubernetes-validations:
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: false
     subresources:

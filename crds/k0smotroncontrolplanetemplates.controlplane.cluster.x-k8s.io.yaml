@@ -82,6 +82,23 @@ spec:
                   spec:
                     description: Their spec.
                     properties:
+                      audit:
+                        description: Audit log, printed by the container `audit`. A change restarts the pods.
+                        properties:
+                          enabled:
+                            description: Whether requests are logged.
+                            type: boolean
+                          rules:
+                            description: |-
+                              Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                              checks and the system's lease renewals.
+                            items:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                            type: array
+                        required:
+                        - enabled
+                        type: object
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
@@ -3475,6 +3492,18 @@ spec:
                             - durationMinutes
                             type: object
                         type: object
+                      secretsEncryption:
+                        description: >-
+                          Encrypts the cluster's Secrets at rest, with keys in the Secret
+                          `<cluster>-encryption`. It cannot be removed.
+                        properties:
+                          keyGeneration:
+                            default: 1
+                            description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                            format: int32
+                            minimum: 1.0
+                            type: integer
+                        type: object
                       service:
                         default:
                           apiPort: 30443
@@ -3975,6 +4004,23 @@ spec:
                   spec:
                     description: Their spec.
                     properties:
+                      audit:
+                        description: Audit log, printed by the container `audit`. A change restarts the pods.
+                        properties:
+                          enabled:
+                            description: Whether requests are logged.
+                            type: boolean
+                          rules:
+                            description: |-
+                              Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                              checks and the system's lease renewals.
+                            items:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                            type: array
+                        required:
+                        - enabled
+                        type: object
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
@@ -6775,6 +6821,18 @@ spec:
                             - schedule
                             - durationMinutes
                             type: object
+                        type: object
+                      secretsEncryption:
+                        description: >-
+                          Encrypts the cluster's Secrets at rest, with keys in the Secret
+                          `<cluster>-encryption`. It cannot be removed.
+                        properties:
+                          keyGeneration:
+                            default: 1
+                            description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                            format: int32
+                            minimum: 1.0
+                            type: integer
                         type: object
                       service:
                         default:

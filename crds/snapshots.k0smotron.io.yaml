@@ -116,7 +116,7 @@ spec:
                     maxLength: 256
                     type: string
                   format:
-                    description: Version of the snapshot format.
+                    description: "Version of the snapshot format: 2 if it has the keys of `spec.secretsEncryption`, or else 1."
                     format: int32
                     type: integer
                   path:
@@ -149,7 +149,9 @@ spec:
                     - secretName
                     type: object
                   sealedKeys:
-                    description: The key of the file, the CAs and the service account key, encrypted with age.
+                    description: >-
+                      The key of the file, the CAs, the service account key and any keys of Secrets,
+                      encrypted with age.
                     maxLength: 262144
                     type: string
                   sha256:
@@ -356,7 +358,7 @@ spec:
                     maxLength: 256
                     type: string
                   format:
-                    description: Version of the snapshot format.
+                    description: "Version of the snapshot format: 2 if it has the keys of `spec.secretsEncryption`, or else 1."
                     format: int32
                     type: integer
                   path:
@@ -389,7 +391,9 @@ spec:
                     - secretName
                     type: object
                   sealedKeys:
-                    description: The key of the file, the CAs and the service account key, encrypted with age.
+                    description: >-
+                      The key of the file, the CAs, the service account key and any keys of Secrets,
+                      encrypted with age.
                     maxLength: 262144
                     type: string
                   sha256:

@@ -2442,6 +2442,23 @@ spec:
           spec:
             description: Desired state of a control plane on Machines.
             properties:
+              audit:
+                description: Audit log in `/var/log/k0s-audit` on each host. A change replaces the Machines.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -3120,6 +3137,18 @@ spec:
                       needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                     type: boolean
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               updateStrategy:
                 default: InPlace
                 description: |-
@@ -3357,6 +3386,16 @@ spec:
                 type: array
             type: object
         type: object
+        x-kubernetes-validations:
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: true
     subresources:
@@ -3416,6 +3455,23 @@ spec:
           spec:
             description: Desired state of a control plane on Machines.
             properties:
+              audit:
+                description: Audit log in `/var/log/k0s-audit` on each host. A change replaces the Machines.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -4098,6 +4154,18 @@ spec:
                       needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                     type: boolean
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               updateStrategy:
                 default: InPlace
                 description: |-
@@ -4328,6 +4396,16 @@ spec:
                 type: array
             type: object
         type: object
+        x-kubernetes-validations:
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: false
     subresources:
@@ -4429,6 +4507,23 @@ spec:
                   spec:
                     description: Their spec.
                     properties:
+                      audit:
+                        description: Audit log in `/var/log/k0s-audit` on each host. A change replaces the Machines.
+                        properties:
+                          enabled:
+                            description: Whether requests are logged.
+                            type: boolean
+                          rules:
+                            description: |-
+                              Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                              checks and the system's lease renewals.
+                            items:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                            type: array
+                        required:
+                        - enabled
+                        type: object
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
@@ -5025,6 +5120,18 @@ spec:
                               needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                             type: boolean
                         type: object
+                      secretsEncryption:
+                        description: >-
+                          Encrypts the cluster's Secrets at rest, with keys in the Secret
+                          `<cluster>-encryption`. It cannot be removed.
+                        properties:
+                          keyGeneration:
+                            default: 1
+                            description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                            format: int32
+                            minimum: 1.0
+                            type: integer
+                        type: object
                       updateStrategy:
                         default: InPlace
                         description: |-
@@ -5103,6 +5210,23 @@ spec:
                   spec:
                     description: Their spec.
                     properties:
+                      audit:
+                        description: Audit log in `/var/log/k0s-audit` on each host. A change replaces the Machines.
+                        properties:
+                          enabled:
+                            description: Whether requests are logged.
+                            type: boolean
+                          rules:
+                            description: |-
+                              Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                              checks and the system's lease renewals.
+                            items:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                            type: array
+                        required:
+                        - enabled
+                        type: object
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
@@ -5703,6 +5827,18 @@ spec:
                               needs the label `cluster.x-k8s.io/cluster-name`. Default false.
                             type: boolean
                         type: object
+                      secretsEncryption:
+                        description: >-
+                          Encrypts the cluster's Secrets at rest, with keys in the Secret
+                          `<cluster>-encryption`. It cannot be removed.
+                        properties:
+                          keyGeneration:
+                            default: 1
+                            description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                            format: int32
+                            minimum: 1.0
+                            type: integer
+                        type: object
                       updateStrategy:
                         default: InPlace
                         description: |-
@@ -5814,6 +5950,23 @@ spec:
           spec:
             description: Desired state of a hosted control plane.
             properties:
+              audit:
+                description: Audit log, printed by the container `audit`. A change restarts the pods.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -9208,6 +9361,18 @@ spec:
                     - durationMinutes
                     type: object
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               service:
                 default:
                   apiPort: 30443
@@ -9836,6 +10001,16 @@ spec:
                 type: array
             type: object
         type: object
+        x-kubernetes-validations:
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: true
     subresources:
@@ -9897,6 +10072,23 @@ spec:
           spec:
             description: Desired state of a hosted control plane.
             properties:
+              audit:
+                description: Audit log, printed by the container `audit`. A change restarts the pods.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -12704,6 +12896,18 @@ spec:
                     - durationMinutes
                     type: object
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               service:
                 default:
                   apiPort: 30443
@@ -13098,6 +13302,16 @@ spec:
                 type: array
             type: object
         type: object
+        x-kubernetes-validations:
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: false
     subresources:
@@ -13199,6 +13413,23 @@ spec:
                   spec:
                     description: Their spec.
                     properties:
+                      audit:
+                        description: Audit log, printed by the container `audit`. A change restarts the pods.
+                        properties:
+                          enabled:
+                            description: Whether requests are logged.
+                            type: boolean
+                          rules:
+                            description: |-
+                              Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                              checks and the system's lease renewals.
+                            items:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                            type: array
+                        required:
+                        - enabled
+                        type: object
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
@@ -16592,6 +16823,18 @@ spec:
                             - durationMinutes
                             type: object
                         type: object
+                      secretsEncryption:
+                        description: >-
+                          Encrypts the cluster's Secrets at rest, with keys in the Secret
+                          `<cluster>-encryption`. It cannot be removed.
+                        properties:
+                          keyGeneration:
+                            default: 1
+                            description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                            format: int32
+                            minimum: 1.0
+                            type: integer
+                        type: object
                       service:
                         default:
                           apiPort: 30443
@@ -17092,6 +17335,23 @@ spec:
                   spec:
                     description: Their spec.
                     properties:
+                      audit:
+                        description: Audit log, printed by the container `audit`. A change restarts the pods.
+                        properties:
+                          enabled:
+                            description: Whether requests are logged.
+                            type: boolean
+                          rules:
+                            description: |-
+                              Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                              checks and the system's lease renewals.
+                            items:
+                              type: object
+                              x-kubernetes-preserve-unknown-fields: true
+                            type: array
+                        required:
+                        - enabled
+                        type: object
                       backup:
                         description: Encrypted snapshots of the database in S3. A change restarts nothing.
                         properties:
@@ -19892,6 +20152,18 @@ spec:
                             - schedule
                             - durationMinutes
                             type: object
+                        type: object
+                      secretsEncryption:
+                        description: >-
+                          Encrypts the cluster's Secrets at rest, with keys in the Secret
+                          `<cluster>-encryption`. It cannot be removed.
+                        properties:
+                          keyGeneration:
+                            default: 1
+                            description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                            format: int32
+                            minimum: 1.0
+                            type: integer
                         type: object
                       service:
                         default:
@@ -41921,6 +42193,23 @@ spec:
                 type: NodePort
             description: Desired state of a hosted control plane.
             properties:
+              audit:
+                description: Audit log, printed by the container `audit`. A change restarts the pods.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -45315,6 +45604,18 @@ spec:
                     - durationMinutes
                     type: object
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               service:
                 default:
                   apiPort: 30443
@@ -46081,6 +46382,15 @@ spec:
           rule: >-
             oldSelf.hasValue() || (self.metadata.name.size() <= 63 &&
             !self.metadata.name.contains('.'))
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: true
     subresources:
@@ -46129,6 +46439,23 @@ spec:
                 type: NodePort
             description: Desired state of a hosted control plane.
             properties:
+              audit:
+                description: Audit log, printed by the container `audit`. A change restarts the pods.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -48936,6 +49263,18 @@ spec:
                     - durationMinutes
                     type: object
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               service:
                 default:
                   apiPort: 30443
@@ -49455,6 +49794,15 @@ spec:
           rule: >-
             oldSelf.hasValue() || (self.metadata.name.size() <= 63 &&
             !self.metadata.name.contains('.'))
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: false
     subresources:
@@ -49939,7 +50287,7 @@ spec:
                     maxLength: 256
                     type: string
                   format:
-                    description: Version of the snapshot format.
+                    description: "Version of the snapshot format: 2 if it has the keys of `spec.secretsEncryption`, or else 1."
                     format: int32
                     type: integer
                   path:
@@ -49972,7 +50320,9 @@ spec:
                     - secretName
                     type: object
                   sealedKeys:
-                    description: The key of the file, the CAs and the service account key, encrypted with age.
+                    description: >-
+                      The key of the file, the CAs, the service account key and any keys of Secrets,
+                      encrypted with age.
                     maxLength: 262144
                     type: string
                   sha256:
@@ -50179,7 +50529,7 @@ spec:
                     maxLength: 256
                     type: string
                   format:
-                    description: Version of the snapshot format.
+                    description: "Version of the snapshot format: 2 if it has the keys of `spec.secretsEncryption`, or else 1."
                     format: int32
                     type: integer
                   path:
@@ -50212,7 +50562,9 @@ spec:
                     - secretName
                     type: object
                   sealedKeys:
-                    description: The key of the file, the CAs and the service account key, encrypted with age.
+                    description: >-
+                      The key of the file, the CAs, the service account key and any keys of Secrets,
+                      encrypted with age.
                     maxLength: 262144
                     type: string
                   sha256:

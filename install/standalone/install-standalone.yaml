@@ -92,6 +92,23 @@ spec:
                 type: NodePort
             description: Desired state of a hosted control plane.
             properties:
+              audit:
+                description: Audit log, printed by the container `audit`. A change restarts the pods.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -3486,6 +3503,18 @@ spec:
                     - durationMinutes
                     type: object
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               service:
                 default:
                   apiPort: 30443
@@ -4252,6 +4281,15 @@ spec:
           rule: >-
             oldSelf.hasValue() || (self.metadata.name.size() <= 63 &&
             !self.metadata.name.contains('.'))
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: true
     subresources:
@@ -4300,6 +4338,23 @@ spec:
                 type: NodePort
             description: Desired state of a hosted control plane.
             properties:
+              audit:
+                description: Audit log, printed by the container `audit`. A change restarts the pods.
+                properties:
+                  enabled:
+                    description: Whether requests are logged.
+                    type: boolean
+                  rules:
+                    description: |-
+                      Rules of an `audit.k8s.io/v1` Policy, at most 16 KiB as JSON. Default: metadata of all requests except health
+                      checks and the system's lease renewals.
+                    items:
+                      type: object
+                      x-kubernetes-preserve-unknown-fields: true
+                    type: array
+                required:
+                - enabled
+                type: object
               backup:
                 description: Encrypted snapshots of the database in S3. A change restarts nothing.
                 properties:
@@ -7107,6 +7162,18 @@ spec:
                     - durationMinutes
                     type: object
                 type: object
+              secretsEncryption:
+                description: >-
+                  Encrypts the cluster's Secrets at rest, with keys in the Secret
+                  `<cluster>-encryption`. It cannot be removed.
+                properties:
+                  keyGeneration:
+                    default: 1
+                    description: Raise it to rotate the key. It cannot be lowered. Default 1.
+                    format: int32
+                    minimum: 1.0
+                    type: integer
+                type: object
               service:
                 default:
                   apiPort: 30443
@@ -7626,6 +7693,15 @@ spec:
           rule: >-
             oldSelf.hasValue() || (self.metadata.name.size() <= 63 &&
             !self.metadata.name.contains('.'))
+        - fieldPath: .spec.secretsEncryption.keyGeneration
+          message: >-
+            keyGeneration cannot be lowered or removed; keep it, or raise it to rotate the
+            key
+          rule: >-
+            self.?spec.?secretsEncryption.?keyGeneration.orValue(0) >=
+            oldSelf.?spec.?secretsEncryption.?keyGeneration.orValue(0) || (has(oldSelf.status) &&
+            has(oldSelf.status.conditions) && oldSelf.status.conditions.exists(c, c.reason == 'InvalidSpec'
+            || c.reason == 'ChangeRefused'))
     served: true
     storage: false
     subresources:
@@ -8108,7 +8184,7 @@ spec:
                     maxLength: 256
                     type: string
                   format:
-                    description: Version of the snapshot format.
+                    description: "Version of the snapshot format: 2 if it has the keys of `spec.secretsEncryption`, or else 1."
                     format: int32
                     type: integer
                   path:
@@ -8141,7 +8217,9 @@ spec:
                     - secretName
                     type: object
                   sealedKeys:
-                    description: The key of the file, the CAs and the service account key, encrypted with age.
+                    description: >-
+                      The key of the file, the CAs, the service account key and any keys of Secrets,
+                      encrypted with age.
                     maxLength: 262144
                     type: string
                   sha256:
@@ -8348,7 +8426,7 @@ spec:
                     maxLength: 256
                     type: string
                   format:
-                    description: Version of the snapshot format.
+                    description: "Version of the snapshot format: 2 if it has the keys of `spec.secretsEncryption`, or else 1."
                     format: int32
                     type: integer
                   path:
@@ -8381,7 +8459,9 @@ spec:
                     - secretName
                     type: object
                   sealedKeys:
-                    description: The key of the file, the CAs and the service account key, encrypted with age.
+                    description: >-
+                      The key of the file, the CAs, the service account key and any keys of Secrets,
+                      encrypted with age.
                     maxLength: 262144
                     type: string
                   sha256:

@@ -162,6 +162,7 @@ fn hub_schema(kind: &Kind) -> Value {
             .map(|(rule, message)| json!({"rule": rule, "message": message, "optionalOldSelf": true}))
             .collect();
     }
+    crate::cel::key_generation(&mut root);
     root
 }
 

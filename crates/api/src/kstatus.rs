@@ -8,6 +8,7 @@ use serde_json::{Value, json};
 
 use crate::kinds::Kind;
 use crate::reasons;
+use crate::reasons::cluster::secrets_encrypted as encrypted;
 
 /// Of a `k0smotron.io` Cluster.
 pub const HOSTED: Summary = {
@@ -25,6 +26,7 @@ pub const HOSTED: Summary = {
             certificates::TYPE,
             exposed::TYPE,
             hosting::TYPE,
+            encrypted::TYPE,
         ],
         busy: &[restoring::TYPE, control_plane_scaling::TYPE],
         harmless: &[
@@ -54,6 +56,8 @@ pub const HOSTED: Summary = {
             restoring::CONFIRMATION_NEEDED,
             restoring::REFUSED,
             restoring::RESTORE_FAILED,
+            encrypted::REWRITE_FAILED,
+            encrypted::KEYS_UNUSABLE,
         ],
     }
 };
@@ -65,7 +69,7 @@ pub const HOSTED_CONTROL_PLANE: Summary = Summary { done: &[AVAILABLE, RECONCILE
 pub const CONTROL_PLANE: Summary = {
     use reasons::k0s_control_plane::{reconciled, restoring, rolling_out, scaling_up};
     Summary {
-        done: &[RECONCILED, AVAILABLE],
+        done: &[RECONCILED, AVAILABLE, encrypted::TYPE],
         busy: &[restoring::TYPE, rolling_out::TYPE, scaling_up::TYPE],
         // The host of a replaced controller may never answer again.
         harmless: &[reconciled::WAITING_FOR_MACHINE_DELETION],
@@ -83,6 +87,8 @@ pub const CONTROL_PLANE: Summary = {
             reconciled::HOST_IS_ENDPOINT,
             restoring::CONFIRMATION_NEEDED,
             restoring::REFUSED,
+            encrypted::REWRITE_FAILED,
+            encrypted::KEYS_UNUSABLE,
         ],
     }
 };

@@ -33,6 +33,7 @@ pub mod remote_machine;
 pub mod restore;
 mod schedule;
 mod schema;
+pub mod security;
 mod sensitive;
 pub mod shared;
 mod size;

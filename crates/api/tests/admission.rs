@@ -217,3 +217,39 @@ fn without_rules(mut schema: Value) -> Value {
     }
     schema
 }
+
+#[tokio::test]
+async fn a_key_generation_stays_unless_the_controller_refuses_it_and_no_audit_field_is_pruned() {
+    let (_control_plane, client) = with_crds().await;
+    let hosted = json!({"secretsEncryption": {}, "audit": {"enabled": true, "rules": [{"resources": [{"typo": null}]}]}});
+    for (kind, spec) in [
+        ("K0sControlPlane", control_plane::spec(&hosted)),
+        ("K0smotronControlPlane", hosted.clone()),
+        ("Cluster", hosted),
+    ] {
+        let object = object(kind, "encrypted", spec);
+        let stored = &create(&client, &object, false).await.unwrap().data["spec"];
+        assert_eq!(
+            (&stored["audit"], &stored["secretsEncryption"]["keyGeneration"]),
+            (&object["spec"]["audit"], &json!(1))
+        );
+        let set =
+            async |it: Value| merge(&client, &object, &json!({"spec": {"secretsEncryption": it}})).await;
+        set(json!({"keyGeneration": 2})).await.unwrap();
+        for lower in [json!({"keyGeneration": 1}), Value::Null] {
+            let refusal = set(lower).await.unwrap_err();
+            assert!(
+                refusal.contains("spec.secretsEncryption.keyGeneration") && refusal.contains("lowered"),
+                "{refusal}"
+            );
+        }
+        let status = json!({"status": {"conditions": [{
+            "type": "Reconciled", "status": "False", "reason": "InvalidSpec", "message": "", "lastTransitionTime": "2026-01-01T00:00:00Z",
+        }]}});
+        api(&client, &object)
+            .patch_status("encrypted", &PatchParams::default(), &Patch::Merge(status))
+            .await
+            .unwrap();
+        set(Value::Null).await.unwrap();
+    }
+}

@@ -17,6 +17,16 @@ sections:
     place: Annotation on a Cluster API Cluster with a K0smotronControlPlane
     value: a DNS name or an IP address
     effect: Serves as `spec.externalAddress` if that is empty. A change restarts the control plane.
+  - name: k0smotron.io/encryption-keys
+    place: Annotation on a control plane pod, a Machine or its bootstrap Secret
+    value: the names of the [encryption keys](../encryption.md) that it got
+    effect: >-
+      Set by the manager. Set it to `identity` only on an adopted Machine, to confirm that its API server has no
+      `encryption-provider-config`.
+  - name: k0smotron.io/keep-encryption-keys
+    place: Annotation on a K0sControlPlane
+    value: '`"true"`'
+    effect: Keeps the Secret `<cluster>-encryption` when the cluster is deleted. The manager may set it too.
   - name: k0smotron.io/allow-downgrade
     place: Annotation on a K0sControlPlane or a `k0smotron.io` Cluster
     value: the target k0s version
@@ -229,7 +239,7 @@ sections:
     value: a Machine's name
     effect: Links the Node to that Machine. Set it when several Nodes fit (`AmbiguousNode`).
 - title: Tenants
-  intro: These take effect with the [tenant policy](../customising.md#tenants).
+  intro: These take effect with the [tenant policy](../security.md#tenants).
   settings:
   - name: k0smotron.io/tenant
     place: Label on a Namespace
@@ -245,8 +255,10 @@ records:
 - jointokenrequests.k0smotron.io/finalizer
 - k0s.controlplane.cluster.x-k8s.io/k0s-config
 - k0s.controlplane.cluster.x-k8s.io/k0s-config-hash
+- k0smotron.io/access
 - k0smotron.io/addresses
 - k0smotron.io/adopted
+- k0smotron.io/audit-rules
 - k0smotron.io/authorities
 - k0smotron.io/authority-digests
 - k0smotron.io/bootstrap-inputs

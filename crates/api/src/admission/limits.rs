@@ -19,14 +19,26 @@ pub(super) fn exceeded_limit(spec: &str) -> Option<ValidationError> {
         manifests: Option<&'a RawValue>,
         #[serde(borrow)]
         mounts: Option<&'a RawValue>,
+        #[serde(borrow, default)]
+        audit: Audit<'a>,
+    }
+    #[derive(Default, Deserialize)]
+    struct Audit<'a> {
+        #[serde(borrow)]
+        rules: Option<&'a RawValue>,
     }
     let depth = Size::of(spec).depth;
     if depth > DEEPEST {
         let remedy = format!("is nested {depth} levels deep; use at most {DEEPEST}");
         return Some(ValidationError::new("spec", "", remedy));
     }
-    let Limited { config, manifests, mounts } = serde_json::from_str(spec).ok()?;
-    [("spec.k0sConfig", config), ("spec.manifests", manifests), ("spec.mounts", mounts)]
-        .into_iter()
-        .find_map(|(path, list)| Some(ValidationError::new(path, "", check_size(list?.get()).err()?)))
+    let Limited { config, manifests, mounts, audit } = serde_json::from_str(spec).ok()?;
+    [
+        ("spec.k0sConfig", config),
+        ("spec.manifests", manifests),
+        ("spec.mounts", mounts),
+        ("spec.audit.rules", audit.rules),
+    ]
+    .into_iter()
+    .find_map(|(path, list)| Some(ValidationError::new(path, "", check_size(list?.get()).err()?)))
 }

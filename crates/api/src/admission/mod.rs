@@ -9,12 +9,14 @@ mod limits;
 mod rules;
 
 use cluster_api::{Validate, ValidationError, shortened};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use serde_json::value::RawValue;
 
 use crate::conversion::with_names_of;
 use crate::kinds::{Kind, Version};
+use crate::security::Secured;
 use crate::size::is_too_large_to_decode;
 use crate::{
     HostedCluster, K0sControlPlane, K0sControlPlaneTemplate, K0sWorkerConfig, K0smotronControlPlane,
@@ -99,6 +101,11 @@ trait Admitted: Validate + DeserializeOwned {
     fn refused_change(&self, _former: &Self) -> Option<ValidationError> {
         None
     }
+
+    /// The audit log and the encryption of a control plane, with its conditions.
+    fn secured(&self) -> Option<(Secured<'_>, &[Condition])> {
+        None
+    }
 }
 
 impl Entry {
@@ -163,8 +170,18 @@ fn judge<K: Admitted>(object: &str, former: Option<&str>) -> serde_json::Result<
     };
     let (tolerated, refusals): (Vec<_>, _) = errors.into_iter().partition(|error| error.tolerated);
     let held_back = tolerated.iter().map(|error| format!("{error}; otherwise this spec is not followed"));
-    let on_change = former.and_then(|former| object.advice_on_change(&former));
-    Ok(Verdict { refusals, warnings: held_back.chain(object.advice()).chain(on_change).collect() })
+    let on_change = former.as_ref().and_then(|former| object.advice_on_change(former));
+    let mut verdict =
+        Verdict { refusals, warnings: held_back.chain(object.advice()).chain(on_change).collect() };
+    if let Some((spec, _)) = object.secured() {
+        let former = former.as_ref().and_then(K::secured);
+        verdict.warnings.extend(spec.advice_on_change(former.as_ref().map(|(former, _)| former)));
+        verdict.warnings.extend(spec.advice());
+        verdict
+            .refusals
+            .extend(former.and_then(|(former, conditions)| spec.refused_change(&former, conditions)));
+    }
+    Ok(verdict)
 }
 
 /// For kinds that released versions admit with any error.

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use cluster_api::{Validate, ValidationError};
 use k0s::{UpgradeBlocked, UpgradeFacts, Version};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::ResourceExt as _;
 
 use super::{Admitted, data_loss};
@@ -11,12 +12,17 @@ use crate::defaults::{K0S_VERSION, KineSource, PersistenceType};
 use crate::hosted::{HostedControlPlaneSpec, StorageType};
 use crate::join_token_request::JoinRole;
 use crate::records::ALLOW_DOWNGRADE;
+use crate::security::{Secured, template_advice};
 use crate::{
     ConfigStage, HostedCluster, K0sControlPlane, K0sControlPlaneTemplate, K0sWorkerConfig,
     K0smotronControlPlane, K0smotronControlPlaneTemplate, RemoteMachineTemplate,
 };
 
 impl Admitted for HostedCluster {
+    fn secured(&self) -> Option<(Secured<'_>, &[Condition])> {
+        Some((Secured::from(&self.spec), self.status.as_ref().map_or(&[], |it| &it.conditions)))
+    }
+
     fn advice(&self) -> Vec<String> {
         hosted(&self.spec, self.annotations(), ConfigStage::Complete)
     }
@@ -27,6 +33,10 @@ impl Admitted for HostedCluster {
 }
 
 impl Admitted for K0smotronControlPlane {
+    fn secured(&self) -> Option<(Secured<'_>, &[Condition])> {
+        Some((Secured::from(&self.spec), self.status.as_ref().map_or(&[], |it| &it.conditions)))
+    }
+
     fn advice(&self) -> Vec<String> {
         hosted(&self.spec, self.annotations(), ConfigStage::ControlPlane)
     }
@@ -98,6 +108,10 @@ impl Admitted for K0sWorkerConfig {
 }
 
 impl Admitted for K0sControlPlane {
+    fn secured(&self) -> Option<(Secured<'_>, &[Condition])> {
+        Some((Secured::from(&self.spec), self.status.as_ref().map_or(&[], |it| &it.conditions)))
+    }
+
     fn advice(&self) -> Vec<String> {
         let spec = &self.spec;
         let url = spec.k0s_config_spec.host().own_download_url();
@@ -178,9 +192,11 @@ impl Admitted for K0sControlPlaneTemplate {
             return Vec::new();
         };
         let version = spec.version.as_deref().or(Some(K0S_VERSION));
+        let security = template_advice(&spec.into());
         let (spec, path) = (&spec.k0s_config_spec, "spec.template.spec.k0sConfigSpec");
         let mut all = spec.check_config(path, version, ConfigStage::Template).advice();
         all.extend(spec.host().unexpanded(path));
+        all.extend(security);
         all
     }
 }
@@ -195,6 +211,7 @@ impl Admitted for K0smotronControlPlaneTemplate {
         spec.config_advice(ConfigStage::Template)
             .iter()
             .map(|advice| format!("spec.template.{advice}"))
+            .chain(template_advice(&spec.into()))
             .collect()
     }
 }

@@ -11,6 +11,7 @@ mod control_plane;
 mod host;
 mod hosted;
 mod remote_machine;
+mod security;
 mod snapshot;
 mod token;
 
@@ -20,6 +21,7 @@ pub(crate) use hosted::{etcd, external_etcd, hosted_rule_in_v1beta1, hosted_spec
 pub(crate) use remote_machine::{
     pooled_host, pooled_remote_machine_spec, provision_job, remote_machine_spec,
 };
+pub(crate) use security::key_generation;
 pub(crate) use snapshot::snapshot_spec;
 pub(crate) use token::join_token_request_spec;
 

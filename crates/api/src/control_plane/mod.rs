@@ -15,6 +15,7 @@ use crate::{
     cel,
     controller_config::K0sConfigSpec,
     hosted::{ControlPlaneInitialization, DynamicConfigStatus},
+    security::{Audit, SecretsEncryption},
     shared::{LabelsAndAnnotations, VersionCount},
 };
 
@@ -65,6 +66,12 @@ pub struct K0sControlPlaneSpec {
     /// `k0smotron.io/reinitialize` is set to the value that the condition `Restoring` shows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore: Option<Restore>,
+    /// Audit log in `/var/log/k0s-audit` on each host. A change replaces the Machines.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub audit: Option<Audit>,
+    /// Encrypts the cluster's Secrets at rest, with keys in the Secret `<cluster>-encryption`. It cannot be removed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub secrets_encryption: Option<SecretsEncryption>,
 }
 
 /// How existing controllers are updated.

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::{DeletionTimeouts, MachineNaming, MachineRollout, MachineSettings, Remediation, UpdateStrategy};
 use crate::backup::{Backup, Restore};
 use crate::controller_config::K0sConfigSpec;
+use crate::security::{Audit, SecretsEncryption};
 use crate::shared::{LabelsAndAnnotations, TemplateMetadata};
 
 cluster_api::kind! {
@@ -65,6 +66,12 @@ pub struct ControlPlaneOfClass {
     /// `k0smotron.io/reinitialize` is set to the value that the condition `Restoring` shows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore: Option<Restore>,
+    /// Audit log in `/var/log/k0s-audit` on each host. A change replaces the Machines.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub audit: Option<Audit>,
+    /// Encrypts the cluster's Secrets at rest, with keys in the Secret `<cluster>-encryption`. It cannot be removed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub secrets_encryption: Option<SecretsEncryption>,
 }
 
 /// Metadata and settings of the Machines of a control plane.

@@ -9,6 +9,7 @@ use super::{
     Rollout, ServiceSpec, Storage,
 };
 use crate::backup::{Backup, Restore};
+use crate::security::{Audit, SecretsEncryption};
 use crate::{FreeForm, cel, decode, shared::LabelsAndAnnotations};
 
 /// Desired state of a hosted control plane.
@@ -115,6 +116,12 @@ pub struct HostedControlPlaneSpec {
     /// `k0smotron.io/reinitialize` is set to the value that the condition `Restoring` shows.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub restore: Option<Restore>,
+    /// Audit log, printed by the container `audit`. A change restarts the pods.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub audit: Option<Audit>,
+    /// Encrypts the cluster's Secrets at rest, with keys in the Secret `<cluster>-encryption`. It cannot be removed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub secrets_encryption: Option<SecretsEncryption>,
     /// Which JoinTokenRequests of other namespaces get a token for this cluster. Default: none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub join_token_requests: Option<JoinTokenGrants>,

@@ -609,6 +609,47 @@ reasons! {
         }
     }
 
+    condition secrets_encrypted "SecretsEncrypted" {
+        tells: "Whether all Secrets are encrypted with the key that spec.secretsEncryption asks for; a \
+                K0smotronControlPlane and a K0sControlPlane have this condition too.",
+
+        ENCRYPTED "Encrypted" {
+            meaning: "All Secrets are stored with the newest key.",
+            next: "The former key stays for reading until the next rotation.",
+            remedy: "",
+        }
+        ADDING_KEY "AddingKey" {
+            meaning: "The API servers are getting a new key.",
+            next: "Once all of them can read with it, they start to write with it.",
+            remedy: "",
+        }
+        SWITCHING_KEY "SwitchingKey" {
+            meaning: "The API servers are being replaced by ones that write with the new key.",
+            next: "Once all of them do, the controller rewrites the Secrets.",
+            remedy: "",
+        }
+        REWRITING "Rewriting" {
+            meaning: "The controller is storing each Secret again, with the newest key.",
+            next: "The condition becomes True, or the next rotation begins.",
+            remedy: "",
+        }
+        WAITING_FOR_SNAPSHOT "WaitingForSnapshot" {
+            meaning: "The keys must not change while a Snapshot is being taken.",
+            next: "The rotation continues when the Snapshot is stored or has failed.",
+            remedy: "",
+        }
+        REWRITE_FAILED "RewriteFailed" {
+            meaning: "A Secret could not be stored again, for example because an admission webhook refuses it.",
+            next: "The controller keeps all keys, and tries again.",
+            remedy: "Fix the cause that the message names, in the workload cluster.",
+        }
+        KEYS_UNUSABLE "KeysUnusable" {
+            meaning: "The Secret with the keys is missing or damaged, or does not match the API servers.",
+            next: "Running API servers keep their keys, and no new ones are generated.",
+            remedy: "Restore the Secret as the message says.",
+        }
+    }
+
     events {
         CAS_REPLACED "CAsReplaced" {
             meaning: "The cluster has new CAs, as the annotation k0smotron.io/replace-cas asks.",

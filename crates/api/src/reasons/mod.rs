@@ -121,7 +121,11 @@ pub const FALSE_WHEN_WELL: [&str; 11] = [
 
 /// The entry for a reason in a condition of this type. `kind` is one of [`ALL`].
 pub fn find(kind: &str, type_: &str, reason: &str) -> Option<Reason> {
-    let kind = if type_ == snapshot::backup_ready::TYPE { snapshot::KIND.kind } else { kind };
+    let kind = match type_ {
+        snapshot::backup_ready::TYPE => snapshot::KIND.kind,
+        cluster::secrets_encrypted::TYPE => cluster::KIND.kind,
+        _ => kind,
+    };
     let of_kind = |kind| ALL.iter().filter(move |it| it.kind == kind).flat_map(|it| it.conditions);
     // Some conditions repeat the reason of another one, and a K0smotronControlPlane those of its `k0smotron.io` Cluster.
     let repeated = if kind == control_plane::KIND.kind { cluster::KIND.kind } else { kind };

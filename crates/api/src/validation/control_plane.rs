@@ -5,6 +5,7 @@ use k0s::Storage;
 
 use crate::control_plane::{K0sControlPlaneSpec, UpdateStrategy};
 use crate::defaults::K0S_VERSION;
+use crate::security::Secured;
 
 use super::text;
 
@@ -25,6 +26,7 @@ impl Validate for K0sControlPlaneSpec {
             .chain(limits(self))
             .chain(timeouts(self))
             .chain(config)
+            .chain(Secured::from(self).errors())
             .chain(super::backup::errors(self.backup.as_ref(), self.restore.as_ref()))
             .collect()
     }

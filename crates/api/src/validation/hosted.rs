@@ -16,6 +16,7 @@ use crate::{
         HostedControlPlaneSpec, KubeconfigRef, PortAllocation, ServiceSpec, ServiceType,
         former_service_annotations,
     },
+    security::Secured,
 };
 
 use super::{patches, routing, storage, text};
@@ -69,6 +70,7 @@ impl Validate for HostedControlPlaneSpec {
         errors.extend(patches::errors(self));
         errors.extend(storage::errors(self));
         errors.extend(super::backup::errors(self.backup.as_ref(), self.restore.as_ref()));
+        errors.extend(Secured::from(self).errors());
         errors.extend(self.hosting_kubeconfig().into_iter().flat_map(KubeconfigRef::errors));
         errors
     }

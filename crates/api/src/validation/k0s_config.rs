@@ -5,6 +5,7 @@ use k0s::{ClusterConfig, Flaw, Storage, Version};
 use serde_json::{Value, json};
 
 use crate::defaults::{Backend, K0S_VERSION};
+use crate::security::Secured;
 use crate::{HostedControlPlaneSpec, Image, K0sConfigSpec, K0sControlPlaneSpec};
 
 /// The result of checking a k0s configuration.
@@ -74,6 +75,7 @@ impl HostedControlPlaneSpec {
                 found.add(stage, flaw, format!("spec.k0sConfig.{}", error.path), &error.why);
             }
         }
+        found.errors.extend(Secured::from(self).errors_in_patched(config));
         for (path, remedy) in replaced {
             found.add(
                 stage,

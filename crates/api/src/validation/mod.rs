@@ -16,7 +16,7 @@ mod provision_job;
 mod remote_machine;
 pub(crate) mod routing;
 mod storage;
-mod text;
+pub(crate) mod text;
 mod token;
 mod tunnel;
 mod windows;

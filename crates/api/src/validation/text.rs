@@ -39,7 +39,7 @@ pub(super) fn is_digest(text: &str) -> bool {
 }
 
 /// Whether an object can have this name, apart from its length.
-pub(super) fn is_name(name: &str) -> bool {
+pub(crate) fn is_name(name: &str) -> bool {
     name.split('.').all(|label| {
         let allowed = label.bytes().all(|byte| matches!(byte, b'a'..=b'z' | b'0'..=b'9' | b'-'));
         allowed && !label.is_empty() && label.trim_matches('-') == label

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 const KIND: &str = "K0sControlPlane";
 
 /// A valid spec in which these fields are replaced.
-fn spec(fields: &Value) -> Value {
+pub fn spec(fields: &Value) -> Value {
     let template = json!({"apiVersion": "infrastructure.cluster.x-k8s.io/v1beta1", "kind": "RemoteMachineTemplate", "name": "t", "namespace": "default"});
     let mut spec = json!({"version": "v1.36.3", "k0sConfigSpec": {}, "machineTemplate": {"infrastructureRef": template}});
     spec.as_object_mut().unwrap().extend(fields.as_object().unwrap().clone());
