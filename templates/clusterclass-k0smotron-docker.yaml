@@ -207,6 +207,26 @@ spec:
         description: The repository of the k0s image, as in `spec.image` of the control plane. By default the manager chooses it.
         type: string
         minLength: 1
+  - name: audit
+    required: false
+    schema:
+      openAPIV3Schema:
+        description: The audit log, as in `spec.audit` of the control plane. By default there is none.
+        type: object
+        required: [enabled]
+        properties:
+          enabled: {type: boolean}
+          rules:
+            type: array
+            items: {type: object, x-kubernetes-preserve-unknown-fields: true}
+  - name: secretsEncryption
+    required: false
+    schema:
+      openAPIV3Schema:
+        description: Encrypts Secrets at rest, as in `spec.secretsEncryption` of the control plane. It cannot be removed.
+        type: object
+        properties:
+          keyGeneration: {type: integer, minimum: 1, maximum: 2147483647, default: 1}
   patches:
   - name: k0sConfig
     enabledIf: "{{ if .k0sConfig }}true{{ end }}"
@@ -361,6 +381,32 @@ spec:
         path: /spec/template/spec/restore
         valueFrom:
           variable: restore
+  - name: audit
+    enabledIf: "{{ if .audit }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/audit
+        valueFrom:
+          variable: audit
+  - name: secretsEncryption
+    enabledIf: "{{ if .secretsEncryption }}true{{ end }}"
+    definitions:
+    - selector:
+        apiVersion: controlplane.cluster.x-k8s.io/v1beta2
+        kind: K0smotronControlPlaneTemplate
+        matchResources:
+          controlPlane: true
+      jsonPatches:
+      - op: add
+        path: /spec/template/spec/secretsEncryption
+        valueFrom:
+          variable: secretsEncryption
   # The requests of docs/sizing.md. Those in the variables `resources` and `storage` win.
   - name: size
     enabledIf: '{{ if dig "metadata" "annotations" "k0smotron.io/size" "" .builtin.cluster }}true{{ end }}'

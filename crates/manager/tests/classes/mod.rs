@@ -66,7 +66,7 @@ fn misfits(path: &str, variable: &Value, field: &Value) -> Vec<String> {
 /// A class without the variables that were added later. These must change nothing for a Cluster that does not set them.
 fn as_published(class: &str) -> Vec<Value> {
     let mut objects = objects(class);
-    let mut names = vec!["backup", "restore"];
+    let mut names = vec!["backup", "restore", "audit", "secretsEncryption"];
     if class.starts_with("k0smotron-") {
         names.extend(["resources", "image"]);
         let patches = objects[0]["spec"]["patches"].as_array_mut().unwrap();
