@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, clippy::panic, reason = "a test that cannot continue has failed")]
 
+use std::collections::BTreeMap;
 use std::fmt::Write as _;
 use std::path::Path;
 
@@ -51,12 +52,13 @@ fn page(kind: &Kind) -> String {
     let (released, released_former) =
         (released::fields(kind, Version::V1Beta2), released::fields(kind, Version::V1Beta1));
     let mut text = format!(
-        "{GENERATED}\n\n# {}\n\n`{}`. {}\n\n| field | type | default | meaning | in v1beta1 | since |\n|---|---|---|---|---|---|\n",
+        "{GENERATED}\n\n# {}\n\n`{}`. {}\n",
         kind.kind,
         kind.api_version(Version::V1Beta2),
         kind.description
     );
-    let mut row = |path: &str, field: &Value, in_v1beta1: &str, is_released: bool| {
+    let mut tables = BTreeMap::<&str, String>::new();
+    let row = |path: &str, field: &Value, in_v1beta1: &str, is_released: bool| {
         let default = field.get("default").map(|value| format!("`{value}`")).unwrap_or_default();
         let meaning = field["description"]
             .as_str()
@@ -66,13 +68,13 @@ fn page(kind: &Kind) -> String {
             .join(" ");
         let cells =
             [path, &type_of(field), &default, &meaning, in_v1beta1, if is_released { "2.1" } else { "3.0" }];
-        writeln!(text, "| {} |", cells.map(|cell| cell.replace('|', "\\|")).join(" | ")).unwrap();
+        format!("| {} |\n", cells.map(|cell| cell.replace('|', "\\|")).join(" | "))
     };
     for (path, field) in &current {
         let old = with_names_of(Version::V1Beta1, kind, path);
         former.retain(|(path, _)| *path != old);
         let is_released = released.contains_key(path) || released_former.contains_key(&old);
-        row(
+        *tables.entry(section(path, &current)).or_default() += &row(
             &format!("`{path}`"),
             field,
             &if old == *path { String::new() } else { format!("`{old}`") },
@@ -80,29 +82,58 @@ fn page(kind: &Kind) -> String {
         );
     }
     for (path, field) in &former {
-        row("only in v1beta1", field, &format!("`{path}`"), released_former.contains_key(path));
+        *tables.entry("v1beta1 only").or_default() +=
+            &row("only in v1beta1", field, &format!("`{path}`"), released_former.contains_key(path));
+    }
+    for (heading, rows) in tables {
+        let head = "| field | type | default | meaning | in v1beta1 | since |\n|---|---|---|---|---|---|";
+        write!(text, "\n## {heading}\n\n{head}\n{rows}").unwrap();
     }
     text
 }
 
-fn reasons() -> String {
-    let mut text = format!(
+/// The heading of a field. Each top-level field of a spec has its own if there are fields below it.
+fn section<'a>(path: &'a str, all: &[(String, Value)]) -> &'a str {
+    const SEPARATORS: [char; 3] = ['.', '[', '{'];
+    let Some(spec) = ["spec.template.spec.", "spec."].into_iter().find(|it| path.starts_with(it)) else {
+        return "status";
+    };
+    let top = path[spec.len()..].find(SEPARATORS).map_or(path, |end| &path[..spec.len() + end]);
+    let has_fields =
+        all.iter().any(|(it, _)| it.strip_prefix(top).is_some_and(|rest| rest.starts_with(SEPARATORS)));
+    if has_fields { top } else { spec.trim_end_matches('.') }
+}
+
+/// A page for each kind, and their index, which has an anchor for each condition.
+fn reasons() -> Vec<(String, String)> {
+    let mut pages = Vec::new();
+    let mut index = format!(
         "{GENERATED}\n\n# Conditions and events\n\n`kubectl k0smotron describe` shows the same sentences for a cluster.\n"
     );
     for kind in api::reasons::ALL {
         let name = if kind.kind.is_empty() { "Every kind" } else { kind.kind };
-        writeln!(text, "\n## {name}").unwrap();
+        let file = name.replace(' ', "-");
+        let mut text = format!("{GENERATED}\n\n# {name}: conditions and events\n");
+        writeln!(index, "\n## {name}\n").unwrap();
         let events = ("events", "Conditions that change are also published as events.", kind.events);
         let conditions = kind.conditions.iter().map(|it| (it.name, it.tells, it.reasons));
         for (type_, tells, reasons) in conditions.chain([events]).filter(|(.., all)| !all.is_empty()) {
+            let (prefix, anchor) = (file.to_lowercase(), type_.to_lowercase());
+            writeln!(
+                index,
+                "- <a id=\"{prefix}-{anchor}\"></a>[{type_}](conditions/{file}.md#{anchor}): {tells}"
+            )
+            .unwrap();
             let head = "| reason | meaning | what happens next | what you can do |\n|---|---|---|---|";
-            writeln!(text, "\n### {name}: {type_}\n\n{tells}\n\n{head}").unwrap();
+            writeln!(text, "\n## {type_}\n\n{tells}\n\n{head}").unwrap();
             for it in reasons {
                 writeln!(text, "| `{}` | {} | {} | {} |", it.name, it.meaning, it.next, it.remedy).unwrap();
             }
         }
+        pages.push((format!("conditions/{file}"), text));
     }
-    text
+    pages.push(("conditions".to_owned(), index));
+    pages
 }
 
 fn index() -> String {
@@ -111,7 +142,7 @@ fn index() -> String {
     format!(
         "{GENERATED}\n\n# Reference\n\nEach kind is served in v1beta2 and v1beta1. A field has the same path in both unless its \
          page names another.\n\"Since 2.1\" includes earlier releases. \
-         [Conditions and events](conditions.md) have a page of their own.\n\n| kind | group | |\n|---|---|---|\n{}",
+         [Conditions and events](conditions.md) have their own pages.\n\n| kind | group | |\n|---|---|---|\n{}",
         KINDS.iter().map(line).collect::<String>()
     )
 }
@@ -119,11 +150,11 @@ fn index() -> String {
 #[test]
 fn the_reference_pages_are_current() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../docs/reference");
-    let others = [("README", index()), ("conditions", reasons())];
-    for (name, text) in KINDS.iter().map(|kind| (kind.kind, page(kind))).chain(others) {
+    let kinds = KINDS.iter().map(|kind| (kind.kind.to_owned(), page(kind)));
+    for (name, text) in kinds.chain(reasons()).chain([("README".to_owned(), index())]) {
         let path = folder.join(format!("{name}.md"));
         if std::env::var_os("UPDATE_CRDS").is_some() {
-            std::fs::create_dir_all(&folder).unwrap();
+            std::fs::create_dir_all(path.parent().unwrap()).unwrap();
             std::fs::write(&path, &text).unwrap();
         }
         let is_current = std::fs::read_to_string(&path).is_ok_and(|found| found == text);

@@ -35,7 +35,8 @@ fn the_summary_and_llms_txt_list_every_page() -> Result<()> {
 
 #[test]
 fn links_lead_to_files_and_headings_that_exist() -> Result<()> {
-    let in_repository = format!("{}/blob/main/", release::REPOSITORY);
+    let in_repository = ["blob", "tree"].map(|view| format!("{}/{view}/", release::REPOSITORY));
+    let top = manual::file("").canonicalize()?;
     let anchor = |heading: &String| {
         heading
             .to_lowercase()
@@ -43,22 +44,33 @@ fn links_lead_to_files_and_headings_that_exist() -> Result<()> {
             .replace(' ', "-")
     };
     let mut broken = Vec::new();
-    let others = [Page::read("e2e/README.md")?, Page::read("bench/README.md")?];
+    let others = [
+        "e2e/README.md",
+        "e2e/conformance/README.md",
+        "bench/README.md",
+        "bench/results.md",
+        "hack/README.md",
+    ]
+    .map(|it| Page::read(it).unwrap());
     for page in Page::all()?.into_iter().chain(others) {
         for link in &page.links {
             let (file, heading) = link.split_once('#').unwrap_or((link, ""));
-            let target = match file.strip_prefix(&in_repository) {
-                Some(path) => path.to_owned(),
-                None if file.contains("://") => continue,
-                None if file.is_empty() => page.path.clone(),
-                None => Path::new(&page.path).with_file_name(file).display().to_string(),
+            assert!(
+                !in_repository.iter().any(|it| file.starts_with(it)),
+                "{}: make {link} relative, so that it works in a clone",
+                page.path
+            );
+            let target = match file {
+                "" => page.path.clone(),
+                _ if file.contains("://") => continue,
+                _ => Path::new(&page.path).with_file_name(file).display().to_string(),
             };
-            // The book has only the files of its own folder.
-            let top = if page.path.starts_with("docs/") && !file.contains("://") { "docs" } else { "" };
-            let top = manual::file(top).canonicalize()?;
-            let exists = manual::file(&target).canonicalize().is_ok_and(|path| path.starts_with(top))
-                && (heading.is_empty()
-                    || Page::read(&target)?.headings.iter().any(|it| anchor(it) == heading));
+            let has_anchor = |page: Page| {
+                page.headings.iter().any(|it| anchor(it) == heading)
+                    || page.text.contains(&format!("<a id=\"{heading}\">"))
+            };
+            let exists = manual::file(&target).canonicalize().is_ok_and(|path| path.starts_with(&top))
+                && (heading.is_empty() || has_anchor(Page::read(&target)?));
             broken.extend((!exists).then(|| format!("{}: {link}", page.path)));
         }
     }
@@ -77,6 +89,22 @@ fn addresses_of_releases_name_this_version() -> Result<()> {
         }
     }
     Ok(())
+}
+
+#[test]
+fn the_page_of_ignition_errors_is_current() -> Result<()> {
+    let name = "refusals__each_refusal_names_the_path_and_the_remedy_and_no_secret.snap";
+    let refusals = fs::read_to_string(manual::file("crates/bootstrap-data/tests/snapshots").join(name))?;
+    let mut page = format!(
+        "{}\n\n# Ignition errors\n\nAn example of each mistake that is refused in \
+         [`additionalConfig`](../ignition.md#additionalconfig).\n\n| key | message |\n|---|---|\n",
+        manual::GENERATED
+    );
+    let messages = refusals.lines().filter_map(|line| line.strip_prefix("  ")?.split_once(": "));
+    for (key, message) in messages.filter(|(key, _)| !key.contains(' ')).collect::<BTreeSet<_>>() {
+        writeln!(page, "| `{key}` | {message} |")?;
+    }
+    manual::ensure_current("docs/reference/ignition.md", &page)
 }
 
 /// The content of `annotations.yaml`.

@@ -8,8 +8,7 @@ use tools::Tool;
 use crate::user::{CLUSTER_API, User};
 
 const ALL: [&str; 3] = ["bootstrap", "control-plane", "infrastructure"];
-const HELM: &str = "docs/helm.md";
-const INSTALL: &str = "docs/install.md";
+const INSTALL: &str = "docs/release-files.md";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_documented_commands_give_a_manager_that_makes_clusters() -> Result<()> {
@@ -92,7 +91,7 @@ fn remove(user: &User, file: &str) -> Result<()> {
 
 /// P-33.
 fn with_helm(user: &User) -> Result<()> {
-    user.follows(HELM, "With Helm")?;
+    user.follows(INSTALL, "With Helm")?;
     makes_a_cluster(user)?;
     let sizes = user.runs("kubectl get secrets -n k0smotron -l owner=helm -o go-template='{{range .items}}{{len (base64decode .data.release)}} {{end}}'")?;
     let sizes =
@@ -115,7 +114,7 @@ fn with_helm(user: &User) -> Result<()> {
     // The CA bundles are the manager's, and v1beta1 cannot be read without them.
     user.runs("kubectl k0smotron up kept --ttl 1h; helm rollback k0smotron -n k0smotron --wait; kubectl get clusters.v1beta1.k0smotron.io kept")?;
     user.runs("helm uninstall k0smotron k0smotron-crds -n k0smotron --wait; kubectl k0smotron connect kept -- kubectl get namespaces")?;
-    user.follows(HELM, "With Helm")?;
+    user.follows(INSTALL, "With Helm")?;
     user.runs("kubectl k0smotron down kept; helm uninstall k0smotron k0smotron-crds -n k0smotron --wait")?;
     user.progress.log(&format!(
         "Helm's Secrets have {sizes:?} KiB; a cluster outlives an upgrade, a rollback and an uninstallation"
