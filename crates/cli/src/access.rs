@@ -25,7 +25,7 @@ use crate::output;
 const PATIENCE: Duration = Duration::from_secs(2);
 const ASK_AGAIN: Duration = Duration::from_millis(100);
 
-/// The command `kubeconfig`.
+/// The command `kubeconfig` without `--for`.
 pub async fn print(management: &Management, target: &Target) -> Result<()> {
     let found = find(management, target).await?;
     output::result(&as_text(&read(management, &target.name, found.hosted.as_ref()).await?)?)
@@ -66,7 +66,7 @@ pub fn secret_value(secret: &Value, key: &str) -> Result<Vec<u8>> {
     Ok(base64::engine::general_purpose::STANDARD.decode(encoded)?)
 }
 
-fn as_text(kubeconfig: &Kubeconfig) -> Result<String> {
+pub fn as_text(kubeconfig: &Kubeconfig) -> Result<String> {
     Ok(kubeconfig.to_yaml()?.expose_str().unwrap_or_default().to_owned())
 }
 

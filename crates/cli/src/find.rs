@@ -26,6 +26,13 @@ impl Target {
     }
 }
 
+impl std::fmt::Display for Target {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        let kind = self.is_hosted.map_or("", |is_hosted| if is_hosted { "kmc/" } else { "cl/" });
+        write!(f, "{kind}{}", self.name)
+    }
+}
+
 impl FromStr for Target {
     type Err = String;
 

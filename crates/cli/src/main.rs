@@ -20,6 +20,7 @@ mod load;
 mod management;
 mod object;
 mod output;
+mod personal;
 mod preflight;
 mod restore;
 mod signals;
@@ -57,11 +58,15 @@ enum Command {
     Down(down::Options),
     /// Shows the parts of a cluster, what they wait for, and what you can do
     Describe(describe::Options),
-    /// Prints the kubeconfig of a cluster
+    /// Prints the admin kubeconfig of a cluster, or issues a personal one
     Kubeconfig {
         /// The cluster
         name: find::Target,
+        #[command(flatten)]
+        personal: personal::Request,
     },
+    /// Lists or revokes the personal kubeconfigs of a cluster
+    Access(personal::Options),
     /// Prints a token with which a host joins a cluster as a worker
     Token(token::Options),
     /// Takes a Snapshot of a cluster, and prints its name when it is Ready
@@ -122,7 +127,8 @@ async fn run(Arguments { management, command }: Arguments) -> anyhow::Result<Exi
         Command::Load(options) => load::run(&connect()?, &options).await?,
         Command::Down(options) => down::run(&connect()?, &options).await?,
         Command::Describe(options) => describe::run(&connect()?, &options).await?,
-        Command::Kubeconfig { name } => access::print(&connect()?, &name).await?,
+        Command::Kubeconfig { name, personal } => personal::kubeconfig(&connect()?, &name, &personal).await?,
+        Command::Access(options) => personal::run(&connect()?, &options).await?,
         Command::Token(options) => token::run(&connect()?, &options).await?,
         Command::Backup(options) => backup::run(&connect()?, &options).await?,
         Command::Restore(options) => restore::run(&connect()?, &options).await?,
@@ -142,6 +148,6 @@ fn a_kind_may_stand_before_the_name() {
     let read =
         |line: &str| parse(&line.split(' ').map(OsString::from).collect::<Vec<_>>()).map(|it| it.command);
     let command = read("plugin --as admin kubeconfig kmc shop -n lab").unwrap();
-    assert!(matches!(command, Command::Kubeconfig { name } if name == find::Target::hosted("shop")));
+    assert!(matches!(command, Command::Kubeconfig { name, .. } if name == find::Target::hosted("shop")));
     assert!(read("plugin kubeconfig pod shop").is_err() && read("plugin kubeconfig kmc --typo").is_err());
 }

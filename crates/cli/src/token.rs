@@ -63,12 +63,16 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
          To revoke it: {}",
         management.kubectl("delete jointokenrequest", name(&request))
     ));
-    if condition(&hosted, "ControlPlaneExposed")["reason"] == "InClusterService" {
+    warn_if_internal(&hosted);
+    Ok(())
+}
+
+pub fn warn_if_internal(hosted: &Value) {
+    if condition(hosted, "ControlPlaneExposed")["reason"] == "InClusterService" {
         output::note(
             "Warning: the API has a Service of type ClusterIP, which hosts outside the management cluster cannot reach.",
         );
     }
-    Ok(())
 }
 
 /// Waits until the Secret of a JoinTokenRequest exists, and says what it waits for.

@@ -13,6 +13,7 @@ fn the_page_of_its_flags_is_current() -> anyhow::Result<()> {
             "down",
             "describe",
             "kubeconfig",
+            "access",
             "token",
             "backup",
             "restore",
