@@ -4,15 +4,16 @@ use std::time::Duration;
 
 use anyhow::{Context as _, Result, bail, ensure};
 use api::HostedCluster;
+use cluster_api::names::LABEL_CLUSTER_NAME;
 use futures::future::{join_all, try_join_all};
-use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod};
+use k8s_openapi::api::core::v1::{PersistentVolumeClaim, Pod, Secret};
 use kube::api::ApiResource;
 use serde_json::Value;
 use tokio::time::Instant;
 
 use crate::find::{Found, Target, find};
 use crate::management::{Management, kind, refusal};
-use crate::object::{WORKER, condition, is_deleting, items, name, owner, text, uid};
+use crate::object::{WORKER, condition, is_deleting, items, label, name, owner, text, uid};
 use crate::output::{self, Progress};
 
 /// A worker that takes longer is probably on a node that does not answer.
@@ -46,6 +47,7 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
         if let Some(hosted) = &found.hosted {
             report_volumes(management, hosted).await;
         }
+        report_keys(management, name(object)).await;
         anyhow::Ok(())
     });
     let failures: Vec<_> =
@@ -143,4 +145,25 @@ async fn report_volumes(management: &Management, hosted: &Value) {
             management.kubectl("delete pvc", &kept)
         ));
     }
+}
+
+/// The manager keeps the keys if data outlives the cluster, also in an external database.
+async fn report_keys(management: &Management, cluster: &str) {
+    // Whoever may not read the Secret need not hear of it.
+    let Ok(Some(keys)) = management.get(&kind::<Secret>(), &format!("{cluster}-encryption")).await else {
+        return;
+    };
+    if label(&keys, LABEL_CLUSTER_NAME) != Some(cluster) || is_deleting(&keys) {
+        return;
+    }
+    // They may be those of another cluster with this name.
+    for kind in [kind::<HostedCluster>(), kind::<cluster_api::Cluster>()] {
+        if matches!(management.get(&kind, cluster).await, Ok(Some(_))) {
+            return;
+        }
+    }
+    output::note(&format!(
+        "Its encryption keys are kept, because its stored Secrets are unreadable without them. Once that data is gone: {}",
+        management.kubectl("delete secret", name(&keys))
+    ));
 }

@@ -215,3 +215,12 @@ fn a_pod_gets_one_line_of_its_log_and_a_remedy_that_fits() {
     let text = with(&["Ready False -", "ContainersReady True -"], json!({"spec": {"nodeName": "n0"}}));
     assert!(text.contains("node n0 has stopped reporting"), "{text}");
 }
+
+#[test]
+fn a_key_rotation_is_shown_once_and_is_not_taken_for_the_cause_of_an_outage() {
+    let rotating = "SecretsEncrypted False AddingKey 1 of 2 API servers have the key";
+    let findings = super::why::of(&hosted(&[rotating, "Available False NotAvailable it is down"]), &[]);
+    assert_eq!(findings.iter().map(|it| &*it.reason).collect::<Vec<_>>(), ["AddingKey", "NotAvailable"]);
+    assert_eq!(findings[0].next, api::reasons::cluster::secrets_encrypted::ADDING_KEY.next);
+    assert_eq!(super::why::of(&hosted(&[rotating]), &[&findings[0]]), []);
+}

@@ -2,7 +2,7 @@
 //! closest to it.
 
 use api::reasons::cluster::control_plane_functional::{NO_READY_REPLICAS, NOT_FOUND};
-use api::reasons::cluster::{resilient, storage_available};
+use api::reasons::cluster::{resilient, secrets_encrypted, storage_available};
 use api::reasons::machine::{api_server_healthy, up_to_date};
 use api::reasons::remote_machine::host_key_verified;
 use api::reasons::{self, FALSE_WHEN_WELL};
@@ -18,7 +18,12 @@ const SUMMARIES: [&str; 3] = ["Available", "Ready", "MachinesReady"];
 /// Conditions of Cluster API that have a cause of their own.
 const OF_CLUSTER_API: [&str; 4] = ["Paused", "Deleting", "TopologyReconciled", "HealthCheckSucceeded"];
 /// Reasons that are worth knowing, but explain no failure.
-const REMARKS: [&str; 5] = [
+const REMARKS: [&str; 10] = [
+    secrets_encrypted::ADDING_KEY.name,
+    secrets_encrypted::SWITCHING_KEY.name,
+    secrets_encrypted::REWRITING.name,
+    secrets_encrypted::WAITING_FOR_SNAPSHOT.name,
+    secrets_encrypted::REWRITE_FAILED.name,
     resilient::NODE_ADDRESS.name,
     resilient::QUORUM_IN_ONE_PLACE.name,
     storage_available::ALMOST_FULL.name,
@@ -73,8 +78,10 @@ impl Finding {
 
 /// `below` has the findings of the parts of this object.
 pub fn of(object: &Value, below: &[&Finding]) -> Vec<Finding> {
-    let below: Vec<_> = below.iter().copied().filter(|it| it.is_cause()).collect();
     let (mut own, summaries) = of_conditions(object);
+    // A K0smotronControlPlane also repeats the remarks of its Cluster.
+    own.retain(|it| !below.iter().any(|other| other.reason == it.reason && other.why == it.why));
+    let below: Vec<_> = below.iter().copied().filter(|it| it.is_cause()).collect();
     // The pods say better why none is Ready.
     own.retain(|it| below.is_empty() || it.reason != NO_READY_REPLICAS);
     // Of findings with the same message, one with a remedy stays.

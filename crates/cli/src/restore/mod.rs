@@ -5,6 +5,7 @@ mod course;
 mod request;
 #[cfg(test)]
 mod tests;
+mod warnings;
 
 use std::io::IsTerminal as _;
 use std::time::Duration;
@@ -54,6 +55,8 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
         text(snapshot, "/spec/clusterName"),
         backup::time(snapshot)
     ));
+    let access = management.command("access", &options.name.to_string());
+    output::note(&warnings::of(&control_plane.object, &access).join("\n"));
     ensure!(
         options.yes || agrees("Restore it?")?,
         "nothing was changed; to restore without a question, pass --yes"

@@ -4,7 +4,7 @@ use api::backup::REINITIALIZE;
 use serde_json::{Value, json};
 
 use super::course::{Course, Next, awaits_deletion};
-use super::{asked, choose, request};
+use super::{asked, choose, request, warnings};
 
 /// `status reason [offered value [annotation]]`
 fn state(text: &str) -> Value {
@@ -138,4 +138,18 @@ fn the_variable_is_changed_only_in_a_cluster_that_has_it() {
         changed(json!([other, {"name": "restore", "value": 1}])),
         Some(vec![other, json!({"name": "restore", "value": 2})])
     );
+}
+
+#[test]
+fn every_restore_warns_of_revoked_tokens_and_one_with_the_users_own_keys_also_of_those() {
+    let config = json!({"spec": {"api": {"extraArgs": {"encryption-provider-config": "/keys"}}}});
+    for (kind, spec, has_keys) in [
+        ("Cluster", json!({"secretsEncryption": {"keyGeneration": 1}}), false),
+        ("Cluster", json!({"k0sConfig": config}), true),
+        ("K0smotronControlPlane", json!({"k0sConfig": config, "replicas": "unreadable"}), true),
+        ("K0sControlPlane", json!({"k0sConfigSpec": {"k0s": config}}), true),
+    ] {
+        let text = warnings::of(&json!({"kind": kind, "spec": spec}), "").concat();
+        assert_eq!((text.contains("revoked"), text.contains("every key")), (true, has_keys), "{spec}");
+    }
 }

@@ -116,9 +116,14 @@ pub fn belongs(object: &Value, cluster: Option<&str>) -> bool {
     })
 }
 
-/// The containers that have a log, and whether it is that of their former run.
+/// The audit log says who did what, and may have the bodies of requests, which no scrubbing could recognize.
+pub fn is_audit(pod: &Value, container: &Value) -> bool {
+    label(pod, "app") == Some("k0smotron") && container["name"] == "audit"
+}
+
+/// The containers that have a log to save, and whether it is that of their former run.
 pub fn runs(pod: &Value) -> impl Iterator<Item = (&str, bool)> {
-    containers(pod).flat_map(|container| {
+    containers(pod).filter(|it| !is_audit(pod, it)).flat_map(|container| {
         let now = container["state"]["waiting"].is_null().then_some(false);
         let former = container["lastState"]["terminated"].is_object().then_some(true);
         now.into_iter().chain(former).map(|previous| (text(container, "/name"), previous))

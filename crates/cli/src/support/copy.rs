@@ -7,6 +7,7 @@ use api::kinds::{Kind, Version};
 use api::time_to_live::DELETE_AFTER;
 use serde_json::{Map, Value, json};
 
+use super::collect::{is_audit, remove_messages};
 use crate::object::{name, text};
 
 /// Managed fields are missing here, because they repeat the keys of maps.
@@ -107,6 +108,11 @@ impl Copier {
             self.withhold(&object["spec"]["topology"]["variables"]);
         }
         copy["status"] = object["status"].clone();
+        // The message of a container that has crashed can be the end of its log.
+        for list in ["initContainerStatuses", "containerStatuses"] {
+            let containers = copy["status"].get_mut(list).and_then(Value::as_array_mut).into_iter().flatten();
+            containers.filter(|it| is_audit(object, it)).for_each(remove_messages);
+        }
         copy
     }
 

@@ -31,6 +31,7 @@ impl Scrubber {
         patterns.extend(
             of_specs.iter().chain(&of_secrets).flat_map(|it| passwords_in_urls(it)).map(str::to_owned),
         );
+        patterns.extend(of_secrets.iter().flat_map(|it| encryption_keys(it)).map(str::to_owned));
         patterns.retain(|it| it.len() >= SHORTEST && !names.contains(it));
         let first_name = patterns.len();
         patterns.extend(names.into_iter().filter(|it| !it.is_empty()));
@@ -115,4 +116,10 @@ fn keys_of_snapshots(text: &str) -> impl Iterator<Item = (usize, usize)> {
 
 fn passwords_in_urls(text: &str) -> impl Iterator<Item = &str> {
     users_in_urls(text).filter_map(|(start, end)| Some(text[start..end].split_once(':')?.1))
+}
+
+/// The words that are 32 bytes in base64, like the keys in an EncryptionConfiguration.
+fn encryption_keys(file: &str) -> impl Iterator<Item = &str> {
+    let words = file.split(|it: char| !it.is_ascii_alphanumeric() && !"+/=".contains(it));
+    words.filter(|it| it.len() == 44 && it.ends_with('='))
 }

@@ -115,3 +115,34 @@ fn workers_in_pods_belong_to_their_cluster() {
     let pod = json!({"kind": "Pod", "metadata": {"labels": {"app": "k0smotron-worker", "cluster": "a"}}});
     assert_eq!([None, Some("a"), Some("b")].map(|it| super::collect::belongs(&pod, it)), [true, true, false]);
 }
+
+#[test]
+fn the_audit_log_of_a_control_plane_is_neither_read_nor_quoted() {
+    let audit = json!({"name": "audit", "lastState": {"terminated": {"exitCode": 1, "message": PASSWORD}}});
+    let status = json!({"initContainerStatuses": [audit], "containerStatuses": [{"name": "controller"}]});
+    let pod = |app| json!({"kind": "Pod", "metadata": {"labels": {"app": app}}, "status": status});
+    assert_eq!(super::runs(&pod("k0smotron")).collect::<Vec<_>>(), [("controller", false)]);
+    assert_eq!(super::runs(&pod("shop")).count(), 3);
+    let text = all_text(&Collected { objects: vec![pod("k0smotron")], ..Collected::default() });
+    assert!(!text.contains(PASSWORD) && text.contains("exitCode"), "{text}");
+}
+
+#[test]
+fn a_key_that_encrypts_secrets_is_in_no_bundle_even_if_a_log_has_it() {
+    let encoded = |bytes: &[u8]| base64::engine::general_purpose::STANDARD.encode(bytes);
+    let key = encoded(&[0xfb; 32]);
+    for file in [json!({"keys": [{"secret": key}]}).to_string(), format!("keys:\n- secret: {key}\n")] {
+        let data = encoded(file.as_bytes());
+        let text = all_text(&Collected {
+            objects: vec![
+                json!({"kind": "Secret", "metadata": {"name": "shop-encryption"}, "data": {"file": data}}),
+            ],
+            logs: vec![("pod".into(), format!("bad key {key}"))],
+            ..Collected::default()
+        });
+        assert!(
+            !text.contains(&key) && !text.contains(&data) && text.contains("bad key <removed>"),
+            "{text}"
+        );
+    }
+}
