@@ -1,4 +1,4 @@
-//! CAs, certificates, service account keys and kubeconfigs.
+//! CAs, certificates, service account keys, encryption keys and kubeconfigs.
 //!
 //! Promises: k0s, Kubernetes and etcd accept everything that is generated here. Everything that a user provides is used
 //! as it is, or refused with a reason: any type of key that k0s accepts, in the formats PKCS#1, PKCS#8 or SEC1, with a
@@ -16,6 +16,7 @@ mod certificates;
 mod digest;
 mod error;
 mod key;
+mod keyring;
 mod kubeconfig;
 mod names;
 mod pem_blocks;
@@ -34,6 +35,7 @@ pub use certificates::{
 pub use digest::{ca_digest, certificates_digest};
 pub use error::PkiError;
 pub use key::KeyKind;
+pub use keyring::{Keyring, KeyringFact};
 pub use kubeconfig::{ClientKubeconfig, Credentials, Kubeconfig};
 pub use pinned::{generate_pinned, generate_token};
 pub use secret::SecretBytes;

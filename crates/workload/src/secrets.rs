@@ -5,6 +5,7 @@ use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt as _;
 use kube::api::{ApiResource, DynamicObject};
+use pki::{Keyring, KeyringFact};
 use reconcile::{Cache, Context, Pairs};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -32,6 +33,9 @@ pub struct SecretFact {
     pub value_size: usize,
     /// `tls.crt` or `tls.key` has a byte order mark, behind which Go programs find no PEM block.
     pub marked: bool,
+    /// The encryption keys that it has.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub keyring: Option<Box<KeyringFact>>,
 }
 
 impl From<&Secret> for SecretFact {
@@ -56,6 +60,9 @@ impl From<&Secret> for SecretFact {
             server: kubeconfig.map(|kubeconfig| kubeconfig.server),
             marked: [certificate, value("tls.key")].into_iter().flatten().any(is_marked),
             value_size: value("value").map_or(0, <[u8]>::len),
+            keyring: value(Keyring::CONFIG)
+                .and_then(|config| Keyring::parse(config, value(Keyring::ROTATION)))
+                .map(|ring| Box::new(ring.fact().clone())),
         }
     }
 }

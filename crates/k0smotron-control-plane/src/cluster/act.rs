@@ -3,6 +3,7 @@
 
 mod dynamic_config;
 mod from_go;
+mod keyring;
 mod recovery;
 
 use anyhow::{Context as _, anyhow, bail};
@@ -100,6 +101,10 @@ pub(super) async fn act(
         Action::RestoreKeys(snapshot) => hosted.restore_keys(reconcile, &situation, snapshot).await,
         Action::RevokeOldTokens => hosted.revoke_old_tokens(reconcile, seen).await,
         Action::ReplaceCas => recovery::replace_cas(reconcile, &situation).await,
+        Action::ChangeKeyring(change) => {
+            encryption::write(reconcile, hosted.key_place(reconcile), seen.keyring(), *change).await
+        }
+        Action::RewriteSecrets(pass) => hosted.rewrite_secrets(&reconcile.key, pass).await,
         Action::PrepareConversion(set) => hosted.prepare_conversion(reconcile, set).await,
         Action::EndCronJob => hosted.end_cron_job(reconcile, seen).await,
         Action::Promote(id) => hosted.promote(&situation, id).await,
@@ -211,9 +216,9 @@ impl Hosted {
         if Source::of(credentials.as_ref()) != situation.seen.source {
             bail!("the credentials for the database have changed meanwhile");
         }
-        reconcile
-            .create(&config_secret(wanted, name, &discovered, credentials.as_ref()).map_err(invalid)?)
-            .await
+        let mut secret = config_secret(wanted, name, &discovered, credentials.as_ref()).map_err(invalid)?;
+        self.add_keyring(wanted, &mut secret).await?;
+        reconcile.create(&secret).await
     }
 
     /// Issues the kubeconfig with the CA of the cluster, so that nothing must be read from a pod.

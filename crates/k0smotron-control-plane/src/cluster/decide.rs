@@ -33,7 +33,7 @@
 //! 14. Otherwise there is nothing to do.
 //!
 //! Rules 6, 8 and 9 wait while a CA or a certificate is missing or wrong, because a new pod could not start, or would
-//! start with a CA that nobody trusts (H-9).
+//! start with a CA that nobody trusts (H-9). The steps for encryption keys go along with rules 13 and 14 (H-102).
 //!
 //! [`deletion`] is rule 1, [`super::validation::errors`] finds what rule 2 speaks of, and [`decide`] has the others. If the
 //! pods run in another cluster, the rules in `plan/hosting.rs` come first. Before all of them, `plan/from_go.rs` takes over a

@@ -73,6 +73,7 @@ pub async fn run(context: Context, options: Options) {
         snapshots,
         workloads,
         references,
+        rewrites: encryption::Rewrites::default(),
         memory: Mutex::default(),
     });
     gauges::register(context.metrics(), &primary, management.secrets.clone());
@@ -198,6 +199,7 @@ impl Controller for Clusters {
         let management = &self.here.management;
         management.memory.lock().unwrap_or_else(PoisonError::into_inner).remove(key);
         management.references.forget(key);
+        management.rewrites.forget(key);
         self.elsewhere.forget(key);
     }
 }

@@ -50,6 +50,7 @@ pub use super::model::observed::{
 };
 pub use super::model::storage::Source;
 pub(super) use members::targets;
+pub(super) use recovery::has_control_plane;
 
 /// How long a reconcile waits for the nodes of a hosting cluster when they are first needed.
 const FIRST_LIST: Duration = Duration::from_secs(10);
@@ -99,12 +100,14 @@ async fn read_inputs(
     if seen.sets().any(|set| set.fact.recorded) {
         hosted.read_by_go_labels(reconcile, seen).await?;
     }
+    hosted.read_key_secret(seen).await?;
     hosted.choose_spec(seen, reconcile).await?;
     read_nodes(hosted, seen).await;
     foreign_objects::set_aside(seen);
     hosted.read_recovery(reconcile, seen).await?;
     let parts: Vec<_> = validation::wanted(seen).iter().flat_map(inventory::needed).collect();
     hosted.read_secrets(reconcile, seen, &parts).await?;
+    hosted.read_pending_snapshot(reconcile, seen).await?;
     hosted.read_foreign_objects(reconcile, seen, &parts).await
 }
 
@@ -165,6 +168,7 @@ pub(super) fn itself(hosted: &Hosted, reconcile: &Reconcile<HostedCluster>) -> O
         requests: deleted.map(|_| requests_for(hosted, &origin.uid)).unwrap_or_default(),
         pushed,
         push_failed,
+        rewrite: hosted.management.rewrites.observe(&reconcile.key),
         origin,
         ..Observed::default()
     }

@@ -4,6 +4,7 @@ pub(super) mod action;
 mod data;
 mod from_go;
 mod hosting;
+mod keyring;
 mod objects;
 mod prune;
 mod prune_routes;
@@ -138,6 +139,7 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
     // A record is deleted only if live reads confirm that its StatefulSet exists.
     plan.disruptive |= replacement::records(seen)
         .any(|record| plan.effects.contains(&remove::<Secret>(seen, &record.name, &record.uid)));
+    keyring::accompany(&mut plan, situation, &step);
     recovery::accompany(&mut plan, situation, &step);
     plan.effects.extend(recovery::record_cas(situation));
     if !plan.disruptive && !seen.recovery.is_paused {
@@ -350,6 +352,7 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
                 replacement::pods_without_set(seen).map(|pod| remove::<Pod>(seen, &pod.name, &pod.uid));
             let effects = pods
                 .chain(claims)
+                .chain(keyring::removal(seen))
                 .chain(hosting::remove_root_owner(seen))
                 .chain([Effect::RemoveFinalizer])
                 .collect();
@@ -382,6 +385,7 @@ fn delete(seen: &Observed, deletion: &Deletion) -> ClusterPlan {
         plan.next = until(seen, *at);
     }
     if *deletion == Deletion::RemoveFinalizer {
+        plan.events.extend(keyring::kept(seen));
         let kept: Vec<_> = retention::kept(seen).map(|claim| claim.name.as_str()).collect();
         if !kept.is_empty() {
             let message = format!("these PVCs stay: {}", kept.join(", "));

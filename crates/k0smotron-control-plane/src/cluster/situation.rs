@@ -33,6 +33,7 @@ use super::rules::pods::rollout::{Expiry, Rollout};
 use super::rules::pods::{correction, hibernation, surge, upgrade, window};
 use super::rules::recovery::phases::Recovery;
 use super::rules::recovery::{new_cas, request};
+use super::rules::rotation;
 use super::rules::spec::validation;
 use super::rules::storage::growth::{self, Growth};
 use super::rules::storage::loss::{self, Loss};
@@ -60,6 +61,8 @@ pub struct Situation<'a> {
     pub loss: Option<Loss>,
     /// How far a restore, a final Snapshot or new CAs are.
     pub recovery: Recovery,
+    /// The next step for the encryption keys.
+    pub(super) rotation: encryption::Next,
     /// Why the version of the spec is not followed.
     pub blocked: Option<String>,
     /// The pod template of the control plane, once it can be built.
@@ -118,6 +121,7 @@ impl<'a> Situation<'a> {
             loss: loss::of(seen, &wanted),
             recovery: new_cas::next(seen, &wanted, &certificates)
                 .unwrap_or_else(|| Recovery::of(seen, &wanted)),
+            rotation: rotation::next(seen, &wanted),
             wanted,
             service,
             exposure,
@@ -259,6 +263,7 @@ impl<'a> Situation<'a> {
         if hibernation::applies(seen)
             || self.conversion == Conversion::Stopping
             || hibernation::waits_for_data_source(seen, self.template.as_ref())
+            || rotation::keeps_down(seen, self.template.as_ref().map(|it| &it.body))
             || self.membership.as_ref().is_some_and(|etcd| hibernation::waits_for_etcd(seen, etcd))
         {
             self.replicas = 0;

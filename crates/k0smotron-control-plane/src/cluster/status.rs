@@ -36,6 +36,7 @@ pub fn of(situation: &Situation<'_>, step: &Step) -> StatusAndConditions {
     let seen = situation.seen;
     let mut conditions = conditions::of(situation, step);
     conditions.extend(hazards::of(situation));
+    conditions.extend(situation.rotation.condition());
     let mut status = with_counts(seen);
     status.restore = recovery::add(situation, &mut conditions);
     status.upgrade_blocked_by =

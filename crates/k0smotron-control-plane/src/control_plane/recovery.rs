@@ -1,6 +1,6 @@
 //! The conditions about backups, restores and moves: those of the `k0smotron.io` Cluster, and what only Machines show.
 
-use api::reasons::cluster::{ready_to_move, restoring};
+use api::reasons::cluster::{ready_to_move, restoring, secrets_encrypted};
 use api::reasons::snapshot::backup_ready;
 use api::restore::RestoreStatus;
 use cluster_api::conditions::find;
@@ -54,10 +54,10 @@ pub fn record_guards_move(observed: &Observed) -> bool {
 
 /// Those that the `k0smotron.io` Cluster has.
 pub fn conditions(observed: &Observed) -> impl Iterator<Item = Condition> {
-    TYPES.into_iter().filter_map(|type_| {
+    TYPES.into_iter().chain([secrets_encrypted::TYPE]).filter_map(|type_| {
         let hosted = observed.hosted.as_ref().filter(|hosted| hosted.ours)?;
         let theirs = find(&hosted.status.conditions, type_)?;
-        // Users wait for these two, and must not act on the answer to a former spec.
+        // Users wait for the others, and must not act on the answer to a former spec.
         let current = Some(theirs).filter(|_| !hosted.is_behind || type_ == backup_ready::TYPE);
         let mut condition = copied(type_, current, api::reasons::control_plane::restoring::UNKNOWN);
         if condition.reason == restoring::RESTORED && !observed.node_gone.is_empty() {

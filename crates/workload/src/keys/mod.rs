@@ -8,6 +8,7 @@
 
 mod background;
 mod issue;
+pub mod on_host;
 mod owners;
 mod rules;
 #[cfg(feature = "snapshots")]

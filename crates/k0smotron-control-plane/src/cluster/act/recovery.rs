@@ -20,6 +20,7 @@ use crate::cluster::objects::inventory::Kind;
 use crate::cluster::objects::{etcd, secrets};
 use crate::cluster::rules::recovery::phases::WantedJob;
 use crate::cluster::rules::recovery::{new_cas, new_volume, request};
+use crate::cluster::rules::rotation;
 use crate::cluster::rules::storage::claims;
 use crate::cluster::situation::Situation;
 use crate::join_token_request::is_revoked;
@@ -86,6 +87,10 @@ impl Hosted {
         for ca in request::missing_keys(seen, wanted) {
             let pair = keys::sealed_pair(&opened.keys, ca.as_str()).context("the Snapshot has changed")?;
             reconcile.create_new(&secrets::pair(wanted, &wanted.certificate_secret(ca), &pair, None)).await?;
+        }
+        if let Some(generation) = rotation::generation(seen) {
+            encryption::restore(reconcile, self.key_place(reconcile), opened.keyring.as_ref(), generation)
+                .await?;
         }
         Ok(true)
     }

@@ -31,6 +31,7 @@ pub(super) struct Management {
     pub snapshots: snapshot_access::Snapshots,
     pub workloads: WorkloadClusters,
     pub references: References,
+    pub rewrites: encryption::Rewrites,
     pub memory: Mutex<HashMap<Key, Memory>>,
 }
 

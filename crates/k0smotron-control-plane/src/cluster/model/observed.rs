@@ -131,6 +131,9 @@ pub struct Observed {
     pub pushed: Option<DynamicConfigStatus>,
     /// The last attempt to apply it, if that failed.
     pub push_failed: Option<PushFailure>,
+    /// How far this process has rewritten the Secrets of the workload cluster.
+    #[serde(skip)]
+    pub rewrite: encryption::Progress,
 }
 
 /// The spec that a cluster follows (H-3).
@@ -229,6 +232,16 @@ impl Observed {
     /// The Secret of this name.
     pub fn secret(&self, name: &str) -> Option<&Seen<SecretFact>> {
         self.secrets.iter().find(|secret| secret.name == name)
+    }
+
+    /// The Secret with the encryption keys.
+    pub(crate) fn key_secret(&self) -> Option<&Seen<SecretFact>> {
+        self.secret(&encryption::secret_name(&self.origin.name))
+    }
+
+    /// The keys in it.
+    pub(crate) fn keyring(&self) -> Option<&pki::KeyringFact> {
+        self.key_secret()?.fact.keyring.as_deref()
     }
 
     /// The Service of this name.

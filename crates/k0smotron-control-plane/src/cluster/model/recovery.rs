@@ -23,6 +23,10 @@ pub struct RecoveryFacts {
     pub passed_over: Option<String>,
     /// The digests of the CAs in the Snapshot to restore, by type, or why it cannot be opened.
     pub keys: Option<Result<BTreeMap<String, String>, String>>,
+    /// The encryption keys in that Snapshot.
+    pub keyring: Option<pki::KeyringFact>,
+    /// A Snapshot that is being taken, if encryption keys are changing.
+    pub pending: Option<String>,
     /// Another cluster that has the data of the Snapshot in the spec.
     pub has_twin: bool,
     /// The Jobs of restores.

@@ -110,6 +110,8 @@ pub struct Wanted<'a> {
     pub flags: Vec<String>,
     /// The script that starts k0s, if patches change it.
     pub script: Option<String>,
+    /// The stamp of the encryption keys. It follows their Secret, so that no former spec brings back former keys.
+    pub keys: Option<String>,
     /// The user's k0s configuration.
     pub config: k0s::ClusterConfig,
     /// The name of the data volume, which is also that of its PVC.
@@ -216,6 +218,7 @@ impl<'a> Wanted<'a> {
             monitoring_images,
             flags,
             script: None,
+            keys: None,
             config,
             data_name,
             storage: Storage::of(spec, &source),

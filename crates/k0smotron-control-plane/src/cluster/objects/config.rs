@@ -2,6 +2,7 @@
 
 use api::defaults::KINE_PLACEHOLDER;
 use api::hosted::ServiceType;
+use api::security::{ENCRYPTION_FLAG, KEYRING_IN_POD, Runs, add_audit_flags};
 use cluster_api::ValidationError;
 use k0s::{Feature, digest, sorted};
 use k8s_openapi::ByteString;
@@ -140,6 +141,12 @@ fn generated(
             "konnectivity": {"externalAddress": konnectivity_address(wanted)},
         }));
     }
+    if wanted.keys.is_some() {
+        config.merge_spec(json!({"api": {"extraArgs": {ENCRYPTION_FLAG: KEYRING_IN_POD}}}));
+    }
+    if wanted.spec.audit_policy().is_some() {
+        add_audit_flags(&mut config, Runs::InPod);
+    }
     let mut storage = super::storage::config(wanted, source);
     for field in ["extraArgs", "rawArgs"].into_iter().filter(|_| wanted.spec.passes_kine_arguments(&config)) {
         if let Some(arguments) = config.get(&format!("storage.kine.{field}")) {
@@ -226,6 +233,8 @@ pub fn revision(
     // k0s reads its whole file at a start, so a restart that a user asks for should bring the current configuration.
     parts.extend(wanted.restart_at().0.map(|at| json!(at)));
     parts.extend(wanted.runs_nats().then(|| json!(nats::config(wanted))));
+    parts.extend(wanted.spec.audit_policy());
+    parts.extend(wanted.keys.as_ref().map(|stamp| json!({"keys": stamp})));
     let text = sorted(&json!(parts)).to_string();
     Ok(hex::encode(&Sha256::digest(text)[..REVISION_BYTES]))
 }
@@ -262,6 +271,9 @@ pub fn config_secret(
     }
     if wanted.runs_nats() {
         files["nats.conf"] = nats::config(wanted).into();
+    }
+    if let Some(policy) = wanted.spec.audit_policy() {
+        files["audit-policy.json"] = pretty(&policy).into();
     }
     let mut body = json!({"type": "Opaque", "immutable": true, "stringData": files});
     if let Some(Credentials::Etcd(contents)) = credentials {

@@ -56,6 +56,9 @@ pub fn control_plane(wanted: &Wanted<'_>, source: Option<&str>) -> String {
             json!({"enabled": true, "prometheus": prometheus, "proxy": proxy, "patches": customise::digest(wanted, &[MONITORING])})
         }),
         "restartAt": wanted.restart_at().0,
+        // As text, because an empty value has a meaning in a rule.
+        "audit": spec.audit_policy().and(spec.audit.as_ref()).map(|audit| sorted(&json!(audit)).to_string()),
+        "keys": wanted.keys,
     }))
 }
 

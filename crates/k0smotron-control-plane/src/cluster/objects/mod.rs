@@ -2,6 +2,7 @@
 //! that an object that is as it should be is recognised without a request.
 
 pub mod additions;
+mod audit;
 pub mod config;
 pub mod control_plane;
 pub mod customise;
@@ -11,6 +12,7 @@ mod eviction;
 mod hurry;
 pub mod inputs;
 pub(super) mod inventory;
+pub(super) mod keyring;
 pub mod konnectivity;
 pub mod manifests;
 pub mod monitoring;

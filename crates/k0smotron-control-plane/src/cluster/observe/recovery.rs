@@ -29,7 +29,7 @@ pub(super) fn secrets_to_move(cluster: &HostedCluster, seen: &Observed) -> Optio
     Some(names.into_iter().filter(|name| reconcile::is_object_name(name)).cloned().collect())
 }
 
-fn has_control_plane(cluster: &HostedCluster) -> bool {
+pub(in crate::cluster) fn has_control_plane(cluster: &HostedCluster) -> bool {
     cluster.owner_references().iter().any(|owner| owner.kind == "K0smotronControlPlane")
 }
 
@@ -69,10 +69,26 @@ impl Hosted {
         let target = validation::wanted(seen).ok().and_then(|wanted| request::target(seen, &wanted));
         if let Some(name) = target.filter(|name| seen.stored(name).is_some()) {
             let opened = snapshots.image().await?.and(snapshots.open(&key.namespace, name).await?);
+            seen.recovery.keyring =
+                opened.as_ref().ok().and_then(|it| Some(it.keyring.as_ref()?.fact().clone()));
             seen.recovery.keys = Some(opened.map(|opened| {
                 let digest = |ca: &String| Some((ca.clone(), sealed_digest(&opened.keys, ca)?));
                 opened.keys.cluster.keys().filter_map(digest).collect()
             }));
+        }
+        Ok(())
+    }
+
+    pub(super) async fn read_pending_snapshot(
+        &self,
+        reconcile: &Reconcile<HostedCluster>,
+        seen: &mut Observed,
+    ) -> anyhow::Result<()> {
+        let rotates =
+            |ring: &pki::KeyringFact| !ring.rewritten || seen.spec.key_generation() > Some(ring.generation);
+        if seen.keyring().is_some_and(rotates) && (seen.spec.backup.is_some() || seen.data_record().is_some())
+        {
+            seen.recovery.pending = self.management.snapshots.pending(reconcile, &reconcile.key.name).await?;
         }
         Ok(())
     }

@@ -1,6 +1,7 @@
 //! Secrets that the cache lacks, because users or other tools have created them without our label.
 
 use api::HostedCluster;
+use cluster_api::names::LABEL_CLUSTER_NAME;
 use k8s_openapi::api::core::v1::Secret;
 use reconcile::Reconcile;
 
@@ -9,7 +10,7 @@ use crate::cluster::clients::hosted::Hosted;
 use crate::cluster::model::facts::Seen;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::inventory::{Item, Kind, Part};
-use crate::cluster::rules::certificates;
+use crate::cluster::rules::{certificates, rotation};
 
 impl Hosted {
     /// The Secret of this name, with its data.
@@ -19,6 +20,16 @@ impl Hosted {
         name: &str,
     ) -> anyhow::Result<Option<Secret>> {
         reconcile::read_secret(self.context.client(), namespace, name).await
+    }
+
+    /// Comes before the others, because it decides whether the spec is valid.
+    pub(super) async fn read_key_secret(&self, seen: &mut Observed) -> anyhow::Result<()> {
+        if rotation::applies(seen) && seen.key_secret().is_none() {
+            let found =
+                self.read_secret(&seen.origin.namespace, &encryption::secret_name(&seen.origin.name)).await?;
+            seen.secrets.extend(found.map(|it| Seen::uncached(&it, (&it).into())));
+        }
+        Ok(())
     }
 
     /// Reads the Secrets of CAs, certificates, the kubeconfig and the SQL database that the cache lacks. From then on
@@ -61,6 +72,12 @@ impl Hosted {
             } else if !name.starts_with(&format!("{}-", key.name)) {
                 followed.push(name);
             }
+        }
+        if seen
+            .key_secret()
+            .map_or_else(|| rotation::applies(seen), |it| !it.labels.contains_key(LABEL_CLUSTER_NAME))
+        {
+            followed.push(encryption::secret_name(&key.name));
         }
         in_management.extend(database::secret_of(&seen.spec).map(|(name, _)| name.to_owned()));
         in_management.extend(super::recovery::secrets_to_move(&reconcile.object, seen).into_iter().flatten());

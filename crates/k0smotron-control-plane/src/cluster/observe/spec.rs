@@ -1,6 +1,7 @@
 //! Which spec is followed. Only this module replaces the observed one, by the functions in `rules/spec/followed.rs`.
 
 use api::{HostedCluster, HostedControlPlaneSpec};
+use cluster_api::ValidationError;
 use reconcile::Reconcile;
 
 use super::database::read_source;
@@ -34,6 +35,14 @@ impl Hosted {
             return Ok(());
         }
         let mut errors = validation::errors(seen);
+        if seen.spec.key_generation().is_some()
+            && seen.keyring().is_none()
+            && self.recorded_spec(reconcile).await?.is_some_and(|it| it.own_encryption_flag())
+        {
+            let remedy = "cannot replace your own encryption-provider-config, because the manager lacks its keys; decrypt \
+                the Secrets and remove that flag first";
+            errors.push(ValidationError::new("spec.secretsEncryption", "", remedy));
+        }
         let mut retry = None;
         if errors.is_empty()
             && !accepted::is_recorded(seen)

@@ -49,12 +49,16 @@ pub enum Action {
     StartJob(WantedJob),
     /// Delete the one with this name and uid.
     RemoveJob(String, String),
-    /// Create the missing CAs from this Snapshot.
+    /// Take the missing CAs and encryption keys from this Snapshot.
     RestoreKeys(String),
     /// Delete the revoked join tokens that a restore has brought back.
     RevokeOldTokens,
     /// Generate the CAs again.
     ReplaceCas,
+    /// Take this step with the encryption keys.
+    ChangeKeyring(encryption::Change),
+    /// Go on with this rewrite of the workload cluster's Secrets.
+    RewriteSecrets(String),
     /// Make this StatefulSet of the Go implementation ready for our apply.
     PrepareConversion(String),
     /// Delete its CronJob that defragments etcd.

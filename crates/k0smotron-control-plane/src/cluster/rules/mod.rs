@@ -2,6 +2,7 @@
 
 pub mod certificates;
 pub mod extent;
+pub mod rotation;
 
 /// Where the API is reached.
 pub mod address {

@@ -16,6 +16,7 @@ impl Situation<'_> {
         let held_back = self.blocked.is_some()
             || self.certificates.problem.is_some()
             || self.seen.source.missing().is_some()
+            || self.rotation.holds_servers()
             // Otherwise one version could follow another that has never run.
             || hibernation::applies(self.seen)
             // The pods mount the Secrets of all CAs, so none can start before those exist.

@@ -6,7 +6,7 @@ use api::reasons::cluster::{
     available, certificates_available as certificates, config_applied, control_plane_exposed as exposed,
     control_plane_functional as functional, control_plane_scaling as scaling,
     control_plane_up_to_date as up_to_date, deleting, etcd_healthy, hosting_cluster_reachable as reachable,
-    kubeconfig_secret_available as kubeconfig, reconciled,
+    kubeconfig_secret_available as kubeconfig, reconciled, secrets_encrypted,
 };
 use cluster_api::{Reason, ValidationError};
 use reconcile::{Condition, ConditionStatus};
@@ -26,6 +26,7 @@ use crate::cluster::rules::from_go::{conversion, keys};
 use crate::cluster::rules::nodes::dead;
 use crate::cluster::rules::pods::rollout::{Restart, Rollout};
 use crate::cluster::rules::pods::{fallback, hibernation};
+use crate::cluster::rules::rotation;
 use crate::cluster::rules::spec::{accepted, preview, validation};
 use crate::cluster::rules::storage::{database_in_pod, volumes};
 use crate::cluster::situation::Situation;
@@ -81,6 +82,7 @@ pub(super) fn last_observed(seen: &Observed) -> impl Iterator<Item = Condition> 
         scaling::TYPE,
         up_to_date::TYPE,
         etcd_healthy::TYPE,
+        secrets_encrypted::TYPE,
     ];
     let of_deletion = (!seen.deleting).then_some(deleting::TYPE);
     types.into_iter().chain(of_deletion).filter_map(|type_| {
@@ -137,10 +139,17 @@ fn available(parts: &[Condition]) -> Condition {
 }
 
 fn kept_asleep(situation: &Situation<'_>) -> Option<Condition> {
-    let message = "the cluster stays hibernated, because its pods could only start with the former data source; the \
-        other conditions tell what holds back the new one";
-    hibernation::waits_for_data_source(situation.seen, situation.template.as_ref())
-        .then(|| Condition::new(functional::TYPE, false, functional::HIBERNATED, message))
+    let (seen, template) = (situation.seen, situation.template.as_ref());
+    let what = if hibernation::waits_for_data_source(seen, template) {
+        "data source"
+    } else {
+        rotation::keeps_down(seen, template.map(|it| &it.body)).then_some("keyring")?
+    };
+    let message = format!(
+        "the cluster stays hibernated, because its pods could only start with the former {what}; the other conditions tell \
+         what holds back the new one"
+    );
+    Some(Condition::new(functional::TYPE, false, functional::HIBERNATED, message))
 }
 
 fn functional(seen: &Observed) -> Condition {

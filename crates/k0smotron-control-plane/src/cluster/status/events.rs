@@ -3,7 +3,8 @@
 use api::reasons::cluster::{
     available, certificates_available, config_applied, control_plane_exposed, control_plane_functional,
     control_plane_scaling, control_plane_up_to_date, etcd_healthy, events as event,
-    kubeconfig_secret_available, nodes_available, reconciled, resilient, restoring, storage_available,
+    kubeconfig_secret_available, nodes_available, reconciled, resilient, restoring, secrets_encrypted,
+    storage_available,
 };
 use cluster_api::Reason;
 use reconcile::{Condition, ConditionStatus, Effect, Event, PublishWhen};
@@ -17,7 +18,9 @@ use crate::cluster::situation::Situation;
 /// which needs no warning.
 pub fn of_conditions(conditions: &[Condition]) -> Vec<Event> {
     /// Reasons that mean that something has failed or that a user must act.
-    const WARNINGS: [Reason; 35] = [
+    const WARNINGS: [Reason; 37] = [
+        secrets_encrypted::KEYS_UNUSABLE,
+        secrets_encrypted::REWRITE_FAILED,
         nodes_available::NODE_DOWN,
         nodes_available::MOST_NODES_DOWN,
         nodes_available::VOLUME_STRANDED,

@@ -61,8 +61,15 @@ fn restoring(situation: &Situation<'_>, offered: &mut Option<String>) -> Option<
     let Situation { seen, wanted, recovery, .. } = situation;
     let (phase, asked) = (seen.data_phase(), seen.spec.snapshot_to_restore());
     let newer = seen.recovery.passed_over.as_ref().map(|it| format!("{it}; ")).unwrap_or_default();
+    let keys = if seen.spec.own_encryption_flag()
+        && seen.data_record().is_none_or(|it| it.restored.as_deref() != asked)
+    {
+        "your encryption-provider-config must have the keys from the time of the Snapshot, or no API server starts; "
+    } else {
+        ""
+    };
     let condition = |status: bool, reason, message: String| {
-        Some(Condition::new(reasons::TYPE, status, reason, format!("{newer}{message}")))
+        Some(Condition::new(reasons::TYPE, status, reason, format!("{newer}{keys}{message}")))
     };
     let mut how = |snapshot| {
         format!("set the annotation {REINITIALIZE}={}", offered.insert(request::confirmation(seen, snapshot)))

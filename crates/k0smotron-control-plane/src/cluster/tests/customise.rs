@@ -282,3 +282,27 @@ fn a_patch_may_not_make_an_object_too_large_for_the_caches() {
         reconciled(&patched(new(""), ("StatefulSet", "control-plane"), "json", &operations));
     assert!(reason == "InvalidPatch" && message.contains("values; use at most 5000"), "{message}");
 }
+
+#[test]
+fn h41_the_audit_sidecar_can_be_resized_but_the_log_cannot_be_bypassed() {
+    let with = |pod: &str| new(&format!("audit: {{enabled: true}}\npodTemplate: {{spec: {{{pod}}}}}"));
+    let set = applied(&with("initContainers: [{name: audit, resources: {limits: {cpu: '1'}}}]"), SET);
+    let template = &set["spec"]["template"];
+    assert_eq!(
+        template["spec"]["initContainers"][0]["resources"]["limits"],
+        json!({"cpu": "1", "memory": "64Mi"})
+    );
+    assert!(
+        template["metadata"]["annotations"].to_string().contains("kmc-one-audit"),
+        "autoscalers may evict the pod"
+    );
+
+    let (_, message) = reconciled(&with("containers: [{name: audit, image: a}]"));
+    assert!(message.contains("rename yours"), "{message}");
+    let flag =
+        json!([{"op": "add", "path": "/spec/template/spec/containers/0/args/-", "value": "--config=/own"}]);
+    for (seen, is_refused) in [(with(""), true), (new(""), false)] {
+        let (_, message) = reconciled(&patched(seen, ("StatefulSet", "control-plane"), "json", &flag));
+        assert_eq!(message.contains("--config must stay"), is_refused, "{message}");
+    }
+}

@@ -3,11 +3,12 @@
 
 use std::path::Path;
 
+use api::security::{AUDIT_POLICY_FILE, KEYRING_IN_POD};
 use serde_json::{Map, Value, json};
 
 use crate::cluster::model::labels::{COMPONENT, OURS};
 use crate::cluster::model::names::SQLITE_DATA;
-use crate::cluster::objects::nats;
+use crate::cluster::objects::{audit, nats};
 
 /// The labels by which objects are found.
 const LABELS: [&str; 6] = [
@@ -47,6 +48,7 @@ pub(super) fn restore(changed: &mut Value, original: &Value) -> Result<Vec<Strin
             needed.extend(with_data.filter_map(|mount| mount["name"].as_str()));
             guard.volumes(&needed)?;
             guard.nothing_hides_the_data()?;
+            guard.audit_and_encryption()?;
         }
         "Service" => {
             // The members of etcd find each other by the headless one.
@@ -159,6 +161,36 @@ impl Guard<'_> {
         let mut added = list(changed).filter(|mount| !list(original).any(|known| known == *mount));
         let hidden = added.find_map(|mount| mount["mountPath"].as_str().filter(|path| has_data(path)));
         hidden.map_or(Ok(()), |path| Err(format!("a mount at {path} would hide the data of the cluster")))
+    }
+
+    /// Both depend on the generated configuration. And a pod cannot have two containers with the sidecar's name.
+    fn audit_and_encryption(&self) -> Result<(), String> {
+        let [changed, original] = [&*self.changed, self.original].map(|set| &set["spec"]["template"]["spec"]);
+        let has_file = |path: &str| {
+            list(&original["containers"][0]["volumeMounts"])
+                .any(|it| it["name"] == "k0s-config" && it["mountPath"] == path)
+        };
+        let config = |pod: &Value| {
+            let words = ["command", "args"].into_iter().flat_map(|field| list(&pod["containers"][0][field]));
+            k0s::config_file(&words.filter_map(Value::as_str).collect::<Vec<_>>()).map(str::to_owned)
+        };
+        if (has_file(AUDIT_POLICY_FILE) || has_file(KEYRING_IN_POD)) && config(changed) != config(original) {
+            return Err(
+                "--config must stay as it is, or spec.audit and spec.secretsEncryption would have no effect"
+                    .to_owned(),
+            );
+        }
+        let has_name = |pod: &Value, field: &str| list(&pod[field]).any(|it| it["name"] == audit::CONTAINER);
+        if has_file(AUDIT_POLICY_FILE)
+            && has_name(changed, "initContainers")
+            && has_name(changed, "containers")
+        {
+            return Err(
+                "spec.audit adds the container audit; change it under initContainers, or rename yours"
+                    .to_owned(),
+            );
+        }
+        Ok(())
     }
 
     /// These volumes, and their mounts in the main container, must be as they were.

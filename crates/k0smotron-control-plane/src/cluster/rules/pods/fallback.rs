@@ -18,6 +18,7 @@ use crate::cluster::objects::etcd::minor;
 use crate::cluster::objects::script;
 use crate::cluster::objects::template::{DATA_SOURCE, ENDPOINT, INPUTS, TRUSTED_CAS, Template};
 use crate::cluster::rules::from_go::kept;
+use crate::cluster::rules::rotation;
 
 /// Annotation: the template before this one, until a pod of this one has been Ready.
 pub const LAST_GOOD: &str = "k0smotron.io/last-good-template";
@@ -166,7 +167,8 @@ impl<'a> Change<'a> {
         let mut started = self.updated().filter(|pod| pod.fact.running_since.is_some() || has_crashed(pod));
         self.set.fact.replicas > 0
             && FINAL.iter().all(|key| from.annotations.get(*key) == to.annotations.get(*key))
-            && config_secret(&to.body["spec"]).is_none_or(|name| self.seen.secret(&name).is_some())
+            && config_secret(&to.body["spec"])
+                .is_none_or(|name| self.seen.secret(&name).is_some() && rotation::allows(self.seen, &to.body))
             && started.all(|pod| version.is_some() && minor(&pod.fact.image) == version)
     }
 

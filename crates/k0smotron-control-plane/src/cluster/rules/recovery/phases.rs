@@ -43,7 +43,7 @@ pub enum DataStep {
     TakeFinal(String),
     /// Delete the PVCs that the record releases.
     DeleteClaims,
-    /// Create the missing CAs from this Snapshot.
+    /// Take the missing CAs and encryption keys from this Snapshot.
     RestoreKeys(String),
     /// Create the PVC for this restore.
     CreateClaim(String),

@@ -12,9 +12,9 @@ use crate::cluster::model::observed::Observed;
 use crate::cluster::model::storage::Location;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::etcd::minor;
-use crate::cluster::rules::certificates;
 use crate::cluster::rules::pods::{hibernation, upgrade};
 use crate::cluster::rules::storage::{claims, database_in_pod, space};
+use crate::cluster::rules::{certificates, rotation};
 
 /// Whether this is a new cluster that must start from its Snapshot.
 pub fn is_for_new_cluster(seen: &Observed) -> bool {
@@ -103,6 +103,10 @@ pub fn fit(seen: &Observed, wanted: &Wanted<'_>, stored: &Stored) -> Result<(), 
         return Err("it was taken of controllers on machines; restore it into a K0sControlPlane".to_owned());
     }
     let keys = seen.recovery.keys.as_ref().ok_or("it has not been opened yet")?.as_ref()?;
+    let (generation, sealed) = (rotation::generation(seen), seen.recovery.keyring.as_ref());
+    if let Some(why) = encryption::misfit(&seen.origin.name, generation, rotation::found(seen), sealed) {
+        return Err(why);
+    }
     for ca in wanted.storage.cas() {
         let (name, theirs) = (wanted.certificate_secret(ca), keys.get(ca.as_str()));
         match seen.secret(&name) {

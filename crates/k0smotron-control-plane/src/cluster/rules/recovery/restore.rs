@@ -13,6 +13,7 @@ use super::phases::{DataStep, RETRY, Recovery, Rules, WantedJob};
 use super::{copies, request};
 use crate::cluster::model::data_record::{DataPhase, DataRecord};
 use crate::cluster::model::facts::{ClaimFact, Seen};
+use crate::cluster::rules::rotation;
 use crate::cluster::rules::storage::claims;
 
 impl Rules<'_> {
@@ -102,7 +103,7 @@ impl Rules<'_> {
         }
         let filling =
             Recovery::report(reasons::FILLING_VOLUME, format!("preparing a PVC for Snapshot {snapshot}"));
-        if !request::missing_keys(seen, wanted).is_empty() {
+        if !request::missing_keys(seen, wanted).is_empty() || rotation::lacks_restored_keys(seen) {
             return filling.with(DataStep::RestoreKeys(snapshot.to_owned()));
         }
         let Some(claim) = new.first() else { return filling.with(DataStep::CreateClaim(restore)) };

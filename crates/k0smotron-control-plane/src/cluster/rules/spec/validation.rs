@@ -11,6 +11,7 @@ use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::{Operator, Running, Wanted, config_error};
 use crate::cluster::objects::template::NETWORK;
 use crate::cluster::objects::{config, sample, script};
+use crate::cluster::rules::rotation;
 use crate::cluster::rules::storage::{database_in_pod, volumes};
 
 /// All errors of the spec.
@@ -33,6 +34,7 @@ pub fn errors(seen: &Observed) -> Vec<ValidationError> {
         Err(errors) => errors,
     };
     let mut errors = ValidationError::merge(seen.errors.clone(), own);
+    errors.extend(rotation::error(seen));
     errors.extend(seen.routes.obstacle.as_ref().map(|obstacle| obstacle.explained().1.clone()));
     errors
 }
@@ -71,7 +73,8 @@ pub fn wanted(seen: &Observed) -> Result<Wanted<'_>, Vec<ValidationError>> {
         source_in_pod: seen.storage().is_in_pod(),
         is_new: !seen.has_run(),
     };
-    let wanted = Wanted::of(seen.origin.clone(), &seen.spec, &running, &seen.operator)?;
+    let mut wanted = Wanted::of(seen.origin.clone(), &seen.spec, &running, &seen.operator)?;
+    wanted.keys = seen.keyring().map(pki::KeyringFact::stamp);
     let mut errors = changed_network(seen, &wanted);
     errors.extend(volumes::replaced(seen, &wanted));
     errors.extend(database_in_pod::changed_mount(seen, &wanted));

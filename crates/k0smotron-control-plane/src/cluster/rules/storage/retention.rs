@@ -88,6 +88,12 @@ pub fn kept(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
     ours(seen).filter(|claim| !is_deleted(seen, claim))
 }
 
+/// Whether any PVC stays, also one of a former cluster of this name.
+pub(in crate::cluster) fn any_stays(seen: &Observed) -> bool {
+    let goes = |claim: &Seen<ClaimFact>| without_owner(seen).any(|it| it.uid == claim.uid);
+    seen.claims.iter().any(|claim| !claim.deleting && !goes(claim))
+}
+
 /// PVCs that must be deleted one by one. Garbage collection deletes those that a StatefulSet still owns.
 pub fn without_owner(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
     // A deletion in the foreground removes the StatefulSets before such a one gets its label.

@@ -92,7 +92,7 @@ impl World {
         }
     }
 
-    fn carry_out(&mut self, effect: &Effect<Action>) {
+    pub fn carry_out(&mut self, effect: &Effect<Action>) {
         let seen = &mut self.seen;
         match effect {
             Effect::Apply(map) if kind(map) == "ConfigMap" && map.name_any().ends_with("-data") => {

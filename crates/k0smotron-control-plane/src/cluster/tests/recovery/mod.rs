@@ -1,6 +1,9 @@
 //! Restores, moves and new CAs (H-90 to H-94).
 
 mod cases;
+mod key_cases;
+mod key_model;
+mod key_world;
 mod manager;
 mod model;
 mod world;

@@ -1,0 +1,67 @@
+//! The steps for the encryption keys. They go along with a plan that only declares objects, and pods follow them by
+//! ordinary rollouts.
+
+use std::time::Duration;
+
+use api::reasons::cluster::{events as event, secrets_encrypted};
+use encryption::{Change, Next as Rotation};
+use k8s_openapi::api::core::v1::Secret;
+use reconcile::{Effect, Event, Next};
+
+use super::action::Action;
+use super::{ClusterPlan, remove, until};
+use crate::cluster::decide::Step;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::storage::Location;
+use crate::cluster::rules::rotation::{has_lasting_data, outlives_cluster};
+use crate::cluster::situation::Situation;
+
+pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Step) {
+    if !matches!(step, Step::Wait(..) | Step::Settled) {
+        return;
+    }
+    let seen = situation.seen;
+    // At its deletion the spec may name another storage, which was never followed.
+    plan.independent.extend(mark(seen).filter(|_| has_lasting_data(seen)));
+    match &situation.rotation {
+        Rotation::Write(change) => {
+            plan.effects.push(Effect::Act(Action::ChangeKeyring(*change)));
+            plan.disruptive = true;
+            if matches!(change, Change::Create(..) | Change::Add(_))
+                && seen.storage().location() == Location::External
+            {
+                let name = encryption::secret_name(&seen.origin.name);
+                let message = format!(
+                    "back up Secret {name}: the database needs its new key, which no earlier backup has"
+                );
+                plan.events.push(Event::warning(secrets_encrypted::ADDING_KEY, message));
+            }
+        }
+        Rotation::Rewrite(pass, _) => {
+            plan.independent.push(Effect::Act(Action::RewriteSecrets(pass.clone())));
+            plan.next = Next::In(Duration::ZERO);
+        }
+        Rotation::Wait(.., Some(at)) => plan.next = plan.next.or_sooner(until(seen, *at)),
+        _ => {}
+    }
+}
+
+fn mark(seen: &Observed) -> Option<Effect<Action>> {
+    let secret =
+        seen.keyring().and(seen.key_secret()).filter(|it| it.annotation(encryption::KEEP).is_none())?;
+    Some(encryption::keep(&seen.origin.namespace, &seen.origin.name, &secret.uid))
+}
+
+/// Deletes the keys with the cluster. If data stays, no later cluster of this name may delete them either.
+pub(super) fn removal(seen: &Observed) -> Option<Effect<Action>> {
+    let secret = seen.keyring().and(seen.key_secret())?;
+    if outlives_cluster(seen) { mark(seen) } else { Some(remove::<Secret>(seen, &secret.name, &secret.uid)) }
+}
+
+pub(super) fn kept(seen: &Observed) -> Option<Event> {
+    let secret = seen.keyring().and(seen.key_secret()).filter(|_| outlives_cluster(seen))?;
+    Some(Event::normal(
+        event::DATA_KEPT,
+        format!("Secret {} stays, because it decrypts the data that stays", secret.name),
+    ))
+}

@@ -1,0 +1,118 @@
+//! Encryption keys that are new, lost, outdated or no longer needed (H-102).
+
+use encryption::{Change, Start};
+use serde_json::json;
+
+use super::super::settled::{ETCD, SQLITE, condition, last_valid, settled};
+use super::super::world::{after, effects, exposed, named, reconciled, with_keys, with_spec};
+use super::key_world::KeyWorld;
+use super::world::ON_CLAIM;
+use crate::cluster::model::facts::SecretFact;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::plan::plan;
+
+const ON: &str = "\nsecretsEncryption: {keyGeneration: 1}";
+const TYPE: &str = "SecretsEncrypted";
+
+fn rotated(mut it: KeyWorld) -> KeyWorld {
+    it.raise();
+    assert!(it.reaches(TYPE, "Encrypted"), "{}", it.says(TYPE));
+    it
+}
+
+fn changes_nothing(seen: &Observed) -> bool {
+    let next = plan(seen);
+    !next.disruptive && after(seen.clone(), &next).control_plane == seen.control_plane
+}
+
+#[test]
+fn a_new_cluster_gets_its_key_before_its_first_pod() {
+    for (spec, start) in [(ETCD, "Empty"), (SQLITE, "WithData")] {
+        let all = effects(&plan(&exposed(with_keys(with_spec(&[spec, ON].concat())))));
+        assert!(all.contains(&format!("ChangeKeyring(Create({start}, 1))")), "{all:?}");
+        assert!(all.iter().all(|it| !it.contains("StatefulSet")), "{all:?}");
+    }
+}
+
+#[test]
+fn a_key_secret_that_is_lost_or_outdated_restarts_nothing() {
+    let first = rotated(KeyWorld::new(ON_CLAIM));
+    let mut it = rotated(first.clone());
+    it.raise();
+    for (ring, cause) in [(None, "is missing"), (first.ring, "has the keys")] {
+        it.ring = ring;
+        assert!(
+            it.says(TYPE).starts_with("KeysUnusable") && it.says(TYPE).contains(cause),
+            "{}",
+            it.says(TYPE)
+        );
+        assert!(changes_nothing(&it.observed()));
+    }
+}
+
+#[test]
+fn a_spec_without_the_field_is_invalid_and_as_the_last_valid_one_keeps_the_keys() {
+    let mut it = rotated(KeyWorld::new(ON_CLAIM));
+    it.world.seen.spec.secrets_encryption = None;
+    assert!(it.says("Reconciled").contains("cannot be lowered or removed; set it to 1"));
+    it.world.seen.followed = last_valid(Vec::new());
+    assert!(it.says(TYPE).starts_with("Encrypted") && changes_nothing(&it.observed()));
+}
+
+#[test]
+fn sqlite_on_an_empty_dir_is_not_encrypted_later() {
+    let seen = Observed { spec: with_spec(&[SQLITE, ON].concat()).spec, ..settled(SQLITE) };
+    assert!(
+        condition(&plan(&seen), "Reconciled").message.contains("only at creation") && changes_nothing(&seen)
+    );
+}
+
+#[test]
+fn a_restored_cluster_stays_down_while_its_template_lacks_the_keys() {
+    let mut it = rotated(rotated(KeyWorld::new(ON_CLAIM)));
+    it.world.restore("old");
+    assert!(it.reaches("Restoring", "Starting"));
+    let version = it.world.seen.spec.version.replace("v1.39.0+k0s.0".into());
+    it.world.seen.status.version.clone_from(&version);
+    assert!(it.reaches("Available", "Hibernated") && it.says("Available").contains("former keyring"));
+    it.world.seen.spec.version = version;
+    assert!(it.reaches(TYPE, "Encrypted"));
+    assert_eq!(it.world.violation, None);
+}
+
+#[test]
+fn the_keys_are_deleted_only_with_the_data() {
+    let mut seen = rotated(KeyWorld::new(ETCD)).observed();
+    (seen.deleting, seen.control_plane, seen.etcd) = (true, None, None);
+    let deletes = |seen: &Observed| effects(&plan(seen)).contains(&"delete Secret one-encryption".to_owned());
+    assert!(!deletes(&seen) && effects(&plan(&seen)).concat().contains(encryption::KEEP));
+    seen.spec.storage = serde_json::from_value(json!({"etcd": {"autoDeletePVCs": true}})).unwrap();
+    assert!(deletes(&seen));
+    let mut inherited = seen.clone();
+    inherited.secrets.last_mut().unwrap().annotations.insert(encryption::KEEP.into(), "true".into());
+    assert!(!deletes(&inherited));
+    seen.origin.uid = "of a successor that has refused these PVCs".into();
+    assert!(!deletes(&seen));
+}
+
+#[test]
+fn the_right_keys_replace_those_with_which_a_cluster_has_never_served() {
+    let mut seen = exposed(with_keys(with_spec(&[ON_CLAIM, ON].concat())));
+    for key in [1, 2] {
+        let ring = Change::Create(Start::WithData, 1).apply(None, [key; 32]).fact().clone();
+        let fact = SecretFact { keyring: Some(Box::new(ring.clone())), ..SecretFact::default() };
+        seen.secrets.retain(|it| it.name != "one-encryption");
+        seen.secrets.push(named(&seen, "one-encryption", fact));
+        seen = reconciled(seen);
+        assert!(seen.control_plane.as_ref().unwrap().fact.template.contains(&ring.stamp()));
+    }
+}
+
+#[test]
+fn another_secret_of_that_name_matters_only_with_the_field() {
+    let mut seen = settled(ETCD);
+    seen.secrets.push(named(&seen, "one-encryption", SecretFact::default()));
+    assert_eq!(plan(&seen).conditions, plan(&settled(ETCD)).conditions);
+    seen.spec = with_spec(&[ETCD, ON].concat()).spec;
+    assert!(condition(&plan(&seen), "Reconciled").reason == "InvalidSpec" && changes_nothing(&seen));
+}

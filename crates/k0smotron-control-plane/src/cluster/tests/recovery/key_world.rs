@@ -1,0 +1,200 @@
+//! A [`World`] whose API servers write with the keys of their pod templates.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use encryption::Progress;
+use jiff::SignedDuration;
+use pki::Keyring;
+use reconcile::Effect;
+use serde_json::json;
+
+use super::world::World;
+use crate::cluster::act::Action;
+use crate::cluster::model::data_record::DataPhase;
+use crate::cluster::model::facts::{PodFact, SecretFact, Seen};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::objects::keyring::{KEYS, stamp};
+use crate::cluster::plan::plan;
+use crate::cluster::rules::rotation;
+
+pub const TYPO: &str = "--mistyped";
+
+/// A mistake that the rules could have.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Bug {
+    WritesAtOnce,
+    IgnoresDeadNodes,
+    IgnoresSnapshots,
+    TrustsTheCache,
+    SkipsTheRewrite,
+    RestoresNoKeys,
+}
+
+#[derive(Clone, Default)]
+pub struct KeyWorld {
+    pub world: World,
+    pub bug: Option<Bug>,
+    pub ring: Option<Keyring>,
+    /// The keys that the database needs.
+    pub needed: BTreeSet<String>,
+    /// The same for each Snapshot, from its beginning, and what it has sealed at its end.
+    copies: BTreeMap<String, BTreeSet<String>>,
+    sealed: BTreeMap<String, Option<Keyring>>,
+    /// New pods fail, whatever their template is.
+    pub pods_fail: bool,
+    pub failing: BTreeSet<String>,
+    /// What caches that are behind show of pods and Snapshots.
+    pub stale: Option<Box<Observed>>,
+}
+
+fn keys_of(pod: &Seen<PodFact>) -> impl Iterator<Item = &str> {
+    pod.annotation(KEYS).unwrap_or(Keyring::PLAIN).split(',')
+}
+
+impl KeyWorld {
+    pub fn new(spec: &str) -> Self {
+        let mut it =
+            Self { world: World::new(spec), needed: [Keyring::PLAIN.to_owned()].into(), ..Self::default() };
+        it.follow_snapshots();
+        it
+    }
+
+    pub fn raise(&mut self) {
+        let generation = rotation::generation(&self.world.seen).unwrap_or_default() + 1;
+        self.world.seen.spec.secrets_encryption =
+            serde_json::from_value(json!({"keyGeneration": generation})).unwrap();
+    }
+
+    pub fn observed(&self) -> Observed {
+        let mut seen = self.world.observed();
+        seen.secrets.extend(self.ring.as_ref().map(|ring| Seen {
+            name: "one-encryption".into(),
+            fact: SecretFact { keyring: Some(Box::new(ring.fact().clone())), ..SecretFact::default() },
+            ..Seen::default()
+        }));
+        let restored =
+            seen.data_record().and_then(|it| it.snapshot.as_deref()).or(seen.spec.snapshot_to_restore());
+        seen.recovery.keyring = restored.and_then(|name| self.opened(name)).map(|it| it.fact().clone());
+        let pending = seen.recovery.snapshots.iter().find(|(_, it)| it.is_pending());
+        seen.recovery.pending =
+            pending.filter(|_| self.bug != Some(Bug::IgnoresSnapshots)).map(|it| it.0.clone());
+        for pod in &mut seen.pods {
+            if self.failing.contains(&pod.uid) {
+                (pod.fact.ready_since, pod.fact.problem) = (None, Some("Error (exit code 1)".into()));
+            }
+            if self.bug == Some(Bug::IgnoresDeadNodes)
+                && self.world.cut_off.contains(&pod.name)
+                && let Some(set) = &seen.control_plane
+            {
+                pod.annotations.insert(KEYS.into(), stamp(&set.fact.template()).into());
+                (pod.fact.revision, pod.fact.ready_since) = (set.fact.update_revision.clone(), pod.created);
+            }
+        }
+        seen
+    }
+
+    fn opened(&self, snapshot: &str) -> Option<&Keyring> {
+        self.sealed.get(snapshot)?.as_ref().filter(|_| self.bug != Some(Bug::RestoresNoKeys))
+    }
+
+    /// Reason and message of a condition.
+    pub fn says(&self, type_: &str) -> String {
+        let found = plan(&self.observed()).conditions.into_iter().find(|it| it.type_ == type_);
+        found.map(|it| format!("{}: {}", it.reason, it.message)).unwrap_or_default()
+    }
+
+    /// A reconcile that is killed after so many effects.
+    pub fn reconcile(&mut self, effects: usize) {
+        let mut seen = self.observed();
+        if let Some(stale) = self.stale.clone() {
+            (seen.pods, seen.recovery.pending) = (stale.pods, stale.recovery.pending);
+        }
+        let next = plan(&seen);
+        let confirms = next.disruptive && self.stale.is_some() && self.bug != Some(Bug::TrustsTheCache);
+        if confirms && next.effects != plan(&self.observed()).effects {
+            return;
+        }
+        for effect in next.all_effects().take(effects) {
+            self.carry_out(effect, &seen);
+        }
+        if let Some(record) = self.world.seen.data_record()
+            && (seen.data_phase(), record.phase) == (DataPhase::Replacing, DataPhase::Starting)
+        {
+            self.needed = self.copies[record.snapshot.as_ref().unwrap()].clone();
+        }
+        self.follow_snapshots();
+    }
+
+    fn carry_out(&mut self, effect: &Effect<Action>, seen: &Observed) {
+        let key = self.world.number().to_be_bytes().repeat(8).try_into().unwrap();
+        match effect {
+            Effect::Act(Action::ChangeKeyring(change)) => {
+                self.ring = Some(change.apply(self.ring.take(), key));
+            }
+            Effect::Act(Action::RewriteSecrets(pass)) => {
+                let Some(writer) = self.writers().pop_first() else { return };
+                if self.bug != Some(Bug::SkipsTheRewrite) {
+                    self.needed = [writer].into();
+                }
+                self.world.seen.rewrite = Progress::complete(pass);
+            }
+            Effect::Act(Action::RestoreKeys(snapshot)) => {
+                let generation = rotation::generation(seen).unwrap();
+                self.ring =
+                    Some(encryption::restored(self.ring.clone(), self.opened(snapshot), generation, key));
+            }
+            _ => self.world.carry_out(effect),
+        }
+    }
+
+    /// Also pods that are not Ready may write.
+    fn writers(&self) -> BTreeSet<String> {
+        let incoming = self.ring.as_ref().and_then(|it| it.fact().incoming.as_deref());
+        let hasty = |name: &&str| self.bug == Some(Bug::WritesAtOnce) && Some(*name) == incoming;
+        let pods = self.world.seen.pods.iter();
+        pods.filter_map(|pod| keys_of(pod).find(hasty).or(keys_of(pod).next())).map(str::to_owned).collect()
+    }
+
+    /// Pods start, and all of them write.
+    pub fn kubernetes(&mut self) {
+        let known: Vec<_> = self.world.seen.pods.iter().map(|pod| pod.uid.clone()).collect();
+        self.world.seen.now += SignedDuration::from_secs(10);
+        self.world.kubernetes();
+        let seen = &mut self.world.seen;
+        for pod in seen.pods.iter_mut().filter(|pod| !known.contains(&pod.uid)) {
+            let set = &seen.control_plane.as_ref().unwrap().fact;
+            pod.annotations.insert(KEYS.into(), stamp(&set.template()).into());
+            self.failing.extend((self.pods_fail || set.template.contains(TYPO)).then(|| pod.uid.clone()));
+        }
+        self.needed.extend(self.writers());
+        let reads = |pod| self.needed.iter().all(|name| keys_of(pod).any(|it| it == name));
+        let all_read = self.world.seen.pods.iter().all(reads);
+        self.world.require(all_read, "an API server lacks a key");
+    }
+
+    pub fn follow_snapshots(&mut self) {
+        for (name, snapshot) in self.world.seen.recovery.snapshots.clone() {
+            let needed = self.copies.entry(name.clone()).or_insert_with(|| self.needed.clone());
+            if snapshot.spec.stored.is_some() {
+                let sealed = self.sealed.entry(name).or_insert_with(|| self.ring.clone()).clone();
+                let names = sealed.unwrap_or_else(Keyring::plain).fact().names.clone();
+                self.world.require(needed.iter().all(|it| names.contains(it)), "a Snapshot lacks a key");
+            }
+        }
+    }
+
+    pub fn finish_work(&mut self) {
+        self.world.finish_work(true);
+        self.follow_snapshots();
+    }
+
+    /// Nothing goes wrong until this condition begins with the text; `false` if it never does.
+    pub fn reaches(&mut self, type_: &str, text: &str) -> bool {
+        (0..80).any(|_| {
+            self.reconcile(usize::MAX);
+            self.kubernetes();
+            self.finish_work();
+            self.says(type_).starts_with(text)
+        })
+    }
+}
