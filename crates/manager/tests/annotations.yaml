@@ -24,9 +24,9 @@ sections:
       Set by the manager. Set it to `identity` only on an adopted Machine, to confirm that its API server has no
       `encryption-provider-config`.
   - name: k0smotron.io/keep-encryption-keys
-    place: Annotation on a K0sControlPlane
+    place: Annotation on the Secret `<cluster>-encryption`
     value: '`"true"`'
-    effect: Keeps the Secret `<cluster>-encryption` when the cluster is deleted. The manager may set it too.
+    effect: Keeps the keys when the cluster is deleted. The manager may set it too.
   - name: k0smotron.io/allow-downgrade
     place: Annotation on a K0sControlPlane or a `k0smotron.io` Cluster
     value: the target k0s version
