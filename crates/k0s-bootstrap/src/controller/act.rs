@@ -61,7 +61,8 @@ async fn make_data(
         let ours = restore::add(ours(parts, spec, endpoint, secrets)?, parts, source)?;
         super::stacks::add(ours, parts, spec, joins_or_restores)
     });
-    let data = data.await?;
+    let mut data = data.await?;
+    data.keys = super::server_files::stamp(&spec.cluster_config()?, &data.setup)?;
     let record = match &token {
         Some(token) => Some(token.activate(host).await?),
         None => None,

@@ -12,6 +12,7 @@ mod leave_unit;
 mod observe;
 mod plan;
 mod restore;
+mod server_files;
 mod setup;
 mod stacks;
 mod status;

@@ -6,7 +6,7 @@ use bootstrap_data::{Command, File, Permissions, Phase, Step};
 use k0s::{Feature, Storage, names};
 use pki::SecretBytes;
 
-use super::{guard, leave_unit};
+use super::{guard, leave_unit, server_files};
 use crate::host::content::Data;
 use crate::host::node_address;
 use crate::host::parts::Parts;
@@ -78,8 +78,9 @@ pub fn ours(
     );
     // k0s refuses to start a service that has failed, even if that was before the host was reset.
     let reset = format!("systemctl reset-failed {} >/dev/null 2>&1 || true", names::CONTROLLER_SERVICE);
+    ours.start.push(Step { phase: Phase::Install, command: Command::run(install) });
+    ours.start.extend(server_files::hand_over(&config));
     ours.start.extend([
-        Step { phase: Phase::Install, command: Command::run(install) },
         Step { phase: Phase::Start, command: Command::Script(reset) },
         Step { phase: Phase::Start, command: Command::run([&binary, "start"]) },
     ]);

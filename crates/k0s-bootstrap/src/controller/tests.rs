@@ -15,6 +15,7 @@ use super::{Action, Observed, address};
 use crate::host::{content::Data, decide::HostStep, parts::Parts, setup::setup, testing::merge};
 
 mod node_address;
+mod server_files;
 
 const NOW: &str = "2026-01-01T00:00:00Z";
 

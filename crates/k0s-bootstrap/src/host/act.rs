@@ -115,7 +115,7 @@ impl Hosts {
         };
         let (setup, format, text) = user_data(&parts, &contents, ours(&parts)?, given)?;
         let content = content::digests(&config.uid, &contents).filter(|_| S::ROLE == k0s::Role::Controller);
-        let data = Rendered { setup, format, text, inputs: None, content };
+        let data = Rendered { setup, format, text, inputs: None, content, keys: None };
         data.check_size(&parts, &contents)?;
         Ok(data)
     }

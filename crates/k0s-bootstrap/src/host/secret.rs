@@ -12,6 +12,7 @@ use kube::Resource as _;
 use kube::api::DynamicObject;
 use reconcile::{LARGEST_SECRET, ObjectId, Reconcile};
 use serde_json::json;
+use workload::keys::on_host::ENCRYPTION_KEYS;
 
 use super::act::labels;
 use super::content::Data;
@@ -35,6 +36,8 @@ pub struct Rendered {
     pub inputs: Option<String>,
     /// The referenced content in it, which a control plane may follow.
     pub content: Option<workload::ContentDigests>,
+    /// The value of [`ENCRYPTION_KEYS`].
+    pub keys: Option<String>,
 }
 
 impl Rendered {
@@ -133,6 +136,7 @@ fn data_secret<S: Spec>(
     annotations.extend(
         data.content.as_ref().map(|it| (workload::REFERENCED_CONTENT.to_owned(), json!(it).to_string())),
     );
+    annotations.extend(data.keys.clone().map(|stamp| (ENCRYPTION_KEYS.to_owned(), stamp)));
     let setup = to_json(&data.setup);
     let data = [
         (SECRET_KEY_VALUE, data.text.expose()),
