@@ -42,6 +42,20 @@ pub async fn act(
         Action::Recovery(action) => {
             return Box::pin(recovery::act(controller, reconcile, (observed, cluster), *action)).await;
         }
+        Action::WriteKeyring(change) => {
+            return encryption::write(
+                reconcile,
+                key_secret(controller, observed),
+                observed.keyring.ring(),
+                *change,
+            )
+            .await;
+        }
+        Action::RewriteSecrets(pass) => {
+            controller.rewrites.step(&reconcile.key, controller.workloads.of(&key, false).await?, pass).await;
+            // After a change no status is written, and a rewrite may take many turns.
+            return Ok(false);
+        }
         Action::RecordClusterId => {
             let id = format!("kube-system:{}", workload().await?.uid().await.required()?);
             let what = ObjectId::of::<Cluster>(&key.namespace, &key.name);
@@ -108,6 +122,10 @@ pub async fn act(
         }
     }
     Ok(true)
+}
+
+fn key_secret<'a>(controller: &'a ControlPlanes, observed: &'a Observed) -> encryption::Place<'a> {
+    encryption::Place { client: &controller.client, cluster: observed.cluster_name(), moves: true }
 }
 
 /// k0s gets stuck on a member without a lease, so the member goes first. The ControlNode goes last, because after a

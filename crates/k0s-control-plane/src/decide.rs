@@ -11,7 +11,7 @@ use workload::keys;
 use crate::model::{FINALIZER, Observed};
 use crate::rules::obstacles::{creation_obstacle, spec_obstacle, topology_obstacle};
 use crate::rules::repair::{self, Repair};
-use crate::rules::{adoption, endpoint, objects, recovery, refused, restore, tunnel, version};
+use crate::rules::{adoption, endpoint, keyring, objects, recovery, refused, restore, tunnel, version};
 
 /// What is done next.
 #[derive(Debug, PartialEq)]
@@ -26,6 +26,7 @@ pub enum Step<'a> {
     /// So does the adoption of running controllers.
     Adoption(adoption::Step),
     GenerateCas,
+    WriteKeyring(encryption::Change),
     /// Record what the Go implementation has left.
     TakeOver,
     /// Record the number of controllers that a repair restores, or remove that record.
@@ -41,10 +42,12 @@ pub enum Step<'a> {
 /// 3. It has no finalizer: add it.
 /// 4. A Machine has another owner: change nothing. One lacks our current owner reference or hook: adopt it.
 /// 5. The spec has no version: write one. Controllers run that we did not install: follow `adoption`. A Snapshot is
-///    being restored: follow `recovery`. A new cluster has no CAs: generate them.
+///    being restored: follow `recovery`. A new cluster has no CAs: generate them. The keyring is due for a step:
+///    write it.
 /// 6. A controller is lost, and no Machine can be made from the spec: follow `repair`.
 /// 7. Do what the rules for members say, but neither create a Machine that could not work, nor delete one for it, nor
-///    delete the one through whose tunnel client the cluster is managed. Do neither while a new endpoint is silent.
+///    delete the one through whose tunnel client the cluster is managed. Do neither while a new endpoint is silent,
+///    or while the hosts may have the only copies of the keyring.
 pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     let has_finalizer = |name| observed.object.finalizers().iter().any(|one| one == name);
     if observed.is_paused() {
@@ -83,6 +86,11 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     if obstacle.is_none() && matches!(observed.keys.action, Some(keys::Action::GenerateCas(_))) {
         return Step::GenerateCas;
     }
+    if obstacle.is_none()
+        && let encryption::Next::Write(change) = keyring::next(observed, facts)
+    {
+        return Step::WriteKeyring(change);
+    }
     if let Some(step) = repair(observed, facts) {
         return step;
     }
@@ -100,6 +108,7 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
             Some((reconciled::MEMBER_WITHOUT_MACHINE, why))
         }
         _ if step.needs_new_machine() => creation_obstacle(observed),
+        membership::Step::Delete(_) => keyring::obstacle(observed),
         membership::Step::StartUpdate(_) => topology_obstacle(observed),
         membership::Step::Settled => {
             refused::impossible_change(observed).map(|why| (reconciled::CHANGE_REFUSED, why))

@@ -64,6 +64,8 @@ struct ControlPlanes {
     templates: Referred<serde_json::Value>,
     init_locks: Cache<()>,
     keys: Keys,
+    secrets: Cache<workload::SecretFact>,
+    rewrites: encryption::Rewrites,
     content: content::Watches,
     snapshots: Snapshots,
     etcd_image: String,
@@ -104,6 +106,8 @@ pub async fn run_with_etcd_image(
         templates: Referred::new(&context, kept::template),
         init_locks: context.cache(ApiResource::erase::<ConfigMap>(&()), INIT_LOCKS, reconcile::nothing),
         keys,
+        secrets: workload::secrets(&context),
+        rewrites: encryption::Rewrites::default(),
         content: sources,
         snapshots,
         etcd_image,
@@ -132,6 +136,7 @@ pub async fn run_with_etcd_image(
         )
         .by(&controller.machine_pools, by_label(&primary, |change| change.after.is_none()))
         .by(&controller.init_locks, by_label(&primary, |_| true))
+        .by(&controller.secrets, by_label(&primary, observe::keyring::matters))
         .optional(
             &controller.health_checks,
             move |change| {
@@ -202,6 +207,7 @@ impl Controller for ControlPlanes {
         self.workloads.forget(key, &self.wake);
         self.expiries.forget(key);
         self.keys.forget(key);
+        self.rewrites.forget(key);
         self.pushes.forget(key);
     }
 }

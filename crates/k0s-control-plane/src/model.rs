@@ -5,6 +5,7 @@ pub mod adoption;
 pub mod annotations;
 mod facts;
 pub mod kept;
+pub mod keyring;
 mod machine;
 mod observed;
 pub mod patch;

@@ -3,6 +3,7 @@
 mod adoption;
 pub mod content;
 mod creation;
+pub mod keyring;
 mod new_endpoint;
 mod original;
 mod outage;
@@ -47,6 +48,7 @@ pub async fn observe(
         });
     }
     read_machines(controller, reconcile, &mut observed).await?;
+    Box::pin(keyring::observe(controller, reconcile, &mut observed)).await?;
     let Some(cluster) = observed.cluster.clone().filter(|_| !observed.is_deleting()) else {
         controller.workloads.forget(&reconcile.key, &controller.wake);
         return Ok(observed);

@@ -20,8 +20,8 @@ use crate::model::patch::{annotate, id, if_unchanged, record};
 use crate::model::recovery::Action::HandOver;
 use crate::model::{Action, Observed, OwnMachine, annotations};
 use crate::rules::{
-    adoption, certificates, config, content, copy, endpoint, health_paths, in_place, label, machine_template,
-    objects, ranges, recovery, restore, tunnel, up_to_date,
+    adoption, certificates, config, content, copy, endpoint, health_paths, in_place, keyring, label,
+    machine_template, objects, ranges, recovery, restore, tunnel, up_to_date,
 };
 use crate::status::Report;
 use crate::{messages, take_over, upkeep};
@@ -46,6 +46,10 @@ pub fn plan(observed: &Observed) -> OwnPlan {
             vec![record(observed, &json!({ REPAIR_TO: size.map(|it| it.to_string()) }))]
         }
         Step::GenerateCas => Vec::from_iter(observed.keys.action.clone().map(Action::Keys).map(Effect::Act)),
+        Step::WriteKeyring(change) => {
+            plan.events.extend(keyring::backup_warning(observed, *change));
+            vec![Effect::Act(Action::WriteKeyring(*change))]
+        }
         Step::Members(step) => {
             plan.events.extend(event(step).map(|reason| Event::normal(reason, &message)));
             effects(observed, &facts, step).unwrap_or_default()
@@ -78,6 +82,7 @@ pub fn plan(observed: &Observed) -> OwnPlan {
         plan.independent.extend(observed.joined().filter_map(pass_on_addresses));
         plan.independent.extend(observed.joined().filter_map(|it| certificates::record(observed, it)));
         plan.independent.extend(observed.machines.iter().filter_map(|it| content::record(observed, it)));
+        add_encryption(&mut plan, observed, &facts);
     }
     add_recovery(&mut plan, observed, &facts);
     plan.events.extend(tunnel::route_event(observed));
@@ -89,7 +94,7 @@ pub fn plan(observed: &Observed) -> OwnPlan {
         .chain(content::warnings(observed))
         .chain(health_paths::warning(observed));
     plan.events.extend(warnings.map(|warning| Event { publish: PublishWhen::New, ..warning }));
-    plan.next = upkeep::next(observed, &facts).or_sooner(recovery::next(observed));
+    plan.next = upkeep::next(observed, &facts).or_sooner(recovery::next(observed)).or_sooner(plan.next);
 
     let compared = up_to_date::compare(observed);
     let report = Report { observed, facts: &facts, members: Members::of(&facts), compared, reason, message };
@@ -123,6 +128,16 @@ fn before_take_over(mut plan: OwnPlan, observed: &Observed, facts: &Facts, reaso
         }
     }
     plan
+}
+
+fn add_encryption(plan: &mut OwnPlan, observed: &Observed, facts: &Facts) {
+    let next = keyring::next(observed, facts);
+    plan.next = keyring::look_again(observed, &next);
+    plan.independent.extend(observed.machines.iter().filter_map(|it| keyring::record(observed, it)));
+    plan.independent.extend(keyring::keep(observed));
+    if let encryption::Next::Rewrite(pass, _) = next {
+        plan.independent.push(Effect::Act(Action::RewriteSecrets(pass)));
+    }
 }
 
 /// The steps of a restore that hold nothing up, so that a Job which cannot be created delays no repair.
@@ -229,9 +244,11 @@ fn effects(observed: &Observed, facts: &Facts, step: &membership::Step) -> Optio
                 let deletion = (!machine.object.is_deleting()).then(|| delete(&machine.object));
                 [deletion, machine.has(HOOK).then(|| annotate(&machine.object, &json!({ HOOK: null })))]
             });
-            each.flatten().collect()
+            keyring::keep(observed).into_iter().chain(each.flatten()).collect()
         }
-        Step::RemoveFinalizer => vec![Effect::RemoveFinalizer],
+        Step::RemoveFinalizer => {
+            keyring::deletion(observed).into_iter().chain([Effect::RemoveFinalizer]).collect()
+        }
     })
 }
 

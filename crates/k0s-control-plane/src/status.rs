@@ -9,6 +9,7 @@ use std::collections::BTreeMap;
 use api::K0sControlPlaneStatus;
 use api::control_plane::LastRemediation;
 use api::hosted::{ControlPlaneInitialization, DynamicConfigStatus};
+use api::reasons::cluster::secrets_encrypted as encrypted;
 use api::reasons::k0s_control_plane::{
     certificates_available, events, k0s_config_synced, reconciled, remediating, restoring, tunnel_ready,
 };
@@ -167,6 +168,10 @@ impl Report<'_> {
                 Some(Event::of(condition, true))
             }
             restoring::TYPE => Some(Event::of(condition, condition.reason == restoring::REFUSED.name)),
+            encrypted::TYPE => {
+                let needs_user = [encrypted::KEYS_UNUSABLE, encrypted::REWRITE_FAILED];
+                Some(Event::of(condition, needs_user.iter().any(|it| it.name == condition.reason)))
+            }
             tunnel_ready::TYPE if tunnel::needs_user(condition) => Some(Event::of(condition, true)),
             _ => None,
         });

@@ -11,6 +11,7 @@ mod ranges;
 mod recovery;
 mod repair;
 mod restored;
+mod security;
 mod stored_formats;
 mod take_over;
 mod tunnel;

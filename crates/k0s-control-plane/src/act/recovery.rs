@@ -57,6 +57,12 @@ pub async fn act(
                 .restore(reconcile, &objects::wanted_keys(observed, cluster), &source().await?.keys)
                 .await
         }
+        Action::RestoreKeyring => {
+            let (sealed, wanted) =
+                (source().await?.keyring, observed.key_generation().context("no keys are wanted")?);
+            encryption::restore(reconcile, super::key_secret(controller, observed), sealed.as_ref(), wanted)
+                .await
+        }
         Action::HandOver => reconcile.apply(&hand_over(observed, run, &source().await?)).await,
         Action::Tidy => {
             let workload = controller.workloads.of(&Key::of(cluster), false).await?.required()?;

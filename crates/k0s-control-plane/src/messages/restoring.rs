@@ -3,6 +3,7 @@
 use api::backup::REINITIALIZE;
 use api::reasons::k0s_control_plane::restoring as reasons;
 use api::restore::{AwaitedDeletion, RestoreStatus};
+use api::security::ENCRYPTION_FLAG;
 use cluster_api::names::{LABEL_CLUSTER_NAME, LABEL_CONTROL_PLANE};
 use kube::ResourceExt;
 use membership::Cause;
@@ -11,11 +12,21 @@ use reconcile::Condition;
 use super::of_cause;
 use crate::model::Observed;
 use crate::model::recovery::{Phase, Run};
+use crate::rules::keyring::has_own_flag;
 use crate::rules::recovery::{Step, begin, confirmation, is_new};
 
 /// `None` if no restore is asked for or under way.
 pub fn condition(observed: &Observed, step: &Step) -> Option<Condition> {
     let mut condition = of_step(observed, step, &mut None)?;
+    let has_own_keys =
+        observed.object.spec.own_encryption_flag() || observed.machines.iter().any(has_own_flag);
+    if has_own_keys && condition.reason != reasons::REFUSED.name {
+        condition.message = format!(
+            "a Snapshot lacks the keys of your own {ENCRYPTION_FLAG}, and no API server starts unless that file \
+             still has the keys of its time; {}",
+            condition.message
+        );
+    }
     if let Some(warning) = &observed.recovery.passed_over {
         condition.message = format!("{warning}; {}", condition.message);
     }

@@ -36,6 +36,9 @@ pub fn of_step(observed: &Observed, facts: &Facts, step: &Step) -> (Reason, Stri
             format!("creating a copy of Machine {}, because the spec is not followed", original.machine)
         }
         Step::GenerateCas => "generating the CAs".to_owned(),
+        Step::WriteKeyring(_) => {
+            format!("writing Secret {}", encryption::secret_name(observed.cluster_name()))
+        }
         Step::TakeOver => "taking over from the Go manager".to_owned(),
         Step::Members(step) => match step {
             Members::Wait(cause) => return of_cause(observed, cause),

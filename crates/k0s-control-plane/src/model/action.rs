@@ -10,6 +10,9 @@ pub enum Action {
     Keys(keys::Action),
     Tunnel(tunnel::Action),
     Recovery(recovery::Action),
+    WriteKeyring(encryption::Change),
+    /// Go on with this pass.
+    RewriteSecrets(String),
     PushConfig,
     RecordClusterId,
     /// Ask a member to leave, or withdraw the request.

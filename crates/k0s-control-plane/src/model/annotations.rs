@@ -24,6 +24,8 @@ pub const SAME_DATABASE: &str = "k0smotron.io/same-database";
 pub const TUNNEL_ENDPOINT: &str = "k0smotron.io/tunnel-endpoint";
 /// On the control plane, by users: outdated Machines are neither replaced nor updated.
 pub const PAUSE_ROLLOUT: &str = "k0smotron.io/pause-rollout";
+/// On a Machine that writes an audit log: the digest of `spec.audit.rules`.
+pub const AUDIT_RULES: &str = "k0smotron.io/audit-rules";
 /// On a Machine: since when its controller has been dead, or its infrastructure machine gone.
 pub const UNHEALTHY_SINCE: &str = "k0smotron.io/unhealthy-since";
 /// On a Machine: identifies the spec and the Cluster from which it was created.

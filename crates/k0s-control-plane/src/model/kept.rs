@@ -25,6 +25,8 @@ pub struct Config {
     pub k0s: Option<ClusterConfig>,
     pub storage: Storage,
     pub is_dynamic: bool,
+    /// The controller does not read `k0s`.
+    pub has_own_file: bool,
     /// Its tunnel, in case the Go implementation has created it.
     pub tunnel: Option<takeover::tunnel::Kept>,
     /// Why it is not ready.
@@ -71,6 +73,7 @@ pub fn config(object: DynamicObject) -> anyhow::Result<Config> {
         k0s,
         storage,
         is_dynamic: is_dynamic(&spec),
+        has_own_file: has_own_file(&spec),
         tunnel: takeover::tunnel::Kept::of(&spec),
         problem,
     })
@@ -82,6 +85,13 @@ pub fn is_dynamic(spec: &K0sConfigSpec) -> bool {
         .iter()
         .rfind(|flag| flag.name == "--enable-dynamic-config")
         .is_none_or(Flag::is_true)
+}
+
+/// Whether a file of the user takes the place of the k0s configuration that we write.
+fn has_own_file(spec: &K0sConfigSpec) -> bool {
+    let ours = k0s::names::rendered_config_path(spec.host().working_dir);
+    k0s::config_file(&spec.words()).is_some_and(|path| path != ours)
+        || spec.files.iter().any(|file| file.path.as_ref() == Some(&ours))
 }
 
 pub fn infrastructure(object: DynamicObject) -> anyhow::Result<Infrastructure> {

@@ -14,7 +14,7 @@ use workload::{PushState, Reach, keys};
 
 use super::{
     Content, Desired, HealthCheck, InitLock, LostQuorum, Original, OwnMachine, Part, Template, adoption,
-    recovery, tunnel,
+    keyring, recovery, tunnel,
 };
 
 /// The facts of a reconcile.
@@ -37,6 +37,7 @@ pub struct Observed {
     pub health_checks: Vec<HealthCheck>,
     pub secrets: keys::KeyFacts,
     pub keys: keys::Verdict,
+    pub keyring: keyring::Facts,
     pub adoption: adoption::Facts,
     pub content: Content,
     pub recovery: recovery::Facts,
@@ -78,6 +79,7 @@ impl Observed {
             health_checks: Vec::new(),
             secrets: keys::KeyFacts::default(),
             keys: keys::Verdict::default(),
+            keyring: keyring::Facts::default(),
             adoption: adoption::Facts::default(),
             content: Content::default(),
             tunnel: tunnel::Facts::default(),

@@ -116,6 +116,8 @@ pub struct Facts {
     pub misfit: Option<String>,
     /// A Secret with a CA or the service account key is missing.
     pub lacks_keys: bool,
+    /// The encryption keys of its Snapshot.
+    pub sealed: Option<pki::KeyringFact>,
     pub copy: Option<JobState>,
     pub discard: Option<JobState>,
     /// The newest Snapshot of this cluster, while its controllers cannot be seen.
@@ -143,6 +145,7 @@ pub enum Action {
     StartCopy,
     RemoveCopyJob,
     RestoreKeys,
+    RestoreKeyring,
     /// Write the Secret for the first controller.
     HandOver,
     Tidy,

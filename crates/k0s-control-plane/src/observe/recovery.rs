@@ -49,6 +49,7 @@ pub async fn observe(
     match snapshots.image().await?.and(source) {
         Err(why) => facts.inaccessible = Some(why),
         Ok(source) => {
+            facts.sealed = source.keyring.as_ref().map(|it| it.fact().clone());
             facts.misfit = misfit(observed, &source.stored)
                 .or_else(|| keys::conflict(&source.keys, observed.cluster_name(), &observed.secrets));
         }

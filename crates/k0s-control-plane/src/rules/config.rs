@@ -8,7 +8,7 @@ use reconcile::Event;
 
 use crate::model::annotations::ENDPOINT_SETTINGS;
 use crate::model::{Desired, Observed, OwnMachine};
-use crate::rules::{health_paths, ranges, tunnel};
+use crate::rules::{health_paths, ranges, server_files, tunnel};
 
 const EXTERNAL_ADDRESS: &str = "api.externalAddress";
 
@@ -33,6 +33,7 @@ impl Desired {
             fill_api_port(&mut config, cluster);
             health_paths::open(&mut config, &spec.k0s_config_spec, version);
         }
+        server_files::add_flags(observed, &mut config);
         let endpoint = cluster.endpoint()?;
         let host = endpoint.host.trim_matches(['[', ']']);
         // Only where it is needed, because `k0s token create` then takes it for the port of the join API too.

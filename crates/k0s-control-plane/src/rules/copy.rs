@@ -12,9 +12,11 @@ use kube::ResourceExt;
 use kube::api::DynamicObject;
 use membership::Facts;
 use serde_json::{Value, json};
+use workload::keys::on_host::KEYRING;
 
 use crate::model::annotations::{
-    CONFIG, CONFIG_HASH, CREATED_FROM, ENDPOINT_SETTINGS, FORMER_ENDPOINT, TEMPLATE, UNHEALTHY_SINCE,
+    AUDIT_RULES, CONFIG, CONFIG_HASH, CREATED_FROM, ENDPOINT_SETTINGS, FORMER_ENDPOINT, TEMPLATE,
+    UNHEALTHY_SINCE,
 };
 use crate::model::{Desired, Observed, Original, OwnMachine};
 use crate::rules::objects;
@@ -51,15 +53,23 @@ pub fn asking_for(observed: &Observed, machine: &OwnMachine, mut config: K0sConf
     k0s::merge(&mut template, json!({"spec": {"infrastructureRef": reference}}));
     let names_work = observed.errors.iter().all(|error| !error.path.starts_with("spec.machineNaming"));
 
+    let mut k0s = config.cluster_config().ok()?;
+    // Keys follow their Secret, even if the original has none yet.
+    if observed.keyring.ring().is_some() {
+        KEYRING.name_in(&mut k0s, &config.words());
+    }
+
     let mut asking = observed.clone();
     asking.desired = Some(Desired {
-        config: config.cluster_config().ok()?,
+        config: k0s,
         settings_for: machine.annotation(ENDPOINT_SETTINGS).and_then(|text| text.parse().ok()),
         kept_ranges: None,
         version,
     });
     Arc::make_mut(&mut asking.object).spec = K0sControlPlaneSpec {
         k0s_config_spec: config,
+        // The policy of the original is among its files.
+        audit: None,
         machine_template: serde_json::from_value(template).ok()?,
         machine_naming: spec.machine_naming.clone().filter(|_| names_work),
         ..spec.clone()
@@ -71,7 +81,9 @@ pub fn asking_for(observed: &Observed, machine: &OwnMachine, mut config: K0sConf
 pub fn objects(original: &Original, facts: &Facts, name: &str) -> Option<[DynamicObject; 3]> {
     let [clone, mut config, mut machine] = objects::of_machine(&original.observed, facts, name)?;
     config.annotations_mut().insert(COPY_OF.to_owned(), original.machine.clone());
-    let hash = original.observed.machine(&original.machine)?.annotation(CONFIG_HASH);
+    let source = original.observed.machine(&original.machine)?;
+    let (hash, audit) = (source.annotation(CONFIG_HASH), source.annotation(AUDIT_RULES));
+    machine.annotations_mut().extend(audit.map(|it| (AUDIT_RULES.to_owned(), it.to_owned())));
     for (key, value) in [(CONFIG_HASH, hash.unwrap_or_default()), (CREATED_FROM, "copy")] {
         machine.annotations_mut().insert(key.to_owned(), value.to_owned());
     }

@@ -68,7 +68,7 @@ impl Observed {
     }
 
     /// What exists counts, not the spec: an edit must not release Machines that are members of etcd.
-    fn storage(&self) -> Storage {
+    pub(super) fn storage(&self) -> Storage {
         let has_members = self.controllers().is_some_and(|it| it.members.iter().flatten().next().is_some());
         let of_machines = self.joined().chain(&self.machines).find_map(refused::storage_of);
         let is_old =

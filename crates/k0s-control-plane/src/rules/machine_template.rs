@@ -17,15 +17,15 @@ use reconcile::{Effect, Guard, ObjectId};
 use serde_json::{Map, Value, json};
 
 use crate::model::annotations::{
-    CONFIG, CONFIG_HASH, CREATED_FROM, ENDPOINT_SETTINGS, FIXED, FORMER_ENDPOINT, JOINING_SINCE, SKIP_LEAVE,
-    TEMPLATE, UNHEALTHY_SINCE,
+    AUDIT_RULES, CONFIG, CONFIG_HASH, CREATED_FROM, ENDPOINT_SETTINGS, FIXED, FORMER_ENDPOINT, JOINING_SINCE,
+    SKIP_LEAVE, TEMPLATE, UNHEALTHY_SINCE,
 };
 use crate::model::{Action, Observed, OwnMachine, WORKER_ENABLED};
 use crate::rules::label;
 
 /// Labels and annotations on which decisions about single Machines depend. A template can neither set nor remove them,
 /// except that it chooses between the two values of the control-plane label.
-const OURS: [&str; 26] = [
+const OURS: [&str; 28] = [
     LABEL_CLUSTER_NAME,
     LABEL_CONTROL_PLANE,
     LABEL_CONTROL_PLANE_NAME,
@@ -49,6 +49,8 @@ const OURS: [&str; 26] = [
     api::records::founder::RESTORES_FROM,
     crate::model::adoption::ADOPTED,
     workload::REFERENCED_CONTENT,
+    workload::keys::on_host::ENCRYPTION_KEYS,
+    AUDIT_RULES,
     FIXED,
     FORMER_ENDPOINT,
     TEMPLATE,

@@ -21,10 +21,10 @@ use serde_json::{Value, json};
 use workload::keys;
 
 use crate::model::annotations::{
-    CONFIG, CONFIG_HASH, CREATED_FROM, ENDPOINT_SETTINGS, FIXED, TEMPLATE, TUNNEL,
+    AUDIT_RULES, CONFIG, CONFIG_HASH, CREATED_FROM, ENDPOINT_SETTINGS, FIXED, TEMPLATE, TUNNEL,
 };
 use crate::model::{Observed, WORKER_ENABLED};
-use crate::rules::{content, label, machine_template, refused, tunnel, up_to_date};
+use crate::rules::{content, label, machine_template, refused, server_files, tunnel, up_to_date};
 
 /// All annotations of an object together may have 256 KiB.
 const LONGEST_RECORD: usize = 100 * 1024;
@@ -85,8 +85,8 @@ pub fn of_machine(observed: &Observed, facts: &Facts, name: &str) -> Option<[Dyn
     set(clone.annotations_mut(), ANNOTATION_CLONED_FROM_GROUP_KIND, format!("{kind}.{group}"));
 
     let config_kind = ApiResource::erase::<K0sControllerConfig>(&());
-    let config_spec =
-        K0sControllerConfigSpec { version: version.clone(), config: desired.spec_of(spec, name) };
+    let config = server_files::add_files(observed, &desired.config, desired.spec_of(spec, name));
+    let config_spec = K0sControllerConfigSpec { version: version.clone(), config };
     let config = object(observed, &config_kind, name, LabelsAndAnnotations::default(), &json!(config_spec));
 
     let settings = spec.machine_settings();
@@ -124,6 +124,8 @@ pub fn of_machine(observed: &Observed, facts: &Facts, name: &str) -> Option<[Dyn
             workload::REFERENCED_CONTENT,
             content::references(&observed.object).first().map(|_| content::PENDING.to_owned()),
         ),
+        (AUDIT_RULES, server_files::audit_record(spec)),
+        (keys::on_host::ENCRYPTION_KEYS, observed.keyring.ring().map(pki::KeyringFact::stamp)),
         (TUNNEL, tunnel::of_new_machines(observed)),
         (ENDPOINT_SETTINGS, desired.settings_for.as_ref().map(ToString::to_string)),
     ]);

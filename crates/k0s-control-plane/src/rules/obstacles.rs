@@ -6,7 +6,7 @@ use cluster_api::{Reason, ValidationError, reason};
 use kube::ResourceExt;
 
 use crate::model::{Observed, Template};
-use crate::rules::{endpoint, refused, tunnel};
+use crate::rules::{endpoint, keyring, refused, tunnel};
 
 /// Why the number of replicas is not followed.
 pub fn spec_obstacle(observed: &Observed) -> Option<(Reason, String)> {
@@ -40,6 +40,9 @@ pub fn creation_obstacle(observed: &Observed) -> Option<(Reason, String)> {
             reconciled::WAITING_FOR_CERTIFICATES,
             observed.keys.problem.clone().unwrap_or_default(),
         ));
+    }
+    if let Some(obstacle) = keyring::obstacle(observed) {
+        return Some(obstacle);
     }
     if let Some(why) = tunnel::obstacle(observed) {
         return Some((reconciled::WAITING_FOR_TUNNEL, why));

@@ -11,7 +11,7 @@ use serde_json::json;
 
 use crate::model::annotations::{CONFIG, CONFIG_HASH, CREATED_FROM, TUNNEL};
 use crate::model::{Desired, Observed, OwnMachine, annotations, kept};
-use crate::rules::{content, in_place, tunnel};
+use crate::rules::{content, in_place, keyring, server_files, tunnel};
 
 /// A later release that compares in another way uses another prefix, and then the two do not misread each other.
 const HASH_FORMAT: &str = "v1:";
@@ -83,8 +83,9 @@ pub fn compare(observed: &Observed) -> Vec<Comparison> {
         let differs = (found.version.is_some() && !is_curable) || found.download || !found.others.is_empty();
         let is_of_present_spec = machine.annotation(CREATED_FROM) == Some(&source);
         found.repeats = differs && is_of_present_spec;
-        // Content changes without the spec, so this is no sign of a loop.
+        // Content and keys change without the spec, so this is no sign of a loop.
         found.others.extend(content::change(observed, machine));
+        found.others.extend(keyring::change(observed, machine));
         for (at, why) in rollout_times(observed, machine).into_iter().filter(|(at, _)| *at <= observed.now) {
             found.repeats |= why == EXPIRING
                 && !machine.has(ANNOTATION_CERTIFICATES_EXPIRY)
@@ -124,6 +125,7 @@ fn with_spec(observed: &Observed, machine: &OwnMachine, hash: &str, has_other_tu
     if !found.unknown && has_other_tunnel {
         found.others.push("spec.k0sConfigSpec.tunneling has changed".to_owned());
     }
+    found.others.extend(server_files::audit_change(observed, machine));
     let includes_local = spec.rollout.as_ref().and_then(|it| it.include_node_local_config) == Some(true);
     if includes_local && has_drifted(observed, machine) {
         found.others.push(

@@ -14,7 +14,7 @@ use super::{Report, problem, works};
 use crate::messages::{is_slow, lost_quorum, of_cause, restoring};
 use crate::model::OwnMachine;
 use crate::rules::outage::why_unknown;
-use crate::rules::{adoption, endpoint, ranges, recovery, refused, tunnel, up_to_date};
+use crate::rules::{adoption, endpoint, keyring, ranges, recovery, refused, tunnel, up_to_date};
 use crate::upkeep;
 
 /// A condition that has the `usual` status and reason unless there is a message.
@@ -85,6 +85,7 @@ impl Report<'_> {
         let restoring = observed.cluster.as_ref().map(|_| recovery::decide(observed, facts));
         all.extend(restoring.and_then(|step| restoring::condition(observed, &step)));
         all.extend(observed.recovery.backup_ready.clone());
+        all.extend(observed.cluster.as_ref().and_then(|_| keyring::next(observed, facts).condition()));
         all
     }
 

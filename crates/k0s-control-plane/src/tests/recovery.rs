@@ -242,3 +242,47 @@ fn a_damaged_record_does_not_revive_an_old_confirmation() {
         assert_eq!(restoring(&observed).0, "Refused");
     }
 }
+
+fn seal(observed: &mut Observed) {
+    observed.recovery.sealed =
+        Some(pki::KeyringFact { names: vec!["sealed".into()], ..pki::KeyringFact::default() });
+}
+
+#[test]
+fn the_keyring_gets_the_sealed_keys_while_no_machine_exists_even_if_it_was_lost() {
+    for is_lost in [false, true] {
+        let (mut observed, running) = (checked(), security::encrypted(3, "old", json!({})));
+        edit(&mut observed, security::generation(1));
+        (observed.machines, observed.keyring.secret) =
+            (running.machines, running.keyring.secret.filter(|_| !is_lost));
+        seal(&mut observed);
+        delete(&mut observed, 3);
+        assert!(
+            advance(&mut observed).is_empty() && observed.recovery.record.run_in(Phase::Releasing).is_some()
+        );
+        observed.machines.clear();
+        assert_eq!(advance(&mut observed), [Action::RestoreKeyring]);
+        security::set_ring(&mut observed, "old,sealed");
+        assert_eq!(advance(&mut observed), [Action::HandOver]);
+    }
+}
+
+#[test]
+fn a_new_cluster_needs_the_field_for_an_encrypted_snapshot_and_generates_no_key() {
+    let mut observed = asking(0);
+    seal(&mut observed);
+    assert!(advance(&mut observed).is_empty() && restoring(&observed).1.contains("keyGeneration: 1"));
+    edit(&mut observed, security::generation(1));
+    copy(&mut observed, Outcome::Done(Report::default()));
+    (observed.recovery.lacks_keys, observed.keys.action) = (false, None);
+    assert_eq!(advance(&mut observed), [Action::RestoreKeyring]);
+}
+
+#[test]
+fn a_restore_warns_about_the_users_own_keys_before_anything_is_deleted() {
+    for mut observed in [asking(3), checked()] {
+        let (_, usual) = restoring(&observed);
+        edit(&mut observed, security::own_flag());
+        assert!(restoring(&observed).1.strip_suffix(&usual).unwrap().contains("encryption-provider-config"));
+    }
+}

@@ -19,12 +19,12 @@ fn edited(count: usize, before: Value, change: Value) -> Observed {
     observed
 }
 
-fn repairing(mut observed: Observed) -> Observed {
+pub fn repairing(mut observed: Observed) -> Observed {
     Arc::make_mut(&mut observed.object).annotations_mut().insert(REPAIR_TO.into(), "3".into());
     observed
 }
 
-fn created(observed: &Observed) -> [Value; 3] {
+pub fn created(observed: &Observed) -> [Value; 3] {
     let plan = plan(observed);
     let all =
         plan.effects.iter().filter_map(|it| if let Effect::Create(it) = it { Some(json!(it)) } else { None });

@@ -27,6 +27,7 @@ pub enum Step {
     RecordCopy(String),
     RemoveCopyJob,
     RestoreKeys,
+    RestoreKeyring,
     WaitForUser,
     /// Record the point of no return.
     Commit,
@@ -58,7 +59,8 @@ impl Step {
 /// 2. It is given up if that ends before the point of no return, and later if the user asks for another one.
 /// 3. A Job checks the Snapshot and stores the copy. Missing keys come from the Snapshot only after that.
 /// 4. The user has deleted all Machines, and a new one could be created: record the point of no return.
-/// 5. The Machines are released without a leave. When they are gone, the first controller is created.
+/// 5. The Machines are released without a leave. When they are gone, the keyring gets the keys of the Snapshot, and
+///    the first controller is created.
 /// 6. It has started: delete the objects of former controllers, before anybody joins.
 /// 7. Delete the copy. A failure of that is only reported.
 pub fn decide(observed: &Observed, facts: &membership::Facts) -> Step {
@@ -86,7 +88,9 @@ pub fn decide(observed: &Observed, facts: &membership::Facts) -> Step {
         Phase::Checked => prepare(observed).unwrap_or_else(|| commit(observed, facts)),
         Phase::Releasing if observed.machines.is_empty() => Step::Enter(Phase::Founding),
         Phase::Releasing => Step::Release,
-        Phase::Founding if observed.machines.is_empty() => prepare(observed).unwrap_or(Step::Found),
+        Phase::Founding if observed.machines.is_empty() => {
+            prepare(observed).unwrap_or_else(|| found(observed))
+        }
         Phase::Founding if !observed.awaits_founder() && Members::of(facts).is_some() => Step::Tidy,
         Phase::Founding => Step::Found,
         Phase::Discarding => match own.discard.as_ref().map(|job| &job.outcome) {
@@ -146,7 +150,10 @@ pub fn begin(observed: &Observed) -> Step {
 
 fn refusal(observed: &Observed) -> Option<Step> {
     let own = &observed.recovery;
-    own.inaccessible.as_ref().or(own.misfit.as_ref()).cloned().map(Step::Refuse)
+    let wanted = observed.object.spec.key_generation();
+    let keys =
+        encryption::misfit(observed.cluster_name(), wanted, observed.keyring.found(), own.sealed.as_ref());
+    own.inaccessible.as_ref().or(own.misfit.as_ref()).cloned().or(keys).map(Step::Refuse)
 }
 
 /// Rule 3.
@@ -174,6 +181,13 @@ fn commit(observed: &Observed, facts: &membership::Facts) -> Step {
         None if facts.active().next().is_some() => Step::WaitForUser,
         None => Step::Commit,
     }
+}
+
+/// Rule 5. An invalid spec creates no Machine.
+fn found(observed: &Observed) -> Step {
+    let is_ready =
+        observed.keyring.ring().is_some_and(|it| it.is_ready_for(observed.recovery.sealed.as_ref()));
+    if is_ready || observed.key_generation().is_none() { Step::Found } else { Step::RestoreKeyring }
 }
 
 pub fn misfit(observed: &Observed, stored: &Stored) -> Option<String> {

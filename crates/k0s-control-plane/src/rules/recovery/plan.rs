@@ -40,6 +40,7 @@ pub fn effects(observed: &Observed, step: &Step) -> Vec<Effect<crate::model::Act
         Step::RecordCopy(sha256) => vec![write(record, Some(Run { sha256, ..enter(Phase::Checked) }))],
         Step::RemoveCopyJob => vec![act(Action::RemoveCopyJob)],
         Step::RestoreKeys => vec![act(Action::RestoreKeys)],
+        Step::RestoreKeyring => vec![act(Action::RestoreKeyring)],
         Step::Commit => {
             let hosts =
                 observed.machines.iter().filter_map(|it| Some(it.peer_address()?.to_string())).collect();
