@@ -4,8 +4,10 @@ use api::Snapshot;
 use api::backup::Backup;
 use api::defaults::BackupSource;
 use api::reasons::cluster::{restoring, secrets_encrypted};
+use api::reasons::k0s_control_plane::reconciled::CHANGE_REFUSED;
 use api::reasons::snapshot::backup_ready;
 use cluster_api::conditions::{AVAILABLE, PAUSED, find, is_true};
+use cluster_api::reason::INVALID_SPEC;
 use jiff::Timestamp;
 use kube::ResourceExt as _;
 use snapshot_access::{ControlPlane, is_ready};
@@ -65,9 +67,14 @@ impl Subject {
         let untried = find(control_plane.conditions(), backup_ready::TYPE).filter(|it| {
             it.reason == backup_ready::SETTINGS_CHANGED || it.reason == backup_ready::NOT_RESTORABLE
         });
+        // A cluster that has had keys keeps its condition, whatever its spec says.
+        let is_refused = control_plane
+            .conditions()
+            .iter()
+            .any(|it| it.reason == INVALID_SPEC || it.reason == CHANGE_REFUSED);
         let encryption = match find(control_plane.conditions(), secrets_encrypted::TYPE) {
             Some(it) if it.reason == secrets_encrypted::KEYS_UNUSABLE => Encryption::Unusable,
-            None if !control_plane.wants_keyring() => Encryption::Off,
+            None if is_refused || !control_plane.wants_keyring() => Encryption::Off,
             _ => Encryption::On,
         };
         Self {

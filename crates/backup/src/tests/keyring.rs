@@ -11,12 +11,13 @@ fn born(key: u8) -> Keyring {
     Change::Create(Start::Empty, 1).apply(None, [key; 32])
 }
 
-/// Of a cluster that may ask for encryption, and may have `SecretsEncrypted` with this reason.
+/// Of a cluster that may ask for encryption, and may have a condition with this reason.
 fn seen(is_wanted: bool, reason: Option<&str>) -> Observed {
     let mut cluster = json!(cluster());
     cluster["spec"]["secretsEncryption"] = json!(is_wanted.then(|| json!({"keyGeneration": 1})));
     if let Some(reason) = reason {
-        cluster["status"]["conditions"][1] = condition("SecretsEncrypted");
+        cluster["status"]["conditions"][1] =
+            condition(if reason == "InvalidSpec" { "Reconciled" } else { "SecretsEncrypted" });
         cluster["status"]["conditions"][1]["reason"] = json!(reason);
     }
     let subject = Subject::of(&from_value::<HostedCluster>(cluster).unwrap());
@@ -30,6 +31,7 @@ fn no_snapshot_lacks_the_keys_of_its_secrets() {
     let first = Change::Create(Start::Running, 1).apply(None, [4; 32]);
     let cases = [
         (seen(false, None), None, None, true),
+        (seen(true, Some("InvalidSpec")), None, None, true),
         (seen(true, None), None, Some(&first), true),
         (seen(true, Some("Encrypted")), Some(&ring), Some(&added), true),
         (seen(true, None), None, None, false),
