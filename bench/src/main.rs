@@ -17,6 +17,7 @@ mod peer;
 mod ready;
 mod recovery;
 mod requests;
+mod rewrite;
 mod scale;
 mod simulated;
 mod snapshot;
@@ -61,6 +62,8 @@ enum Command {
     Convert(convert::Args),
     /// Compares a Snapshot with the same steps by hand, and measures its memory and a restore
     Snapshot(snapshot::Args),
+    /// Compares the rewrite of all Secrets in a key rotation with `kubectl replace`, and measures its memory
+    Rewrite(rewrite::Args),
     /// Measures `kubectl k0smotron preflight` and the take-over of many hosted clusters from the Go implementation
     Takeover(takeover::Args),
 }
@@ -75,6 +78,7 @@ async fn main() -> Result<()> {
         Command::Ready(args) => ready::run(args).await,
         Command::Recovery(args) => Box::pin(recovery::run(args)).await,
         Command::Snapshot(args) => Box::pin(snapshot::run(args)).await,
+        Command::Rewrite(args) => Box::pin(rewrite::run(args)).await,
         Command::Ci(args) => Box::pin(ci::run(args)).await,
         Command::Density(args) => Box::pin(density::run(args)).await,
         Command::Machines(args) => Box::pin(machines::run(args)).await,

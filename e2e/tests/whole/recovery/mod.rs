@@ -33,7 +33,7 @@ pub const LONG: [&str; 10] = [
 const PVC: Kind = ("", "v1", "PersistentVolumeClaim", "persistentvolumeclaims");
 const STATEFUL_SET: Kind = ("apps", "v1", "StatefulSet", "statefulsets");
 /// The hosted cluster that has a worker, and that worker.
-const SHOP: &str = "shop";
+pub const SHOP: &str = "shop";
 const WORKER: &str = "shop-worker-0";
 
 pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
@@ -66,7 +66,7 @@ async fn explained<T>(run: &TestRun, result: Result<T>) -> Result<T> {
     result
 }
 
-async fn ask(run: &TestRun, args: &[&str]) -> Result<String> {
+pub async fn ask(run: &TestRun, args: &[&str]) -> Result<String> {
     kubectl(&run.kubeconfig(), args).await
 }
 
@@ -74,11 +74,11 @@ async fn create_namespace(run: &TestRun) -> Result<()> {
     ask(run, &["create", "namespace", &run.namespace]).await.map(drop)
 }
 
-async fn delete_namespace(run: &TestRun) -> Result<()> {
+pub async fn delete_namespace(run: &TestRun) -> Result<()> {
     ask(run, &["delete", "namespace", &run.namespace, "--timeout=5m"]).await.map(drop)
 }
 
-fn demo(run: &TestRun, name: &str) -> Demo {
+pub fn demo(run: &TestRun, name: &str) -> Demo {
     Demo { name: name.into(), namespace: run.namespace.clone() }
 }
 
@@ -92,7 +92,7 @@ fn apply_shop(run: &TestRun, pool: &Pool, edit: impl Fn(&mut Value)) -> Result<(
 }
 
 /// Applies a `k0smotron.io` Cluster without workers, whose pods have the variable `OLD`.
-async fn apply_standalone(run: &TestRun, name: &str, mut spec: Value) -> Result<()> {
+pub async fn apply_standalone(run: &TestRun, name: &str, mut spec: Value) -> Result<()> {
     spec["version"] = json!(run.version());
     spec["controlPlaneFlags"] = json!([WITHOUT_NODES]);
     spec["podTemplate"] = with_old_variable();

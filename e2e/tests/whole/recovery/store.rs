@@ -91,6 +91,12 @@ impl Store {
         self.find(snapshot, ".yaml")
     }
 
+    pub async fn apply_manifest(&self, run: &TestRun, snapshot: &str) -> Result<()> {
+        let manifest = run.folder(&run.namespace)?.join("snapshot.yaml");
+        std::fs::write(&manifest, self.manifest(snapshot)?)?;
+        super::ask(run, &["apply", "-f", &manifest.to_string_lossy()]).await.map(drop)
+    }
+
     fn find(&self, snapshot: &str, ending: &str) -> Result<Vec<u8>> {
         let all = self.server.list(BUCKET)?;
         let key = all.iter().find(|key| key.contains(snapshot) && key.ends_with(ending));

@@ -64,17 +64,7 @@ async fn with_snapshots(run: &TestRun, mut spec: Value, members: usize) -> Resul
                 shown(run, &PlugIn::of_administrator(run), &restore).await?;
             }
             "restart" => drop(ask(run, &["delete", "pod", "kmc-shop-0"]).await?),
-            "hibernation" | "move" => {
-                hibernate(run, true).await?;
-                run.until_true(HOSTED_CONTROL_PLANE, SHOP, "ReadyToMove").await?;
-                if name == "move" {
-                    let station = WayStation::start(run).await?;
-                    station.take(run).await?;
-                    delete_namespace(run).await?;
-                    arrive(run, &station).await?;
-                }
-                hibernate(run, false).await?;
-            }
+            "hibernation" | "move" => hibernate_and_wake(run, name == "move").await?,
             "new" => from_an_older_snapshot(run, spec.clone(), members).await?,
             "discard" => only_its_own_volumes_are_discarded(run, &store).await?,
             "undo-upgrade" => a_restore_undoes_an_upgrade(run, members).await?,
@@ -94,13 +84,35 @@ async fn with_snapshots(run: &TestRun, mut spec: Value, members: usize) -> Resul
     delete_namespace(run).await
 }
 
-/// Applies the shipped template without its worker, and returns what kubectl has warned about.
+pub async fn hibernate_and_wake(run: &TestRun, moves: bool) -> Result<()> {
+    hibernate(run, true).await?;
+    run.until_true(HOSTED_CONTROL_PLANE, SHOP, "ReadyToMove").await?;
+    if moves {
+        let station = WayStation::start(run).await?;
+        station.take(run).await?;
+        delete_namespace(run).await?;
+        arrive(run, &station).await?;
+    }
+    hibernate(run, false).await
+}
+
 async fn create(run: &TestRun, spec: &Value, members: usize) -> Result<String> {
+    create_with_replicas(run, spec, 1, members).await
+}
+
+/// Applies the shipped template without its worker, and returns what kubectl has warned about.
+pub async fn create_with_replicas(
+    run: &TestRun,
+    spec: &Value,
+    replicas: i64,
+    members: usize,
+) -> Result<String> {
     let variables = [("REMOTE_MACHINE_ADDRESS", "none".to_owned()), ("SSH_PRIVATE_KEY", "none".to_owned())];
     let mut objects =
         demo(run, SHOP).generate(&run.bed, "cluster-template-hcp.yaml", "/dev/null".as_ref(), &variables)?;
     objects.retain(|it| name(it) == SHOP);
     let own = &mut objects.iter_mut().find(|it| it["kind"] == HOSTED_CONTROL_PLANE.2).unwrap()["spec"];
+    own["replicas"] = json!(replicas);
     own["externalAddress"] = json!(NODE_IP);
     run.apply(&[furnish_pods(run, own)]).await?;
     k0s::merge(own, spec.clone());
@@ -110,7 +122,7 @@ async fn create(run: &TestRun, spec: &Value, members: usize) -> Result<String> {
     let out = kubectl.env("KUBECONFIG", run.kubeconfig()).args(["apply", "-f"]).arg(file).output().await?;
     let warnings = String::from_utf8(out.stderr)?;
     ensure!(out.status.success(), "{warnings}");
-    hosted_ready(run, SHOP, 1, members).await.map(|()| warnings)
+    hosted_ready(run, SHOP, replicas, members).await.map(|()| warnings)
 }
 
 async fn from_an_older_snapshot(run: &TestRun, mut spec: Value, members: usize) -> Result<()> {

@@ -64,9 +64,7 @@ impl Shop {
     async fn returns_from_the_bucket(&self, run: &TestRun, snapshot: &str) -> Result<()> {
         create_namespace(run).await?;
         self.store.apply_secrets(run).await?;
-        let manifest = run.folder(&run.namespace)?.join("snapshot.yaml");
-        std::fs::write(&manifest, self.store.manifest(snapshot)?)?;
-        ask(run, &["apply", "-f", &manifest.to_string_lossy()]).await?;
+        self.store.apply_manifest(run, snapshot).await?;
         // Without the Machine, which would set up the worker's host again.
         let mut objects: Vec<_> = self.manifests.iter().filter(|it| name(it) == SHOP).cloned().collect();
         for control_plane in objects.iter_mut().filter(|it| it["kind"] == HOSTED_CONTROL_PLANE.2) {

@@ -7,7 +7,7 @@ mod losses;
 mod moves;
 mod new_cas;
 mod restores;
-mod secrecy;
+pub mod secrecy;
 mod shop;
 
 use std::time::Instant;
@@ -82,7 +82,7 @@ async fn roll_back(run: &TestRun, user: &PlugIn<'_>, witness: &Witness, snapshot
 }
 
 /// The names and UIDs of a cluster's objects of these kinds.
-async fn uids(run: &TestRun, kinds: &str, cluster: &str) -> Result<String> {
+pub async fn uids(run: &TestRun, kinds: &str, cluster: &str) -> Result<String> {
     let each = r#"-o=jsonpath={range .items[*]}{.metadata.name}={.metadata.uid}{" "}{end}"#;
     let found = ask(run, &["get", kinds, "-l", &format!("app=k0smotron,cluster={cluster}"), each]).await?;
     ensure!(!found.is_empty(), "{cluster} has no {kinds}");

@@ -12,7 +12,8 @@ use crate::recovery::backup::{Backup, remove, restore};
 use crate::recovery::way_station::WayStation;
 use crate::recovery::{SHOP, WORKER, ask, delete_namespace};
 use crate::support::{
-    CAPI_CLUSTER, HOSTED_CONTROL_PLANE, MACHINE, TestRun, condition, hosted_ready, pods, workload_client,
+    CAPI_CLUSTER, HOSTED_CONTROL_PLANE, MACHINE, TestRun, condition, hosted_ready, manual, pods,
+    workload_client,
 };
 
 /// The shortest time that a MachineHealthCheck can give a Machine to get its Node.
@@ -44,7 +45,7 @@ impl Shop {
         let writer = Writer::start(client.clone());
         run.until_condition(HOSTED_CONTROL_PLANE, SHOP, "ReadyToMove", "NotHibernated", &[]).await?;
         ensure!(is_blocked(run).await?, "a running cluster can be moved");
-        hibernate(run, true).await?;
+        follow_the_manual(run, "Moving a hosted cluster with its data").await?;
         run.until_true(HOSTED_CONTROL_PLANE, SHOP, "ReadyToMove").await?;
         ensure!(!is_blocked(run).await?, "the move is still blocked");
         let result = meanwhile.await?;
@@ -69,7 +70,7 @@ async fn move_there(run: &TestRun, station: &WayStation) -> Result<Backup> {
     arrive(run, station).await?;
     tokio::time::sleep(NODE_STARTUP).await;
     ensure!(pods(run, SHOP).await?.is_empty(), "the cluster has woken up by itself");
-    hibernate(run, false).await?;
+    follow_the_manual(run, "In the target").await?;
     let worker = run.until_true(MACHINE, WORKER, "HealthCheckSucceeded").await?;
     ensure!(condition(&worker, "OwnerRemediated").is_none(), "the worker was marked for replacement");
     Ok(left_behind)
@@ -100,6 +101,11 @@ pub(super) async fn arrive(run: &TestRun, station: &WayStation) -> Result<()> {
 
 pub(super) async fn hibernate(run: &TestRun, yes: bool) -> Result<()> {
     run.patch(HOSTED_CONTROL_PLANE, SHOP, json!({"spec": {"hibernate": yes}})).await
+}
+
+async fn follow_the_manual(run: &TestRun, heading: &str) -> Result<()> {
+    let commands = manual::blocks("docs/backup-and-move.md", heading, "sh run")?;
+    manual::shell(run, &run.folder("home")?, &[], &commands).await
 }
 
 async fn is_blocked(run: &TestRun) -> Result<bool> {

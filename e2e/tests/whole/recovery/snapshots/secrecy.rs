@@ -12,7 +12,7 @@ use testbed::s3::{ACCESS_KEY, SECRET_KEY};
 
 use super::back_up;
 use super::shop::Shop;
-use crate::recovery::store::{BUCKET, SNAPSHOT};
+use crate::recovery::store::{BUCKET, SNAPSHOT, Store};
 use crate::recovery::{SHOP, ask};
 use crate::support::{PlugIn, TestRun};
 
@@ -34,7 +34,7 @@ impl Shop {
                 &[&keys[..], &[PLANTED, "PRIVATE KEY"]].concat(),
             )?;
         }
-        let database = self.open_with_age(&snapshot)?;
+        let (database, _) = open_with_age(&self.store, &snapshot)?;
         ensure!(database.contains(PLANTED), "age does not give the database");
         ensure_free("the workload cluster", &database, &keys)?;
 
@@ -54,24 +54,24 @@ impl Shop {
         ensure!(bundle.contains("sealedKeys"), "the support bundle has no Snapshot");
         ensure_free("the support bundle", &bundle, &keys)
     }
-
-    /// Runs the manual's commands, and returns the database.
-    fn open_with_age(&self, snapshot: &str) -> Result<String> {
-        let folder = tempfile::tempdir()?;
-        let file = |name: &str| folder.path().join(name);
-        fs::write(file("identity.txt"), &self.store.identity)?;
-        fs::write(file("snapshot.age"), self.store.file(snapshot)?)?;
-        fs::write(file("snapshot.yaml"), self.store.manifest(snapshot)?)?;
-        let page = Page::read("docs/snapshot-format.md")?;
-        let commands =
-            page.blocks.iter().find(|it| it.text.contains("age --decrypt")).context("no commands")?;
-        output(Command::new("sh").args(["-ec", &commands.text]).current_dir(&folder))?;
-        ensure!(fs::read_to_string(file("keys.json"))?.contains("PRIVATE KEY"), "age does not give the CAs");
-        Ok(String::from_utf8_lossy(&fs::read(file("database"))?).into_owned())
-    }
 }
 
-fn ensure_free(place: &str, content: &str, secrets: &[&str]) -> Result<()> {
+/// Runs the manual's commands, and returns the database and the keys.
+pub fn open_with_age(store: &Store, snapshot: &str) -> Result<(String, String)> {
+    let folder = tempfile::tempdir()?;
+    let file = |name: &str| folder.path().join(name);
+    fs::write(file("identity.txt"), &store.identity)?;
+    fs::write(file("snapshot.age"), store.file(snapshot)?)?;
+    fs::write(file("snapshot.yaml"), store.manifest(snapshot)?)?;
+    let page = Page::read("docs/snapshot-format.md")?;
+    let commands = page.blocks.iter().find(|it| it.text.contains("age --decrypt")).context("no commands")?;
+    output(Command::new("sh").args(["-ec", &commands.text]).current_dir(&folder))?;
+    let keys = fs::read_to_string(file("keys.json"))?;
+    ensure!(keys.contains("PRIVATE KEY"), "age does not give the CAs");
+    Ok((String::from_utf8_lossy(&fs::read(file("database"))?).into_owned(), keys))
+}
+
+pub fn ensure_free(place: &str, content: &str, secrets: &[&str]) -> Result<()> {
     ensure!(!content.is_empty(), "nothing was read from {place}");
     for secret in secrets {
         ensure!(
