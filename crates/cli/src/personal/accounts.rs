@@ -8,7 +8,7 @@ use kube::{Api, Client};
 use pki::SecretBytes;
 use serde_json::{Value, from_value, json};
 
-use super::grant::{ACCOUNTS, Grant, binds, is_issued};
+use super::grant::{ACCOUNTS, Grant, POD_SECURITY, binds, is_issued};
 use crate::management::kind;
 use crate::object::{name, text, uid};
 use crate::output;
@@ -77,7 +77,8 @@ impl Accounts {
     }
 
     /// Kubernetes accepts a binding to a missing role, and a misspelt namespace would be recorded in the account.
-    async fn check_references(&self, Grant { role, namespace }: &Grant) -> Result<()> {
+    async fn check_references(&self, grant: &Grant) -> Result<()> {
+        let Grant { role, namespace } = grant;
         ensure!(
             self.list(&kind::<ClusterRole>()).await?.iter().any(|it| name(it) == role),
             "--role: there is no ClusterRole {role:?}; create it, or use view, edit, admin or cluster-admin"
@@ -85,6 +86,12 @@ impl Accounts {
         if let Some(namespace) = namespace {
             let found = Api::<Namespace>::all(self.0.clone()).get_opt(namespace).await?;
             ensure!(found.is_some(), "--in: there is no namespace {namespace}; create it first");
+            if grant.reaches_nodes(&json!(found)) {
+                output::note(&format!(
+                    "Warning: the role {grant} can take over a node with a privileged pod; to prevent that, label the \
+                     namespace with {POD_SECURITY}=baseline."
+                ));
+            }
         }
         Ok(())
     }

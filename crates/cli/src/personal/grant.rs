@@ -13,6 +13,7 @@ pub const ACCOUNTS: &str = "k0smotron-access";
 /// As a label of a binding it has the holder. As an annotation of a ServiceAccount it has the grant, which must be known even
 /// after the binding was deleted with its namespace.
 const ACCESS: &str = "k0smotron.io/access";
+pub const POD_SECURITY: &str = "pod-security.kubernetes.io/enforce";
 /// The API server issues no shorter tokens.
 const FEWEST_SECONDS: u32 = 600;
 
@@ -40,11 +41,20 @@ impl Grant {
     pub fn check(&self) -> Result<()> {
         let reached = self.namespace.as_deref().unwrap_or("kube-system");
         ensure!(
-            !(["edit", "admin"].contains(&&*self.role) && ["kube-system", ACCOUNTS].contains(&reached)),
+            !(self.runs_pods() && ["kube-system", ACCOUNTS].contains(&reached)),
             "--role {self} could act as any ServiceAccount of {reached}; limit it to another namespace with --in, or ask \
              for --role cluster-admin"
         );
         Ok(())
+    }
+
+    /// Whether the holder's pods could leave this Namespace, unless a policy that we cannot see forbids it.
+    pub fn reaches_nodes(&self, namespace: &Value) -> bool {
+        self.runs_pods() && !matches!(label(namespace, POD_SECURITY), Some("baseline" | "restricted"))
+    }
+
+    fn runs_pods(&self) -> bool {
+        ["edit", "admin"].contains(&&*self.role)
     }
 
     pub fn account(&self, holder: &str) -> Value {

@@ -44,6 +44,14 @@ fn edit_and_admin_reach_neither_the_accounts_of_the_system_nor_those_of_other_pe
 }
 
 #[test]
+fn only_pod_security_keeps_an_editor_off_the_nodes() {
+    let namespaces = [None, Some("privileged"), Some("baseline"), Some("restricted")]
+        .map(|level| json!({"metadata": {"labels": {"pod-security.kubernetes.io/enforce": level}}}));
+    assert!(!grant("view", Some("a")).reaches_nodes(&namespaces[0]));
+    assert_eq!(namespaces.map(|it| grant("edit", Some("a")).reaches_nodes(&it)), [true, true, false, false]);
+}
+
+#[test]
 fn a_stored_account_is_renewed_only_with_its_own_role() {
     for (own, stored) in
         [(grant("edit", Some("a")), "edit in a"), (grant("view", None), "view in all namespaces")]

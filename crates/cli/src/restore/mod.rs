@@ -56,7 +56,7 @@ pub async fn run(management: &Management, options: &Options) -> Result<()> {
         backup::time(snapshot)
     ));
     let access = management.command("access", &options.name.to_string());
-    output::note(&warnings::of(&control_plane.object, &access).join("\n"));
+    output::note(&warnings::of(&control_plane.object, snapshot, &access).join("\n"));
     ensure!(
         options.yes || agrees("Restore it?")?,
         "nothing was changed; to restore without a question, pass --yes"

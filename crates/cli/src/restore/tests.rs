@@ -149,7 +149,16 @@ fn every_restore_warns_of_revoked_tokens_and_one_with_the_users_own_keys_also_of
         ("K0smotronControlPlane", json!({"k0sConfig": config, "replicas": "unreadable"}), true),
         ("K0sControlPlane", json!({"k0sConfigSpec": {"k0s": config}}), true),
     ] {
-        let text = warnings::of(&json!({"kind": kind, "spec": spec}), "").concat();
+        let text = warnings::of(&json!({"kind": kind, "spec": spec}), &Value::Null, "").concat();
         assert_eq!((text.contains("revoked"), text.contains("every key")), (true, has_keys), "{spec}");
     }
+}
+
+#[test]
+fn a_snapshot_without_keys_gets_a_warning_in_a_cluster_that_has_ours() {
+    let warns = |(encryption, format): (Value, i32)| {
+        let snapshot = json!({"spec": {"stored": {"format": format}}});
+        warnings::of(&json!({"spec": {"secretsEncryption": encryption}}), &snapshot, "").len() > 1
+    };
+    assert_eq!([(json!({}), 1), (json!({}), 2), (Value::Null, 1)].map(warns), [true, false, false]);
 }

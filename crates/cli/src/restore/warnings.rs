@@ -6,7 +6,7 @@ use serde::Deserialize as _;
 use serde_json::Value;
 
 /// `access` is the command that lists personal kubeconfigs.
-pub fn of(control_plane: &Value, access: &str) -> Vec<String> {
+pub fn of(control_plane: &Value, snapshot: &Value, access: &str) -> Vec<String> {
     let mut all = vec![format!(
         "Tokens that were revoked after the Snapshot will work again until they expire. Afterwards, check `{access}`."
     )];
@@ -14,6 +14,13 @@ pub fn of(control_plane: &Value, access: &str) -> Vec<String> {
         all.push(format!(
             "Warning: this cluster sets its own {ENCRYPTION_FLAG}. That file must have every key that was in use when \
              the Snapshot was taken, or the API will not start. The manager cannot check this."
+        ));
+    } else if control_plane["spec"]["secretsEncryption"].is_object()
+        && snapshot["spec"]["stored"]["format"] == 1
+    {
+        all.push(format!(
+            "Warning: this Snapshot has no encryption keys. If its cluster set its own {ENCRYPTION_FLAG} at the time, \
+             the API will not start; restore it into a cluster with that file instead."
         ));
     }
     all
