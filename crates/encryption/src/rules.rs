@@ -101,7 +101,8 @@ pub fn next(facts: &Facts<'_>) -> Next {
     if let Some(Server { name, stamp, .. }) = facts.servers.iter().find(|it| !ring.agrees_with(&it.stamp)) {
         return unusable(facts, &format!("has the keys {}, but {name} has {stamp}", ring.stamp()));
     }
-    let raised = facts.wanted.filter(|wanted| *wanted > ring.generation);
+    // A Secret that a user has created again may not say that its key has yet to write.
+    let raised = facts.wanted.filter(|wanted| *wanted > ring.generation || ring.writer() == Keyring::PLAIN);
     if ring.rewritten && raised.is_none() {
         return Next::Done(ring.generation);
     }

@@ -9,6 +9,7 @@ mod availability;
 mod charts;
 mod databases;
 mod docker;
+mod drill;
 mod dual_stack;
 mod etcd;
 mod from_base;
@@ -27,6 +28,7 @@ mod plug_in;
 mod private_images;
 mod recovery;
 mod rights;
+mod security;
 mod shown;
 mod silence;
 mod sites;
@@ -167,6 +169,7 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
             hosting::NAME,
             jobs::NAME,
         ];
+        let mut failed = Vec::new();
         for name in machines::LONG
             .into_iter()
             .chain(sites::LONG)
@@ -174,8 +177,9 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
             .chain(platform::LONG)
             .chain(others)
         {
-            long_scenarios(run, &[name]).await?;
+            failed.extend(long_scenarios(run, &[name]).await.is_err().then_some(name));
         }
+        anyhow::ensure!(failed.is_empty(), "these scenarios have failed: {}", failed.join(", "));
     }
     rights::no_manager_has_a_right_that_it_never_uses(run).await
 }
@@ -251,6 +255,8 @@ async fn long_scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
             charts::NAME => Box::pin(charts::survive_a_restart(run)).await,
             dual_stack::NAME => Box::pin(dual_stack::a_service_is_reached_by_both_families(run)).await,
             workers_in_pods::NAME => Box::pin(workers_in_pods::serve_ci_jobs(run)).await,
+            "drill" => Box::pin(drill::run(run)).await,
+            _ if name.starts_with(security::PREFIX) => Box::pin(security::scenario(run, name)).await,
             _ if name.starts_with(kubernetes::PREFIX) => Box::pin(kubernetes::scenario(run, name)).await,
             _ if recovery::LONG.contains(name) => Box::pin(recovery::long_scenario(run, name)).await,
             _ if platform::LONG.contains(name) => Box::pin(platform::scenario(run, name)).await,

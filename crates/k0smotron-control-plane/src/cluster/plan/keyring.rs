@@ -13,11 +13,15 @@ use super::{ClusterPlan, remove, until};
 use crate::cluster::decide::Step;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::storage::Location;
+use crate::cluster::rules::etcd::membership::MemberStep;
 use crate::cluster::rules::rotation::{has_lasting_data, outlives_cluster};
 use crate::cluster::situation::Situation;
 
 pub(super) fn accompany(plan: &mut ClusterPlan, situation: &Situation<'_>, step: &Step) {
-    if !matches!(step, Step::Wait(..) | Step::Settled) {
+    if !matches!(
+        step,
+        Step::Wait(..) | Step::Settled | Step::Membership(MemberStep::Record(_) | MemberStep::Resize(_))
+    ) {
         return;
     }
     let seen = situation.seen;

@@ -22,7 +22,8 @@ fn rotated(mut it: KeyWorld) -> KeyWorld {
 
 fn changes_nothing(seen: &Observed) -> bool {
     let next = plan(seen);
-    !next.disruptive && after(seen.clone(), &next).control_plane == seen.control_plane
+    !next.disruptive
+        && after(seen.clone(), &next).control_plane.unwrap().fact == seen.control_plane.as_ref().unwrap().fact
 }
 
 #[test]

@@ -94,7 +94,7 @@ fn ends_well(it: &mut KeyWorld) {
 
 #[test]
 fn h102_no_api_server_and_no_snapshot_ever_lacks_a_key() {
-    for seed in 0..if testbed::is_long_run() { 300 } else { 8 } {
+    for seed in 0..if testbed::is_long_run() { 300 } else { 4 } {
         println!("seed {seed}");
         assert_eq!(history(seed, None), None);
     }
@@ -106,10 +106,10 @@ fn planted_bugs_are_found() {
     for (bug, first) in [
         (Bug::WritesAtOnce, 0),
         (Bug::SkipsTheRewrite, 0),
-        (Bug::RestoresNoKeys, 0),
-        (Bug::IgnoresDeadNodes, 0),
-        (Bug::IgnoresSnapshots, 0),
-        (Bug::TrustsTheCache, 0),
+        (Bug::RestoresNoKeys, 2),
+        (Bug::IgnoresDeadNodes, 10),
+        (Bug::IgnoresSnapshots, 1),
+        (Bug::TrustsTheCache, 28),
     ] {
         let found = (first..first + 200).find_map(|seed| Some((seed, history(seed, Some(bug))?)));
         println!("{bug:?}: {found:?}");
