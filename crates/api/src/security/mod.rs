@@ -63,12 +63,12 @@ impl Audit {
     }
 }
 
-/// A change here would restart pods and replace Machines at a manager upgrade. k0s renews its leases with the same identity
-/// as an administrator.
+/// k0s renews its leases with the same identity as an administrator.
 fn default_rules() -> Value {
     let renewals = |selector: &str, names: &[&str]| {
         json!({
-            "level": "None", selector: names, "verbs": ["get", "update"], "namespaces": ["kube-system", "kube-node-lease"],
+            "level": "None", selector: names, "verbs": ["get", "update"],
+            "namespaces": ["kube-system", "kube-node-lease", "k0s-autopilot"],
             "resources": [{"group": "coordination.k8s.io", "resources": ["leases"]}],
         })
     };
