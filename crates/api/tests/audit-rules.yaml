@@ -22,10 +22,15 @@ invalid:
 - ["resources[0].group", {level: None, resources: [{group: apps/v1}]}]
 - ["resources[0].group", {level: None, resources: [{group: Apps}]}]
 - ["resources[0].resources", {level: None, resources: [{resourceNames: [a]}]}]
-# These would match more than they seem to, or depend on the version.
+# These would match more or less than they seem to, or depend on the version.
 misleading:
 - [user, {level: None, user: [a]}]
 - [Users, {level: None, Users: [a]}]
 - [users, {level: None, users: null}]
 - ["resources[0].resource", {level: None, resources: [{resource: [pods]}]}]
 - ["resources[0].group", {level: None, resources: [{group: "*"}]}]
+- ["resources[0].group", {level: Metadata, resources: [{group: core}]}]
+- ["resources[0].resources[0]", {level: Metadata, resources: [{resources: [Secret]}]}]
+- ["verbs[0]", {level: Metadata, verbs: ["*"]}]
+- ["verbs[0]", {level: Metadata, verbs: [LIST]}]
+- ["namespaces[0]", {level: Metadata, namespaces: ["team-*"]}]

@@ -54,8 +54,9 @@ impl Rewrites {
         let mut progress =
             Progress { pass: pass.to_owned(), next_page: former.next_page, ..Progress::default() };
         if let Err(why) = without_permit(Box::pin(turn(workload, &mut progress))).await {
-            let message =
-                format!("{why}; check the cluster and its admission webhooks; all keys are kept meanwhile");
+            let message = format!(
+                "{why}; repair the admission webhook, or create a missing namespace again; all keys are kept"
+            );
             progress.failure = Some(PushFailure::after(former.failure, pass, false, message, clock::now()));
         }
         self.lock().insert(who.clone(), progress);

@@ -139,7 +139,7 @@ fn without_keys(facts: &Facts<'_>) -> Next {
 fn unusable(facts: &Facts<'_>, what: &str) -> Next {
     Next::Unusable(format!(
         "Secret {} (spec.secretsEncryption) {what}; restore it from a backup or from an API server's {}, because no other \
-         keys can read the cluster's Secrets",
+         keys can read the cluster's Secrets (see \"Lost keys\" in the manual)",
         secret_name(facts.cluster),
         Keyring::CONFIG
     ))

@@ -620,12 +620,12 @@ reasons! {
         }
         ADDING_KEY "AddingKey" {
             meaning: "The API servers are getting a new key.",
-            next: "Once all of them can read with it, they start to write with it.",
+            next: "Once all API servers have the new key, they start to write with it.",
             remedy: "",
         }
         SWITCHING_KEY "SwitchingKey" {
             meaning: "The API servers are being replaced by ones that write with the new key.",
-            next: "Once all of them do, the controller rewrites the Secrets.",
+            next: "Once all API servers write with the new key, the controller rewrites the Secrets.",
             remedy: "",
         }
         REWRITING "Rewriting" {

@@ -25,6 +25,9 @@ const CREDENTIALS: [(&str, &str, &[&str]); 3] = [
 enum Shape {
     Boolean,
     Text,
+    /// Unlike RBAC, a policy compares verbs and namespaces literally.
+    Literal,
+    Resource,
     Group,
     Url,
     OneOf(&'static [&'static str]),
@@ -33,15 +36,18 @@ enum Shape {
 }
 
 const TEXTS: Shape = Shape::List(&Shape::Text);
-const RESOURCES: Shape =
-    Shape::Object(&[("group", Shape::Group), ("resources", TEXTS), ("resourceNames", TEXTS)]);
+const RESOURCES: Shape = Shape::Object(&[
+    ("group", Shape::Group),
+    ("resources", Shape::List(&Shape::Resource)),
+    ("resourceNames", TEXTS),
+]);
 const RULE: Shape = Shape::Object(&[
     ("level", Shape::OneOf(&LEVELS)),
     ("users", TEXTS),
     ("userGroups", TEXTS),
-    ("verbs", TEXTS),
+    ("verbs", Shape::List(&Shape::Literal)),
     ("resources", Shape::List(&RESOURCES)),
-    ("namespaces", TEXTS),
+    ("namespaces", Shape::List(&Shape::Literal)),
     ("nonResourceURLs", Shape::List(&Shape::Url)),
     ("omitStages", Shape::List(&Shape::OneOf(&STAGES))),
     ("omitManagedFields", Shape::Boolean),
@@ -65,7 +71,13 @@ impl Shape {
             (Self::Object(_), _) => r#"must be an object, such as {group: "", resources: [pods]}"#,
             (Self::List(_), _) => "must be a list; put it in brackets, or remove the field",
             (Self::Boolean, _) => "must be true or false",
-            (Self::Text, _) => "must be a string; put it in quotes",
+            (Self::Literal, Value::String(_)) => {
+                "matches nothing; use lowercase without *, or remove the field to match all"
+            }
+            (Self::Resource, Value::String(_)) => {
+                "matches nothing; use the lowercase plural, such as secrets"
+            }
+            (Self::Text | Self::Literal | Self::Resource, _) => "must be a string; put it in quotes",
             (Self::Group, _) => {
                 r#"must be one API group without version or wildcard, such as apps, or "" for the core group"#
             }
@@ -82,8 +94,10 @@ impl Shape {
     fn allows(&self, word: &str) -> bool {
         match self {
             Self::Text => true,
+            Self::Literal => !word.contains('*') && Self::Resource.allows(word),
+            Self::Resource => !word.contains(char::is_uppercase),
             // Older API servers do not start with the group `*`.
-            Self::Group => word.is_empty() || (word.len() <= 253 && text::is_name(word)),
+            Self::Group => word.is_empty() || (word.len() <= 253 && text::is_name(word) && word != "core"),
             Self::Url => {
                 word == "*"
                     || (word.starts_with('/') && !word.strip_suffix('*').unwrap_or(word).contains('*'))

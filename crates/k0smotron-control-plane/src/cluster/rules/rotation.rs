@@ -1,5 +1,6 @@
 //! What the rules of [`encryption`] mean for pods (H-102).
 
+use api::reasons::cluster::secrets_encrypted::ADDING_KEY;
 use cluster_api::ValidationError;
 use encryption::{Facts, Found, Next, Server, Start};
 use pki::Keyring;
@@ -58,7 +59,7 @@ pub fn next(seen: &Observed, wanted: &Wanted<'_>) -> Next {
         (restores || seen.data_phase() == DataPhase::Starting, "the end of the restore"),
         (hibernation::applies(seen) || hibernation::is_stopped(seen), "the cluster to wake up"),
     ];
-    encryption::next(&Facts {
+    let next = encryption::next(&Facts {
         cluster: &seen.origin.name,
         wanted: seen.keyring().filter(|_| is_fixed).map(|ring| ring.generation).or(generation(seen)),
         found: found(seen),
@@ -69,7 +70,17 @@ pub fn next(seen: &Observed, wanted: &Wanted<'_>) -> Next {
         snapshot: seen.recovery.pending.as_deref(),
         progress: &seen.rewrite,
         now: seen.now,
-    })
+    });
+    // Only an API server can show that the keys fit the data.
+    if matches!(next, Next::Done(_) | Next::Wait(..)) && !seen.has_served() && seen.spec.restore.is_none() {
+        let message = format!(
+            "waiting for the first API server; on the data of a former encrypted cluster, it starts only with that \
+             cluster's latest Secret {}",
+            encryption::secret_name(&seen.origin.name)
+        );
+        return Next::Wait(ADDING_KEY, message, None);
+    }
+    next
 }
 
 /// Users can bring their own volume or database for every storage but our etcd.

@@ -100,11 +100,12 @@ fn the_keys_are_deleted_only_with_the_data() {
 fn the_right_keys_replace_those_with_which_a_cluster_has_never_served() {
     let mut seen = exposed(with_keys(with_spec(&[ON_CLAIM, ON].concat())));
     for key in [1, 2] {
-        let ring = Change::Create(Start::WithData, 1).apply(None, [key; 32]).fact().clone();
+        let ring = Change::Create(Start::Empty, 1).apply(None, [key; 32]).fact().clone();
         let fact = SecretFact { keyring: Some(Box::new(ring.clone())), ..SecretFact::default() };
         seen.secrets.retain(|it| it.name != "one-encryption");
         seen.secrets.push(named(&seen, "one-encryption", fact));
         seen = reconciled(seen);
+        assert!(condition(&plan(&seen), TYPE).message.ends_with("latest Secret one-encryption"));
         assert!(seen.control_plane.as_ref().unwrap().fact.template.contains(&ring.stamp()));
     }
 }
