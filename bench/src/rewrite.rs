@@ -52,6 +52,9 @@ pub async fn run(args: Args) -> Result<()> {
     if let Ok(text) = &result {
         println!("\nOne run, one API server, one etcd member; {}\n\n{text}", bed.k0s);
     }
+    if args.bed.kept()?.is_none() {
+        return result.and(bed.down());
+    }
     // A paused cluster would keep its finalizer.
     let resumed = subject::pause(&bed, false).await;
     result.and(resumed).and(bed.kubectl(&["delete", "namespace", NAMESPACE, "--timeout=3m"]).map(drop))
