@@ -46,12 +46,6 @@ impl OnMachines<'_> {
         self.reconciled_says("Reconciled", &[]).await
     }
 
-    async fn add_spare(&self, at: usize) -> Result<()> {
-        let mut spare = self.of_guide(guide::SPARE, at)?;
-        spare[0]["metadata"]["name"] = json!(machine(at));
-        self.run.apply(&spare).await
-    }
-
     async fn grows_and_moves(&self) -> Result<()> {
         let (run, mut known) = (self.run, vec![machine(0)]);
         let mut next_joins = async || self.backdate(&self.next_machine(&mut known).await?, JOINED_AT).await;

@@ -10,7 +10,6 @@ use crate::support::{CONTROL_PLANE, kubectl};
 
 pub const CLUSTER: &str = "Describe the cluster";
 pub const HOST: &str = "Describe each host";
-pub const SPARE: &str = "Update and replace controllers";
 const PAUSED: &str = "cluster.x-k8s.io/paused";
 
 fn block(heading: &str, kind: &str) -> Result<String> {
@@ -28,7 +27,6 @@ impl OnMachines<'_> {
         let text = block(heading, "yaml")?
             .replace("192.0.2.10", &self.pool.balancer.address().to_string())
             .replace("192.0.2.11", &address)
-            .replace("192.0.2.31", &address)
             .replace("v1.36.3+k0s.0", version)
             .replace("v1.36.3", version.split('+').next().unwrap_or_default())
             .replace(&machine(0), &machine(at));
@@ -43,6 +41,17 @@ impl OnMachines<'_> {
 
     pub(super) fn apply_guide(&self, heading: &str, at: usize) -> Result<()> {
         self.demo.apply_objects(&self.run.bed, &self.of_guide(heading, at)?)
+    }
+
+    /// Adds a host to the pool that the guide's template names.
+    pub(super) async fn add_spare(&self, at: usize) -> Result<()> {
+        let host = json!({"address": self.pool.hosts[at].address(), "sshKeyRef": {"name": "metal-ssh"}});
+        let spare = json!({
+            "apiVersion": "infrastructure.cluster.x-k8s.io/v1beta2", "kind": "PooledRemoteMachine",
+            "metadata": {"name": machine(at), "namespace": self.run.namespace},
+            "spec": {"pool": "spare", "machine": host},
+        });
+        self.run.apply(&[spare]).await
     }
 
     pub(super) async fn run_guide(&self, heading: &str) -> Result<String> {

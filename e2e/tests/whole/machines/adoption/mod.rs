@@ -178,7 +178,7 @@ impl OnMachines<'_> {
         let file = json!({"path": "/etc/from-secret", "contentFrom": {"secretRef": {"name": format!("{NAME}-ca"), "key": "tls.crt"}}});
         self.edit(json!({"k0sConfigSpec": {"files": [file]}, "rollout": {"includeReferencedContent": true}}))
             .await?;
-        self.apply_guide(guide::SPARE, WORKER + 1)?;
+        self.add_spare(WORKER + 1).await?;
         self.run.delete(MACHINE, &machine(1)).await?;
         ensure_clean(&self.pool.hosts[1]).await?;
         let new = self.next_machine(&mut vec![machine(0), machine(2)]).await?;
