@@ -19,6 +19,7 @@ mod hosts;
 mod jobs;
 mod joining;
 mod kubernetes;
+mod long;
 mod machines;
 mod mistakes;
 mod observed;
@@ -44,7 +45,6 @@ mod workers_in_pods;
 
 use anyhow::Result;
 use e2e::demo::Demo;
-use futures::future::join_all;
 use machines::{OnMachines, Operation};
 use silence::{an_upgrade_of_the_managers_writes_nothing, settled_clusters_cost_no_request};
 use sites::OnSite;
@@ -55,6 +55,7 @@ use tokio::try_join;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
+    long::no_scenario_is_forgotten()?;
     let run = TestRun::start().await?;
     if support::scenario() == recovery::velero::NAME {
         return Box::pin(recovery::velero::clusters_outlive_their_management_cluster(run)).await;
@@ -87,7 +88,7 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
         "operation" => Box::pin(operation(run)).await?,
         "plug-in" => Box::pin(plug_in::serves_jobs_and_developers(run)).await?,
         "edge" => Box::pin(edge(run)).await?,
-        names => long_scenarios(run, &names.split(',').collect::<Vec<_>>()).await?,
+        names => long::scenarios(run, &names.split(',').collect::<Vec<_>>()).await?,
     }
     rights::no_manager_lacks_a_right(run)
 }
@@ -101,13 +102,7 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
     let behind_nat = &run.within("edge", run.bed.k0s.clone())?;
     let (hosted_is_up, may_begin) = oneshot::channel();
     let in_default = Box::pin(async {
-        let on_machines = Box::pin(async {
-            let on_machines = OnMachines::comes_up(run).await?;
-            on_machines.changes().await?;
-            let parts = ["K0sControlPlane", "MachineDeployment", "Machine"];
-            plug_in::describe_shows_a_healthy_cluster(run, "metal", &parts).await?;
-            anyhow::Ok(on_machines)
-        });
+        let on_machines = Box::pin(changed_on_machines(run));
         let hosted = Box::pin(async {
             let hosted = Hosted::comes_up(run).await?;
             let _ = hosted_is_up.send(());
@@ -155,32 +150,6 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
         Box::pin(async { try_join!(ends, other_ends, faults(run), Box::pin(edge.ends_after_a_neighbour())) }),
     )
     .await?;
-    if testbed::is_long_run() {
-        let others = [
-            workers_in_pods::NAME,
-            trials::NAME,
-            plug_in::INTERRUPTED,
-            private_images::NAME,
-            mistakes::NAME,
-            one_address::NAME,
-            databases::NAME,
-            availability::NAME,
-            observed::NAME,
-            hosting::NAME,
-            jobs::NAME,
-        ];
-        let mut failed = Vec::new();
-        for name in machines::LONG
-            .into_iter()
-            .chain(sites::LONG)
-            .chain(recovery::LONG)
-            .chain(platform::LONG)
-            .chain(others)
-        {
-            failed.extend(long_scenarios(run, &[name]).await.is_err().then_some(name));
-        }
-        anyhow::ensure!(failed.is_empty(), "these scenarios have failed: {}", failed.join(", "));
-    }
     rights::no_manager_has_a_right_that_it_never_uses(run).await
 }
 
@@ -209,9 +178,16 @@ async fn upgrade(run: &TestRun) -> Result<()> {
     fleet.stop().await
 }
 
-async fn on_machines(run: &TestRun) -> Result<()> {
+async fn changed_on_machines(run: &TestRun) -> Result<OnMachines<'_>> {
     let on_machines = OnMachines::comes_up(run).await?;
     on_machines.changes().await?;
+    let parts = ["K0sControlPlane", "MachineDeployment", "Machine"];
+    plug_in::describe_shows_a_healthy_cluster(run, "metal", &parts).await?;
+    Ok(on_machines)
+}
+
+async fn on_machines(run: &TestRun) -> Result<()> {
+    let on_machines = changed_on_machines(run).await?;
     on_machines.explain_failure(silence(run)).await?;
     on_machines.shrinks().await?;
     on_machines.delete().await
@@ -236,41 +212,6 @@ async fn edge(shared: &TestRun) -> Result<()> {
     let edge = OnSite::behind_a_nat(&run).await?;
     settled_clusters_cost_no_request(&run, &[]).await?;
     edge.ends_after_a_neighbour().await
-}
-
-/// Runs them at the same time. One that fails does not end the others.
-async fn long_scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
-    let each = names.iter().map(async |name| {
-        let result = match *name {
-            trials::NAME => Box::pin(trials::the_host_of_an_expired_cluster_joins_another(run)).await,
-            plug_in::INTERRUPTED => Box::pin(plug_in::interrupted_jobs_leave_nothing(run)).await,
-            mistakes::NAME => Box::pin(mistakes::are_named_on_the_cluster(run)).await,
-            private_images::NAME => Box::pin(private_images::run_with_a_pull_secret(run)).await,
-            one_address::NAME => Box::pin(one_address::is_shared_by_clusters(run)).await,
-            databases::NAME => Box::pin(databases::keep_the_data_of_their_clusters(run)).await,
-            availability::NAME => Box::pin(availability::clusters_hibernate_surge_and_scale(run)).await,
-            observed::NAME => Box::pin(observed::metrics_are_found_and_strangers_are_kept_out(run)).await,
-            hosting::NAME => Box::pin(hosting::a_control_plane_runs_in_another_cluster(run)).await,
-            jobs::NAME => Box::pin(jobs::bootstrap_and_clean_a_host(run)).await,
-            charts::NAME => Box::pin(charts::survive_a_restart(run)).await,
-            dual_stack::NAME => Box::pin(dual_stack::a_service_is_reached_by_both_families(run)).await,
-            workers_in_pods::NAME => Box::pin(workers_in_pods::serve_ci_jobs(run)).await,
-            "drill" => Box::pin(drill::run(run)).await,
-            _ if name.starts_with(security::PREFIX) => Box::pin(security::scenario(run, name)).await,
-            _ if name.starts_with(kubernetes::PREFIX) => Box::pin(kubernetes::scenario(run, name)).await,
-            _ if recovery::LONG.contains(name) => Box::pin(recovery::long_scenario(run, name)).await,
-            _ if platform::LONG.contains(name) => Box::pin(platform::scenario(run, name)).await,
-            _ if sites::LONG.contains(name) => Box::pin(sites::long_scenario(run, name)).await,
-            _ => Box::pin(machines::long_scenario(run, name)).await,
-        };
-        result.inspect_err(|error| run.log(&format!("scenario {name} has failed: {error:#}")))
-    });
-    let all = async { join_all(each).await.into_iter().collect() };
-    if !names.contains(&machines::KILLED) {
-        return all.await;
-    }
-    let others: Vec<_> = names.iter().copied().filter(|name| *name != machines::KILLED).collect();
-    with_other_namespaces_left_alone(run, &others, Box::pin(all)).await
 }
 
 /// Control planes on machines whose managers fail.
@@ -341,5 +282,9 @@ async fn hosted_etcd(run: &TestRun) -> Result<()> {
 
 async fn silence(run: &TestRun) -> Result<()> {
     settled_clusters_cost_no_request(run, &[]).await?;
-    an_upgrade_of_the_managers_writes_nothing(run).await
+    an_upgrade_of_the_managers_writes_nothing(run).await?;
+    if testbed::is_long_run() {
+        versions::clusterctl_upgrades_the_providers_and_changes_no_cluster(run).await?;
+    }
+    Ok(())
 }

@@ -28,9 +28,7 @@ pub async fn controllers_stay_spread_and_a_full_domain_blocks_no_repair(run: &Te
         let template = run.list(TEMPLATE, "").await?.pop().context("no template")?;
         ensure!(template["status"]["capacity"] == capacity, "the template is {template}");
 
-        let old = this.controllers().await?;
-        this.edit_with_argument(json!({}), "--verbose").await?;
-        this.until_replaced(&old, 3).await?;
+        this.keeps_its_data(Box::pin(this.a_rollout_waits_during_partitions())).await?;
         this.controllers_are_in(&[["a", "b", "c"]]).await?;
 
         this.the_controller_of_a_full_domain_is_replaced().await?;

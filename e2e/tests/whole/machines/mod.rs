@@ -83,6 +83,14 @@ pub const LONG: [&str; 25] = [
 /// The scenario that has a manager of its own.
 pub const KILLED: &str = "killed-operation";
 
+/// The scenario that has the steps of this one.
+pub fn merged_into(name: &str) -> &str {
+    match name {
+        "partitions" => "domains",
+        _ => name,
+    }
+}
+
 pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
     let versions = match name {
         "topology" | "hcp-topology" => e2e::machines::upgrades_to(&shared.bed.k0s)?,
@@ -91,12 +99,11 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
         _ => vec![shared.bed.k0s.clone()],
     };
     let run = &shared.within(name, versions[0].clone())?;
-    let scenario: LocalBoxFuture<_> = match name {
+    let scenario: LocalBoxFuture<_> = match merged_into(name) {
         KILLED => Box::pin(operation::a_killed_manager_repairs_updates_and_replaces_a_control_plane(run)),
         "updates" => Box::pin(updates::a_control_plane_is_updated_in_place_twice_while_a_client_writes(run)),
         "rollouts" => Box::pin(rollouts::each_strategy_replaces_all_controllers_and_keeps_the_data(run)),
         "domains" => Box::pin(domains::controllers_stay_spread_and_a_full_domain_blocks_no_repair(run)),
-        "partitions" => Box::pin(partitions::a_rollout_waits_during_partitions_and_ends_afterwards(run)),
         "repairs" => Box::pin(repairs::lost_hosts_are_replaced_and_a_lost_quorum_is_recovered(run)),
         "site" => Box::pin(site::a_site_outlives_a_shutdown_and_the_return_of_a_lost_controller(run)),
         "health" => {
@@ -131,12 +138,7 @@ pub async fn long_scenario(shared: &TestRun, name: &str) -> Result<()> {
             topology::a_hosted_cluster_of_the_shipped_class_is_changed_through_its_topology(run, &versions),
         ),
         "topology-v1beta1" => Box::pin(topology::classes_in_v1beta1_work_and_move_on_to_v1beta2(run)),
-        _ => {
-            bail!(
-                "K0SMOTRON_SCENARIO={name}: use hosted, machines, operation, faults, edge, docker, tunnel, upgrade, defaults, standalone, any of {}, or unset it",
-                LONG.join(", ")
-            )
-        }
+        _ => bail!("K0SMOTRON_SCENARIO: {name} cannot run beside other scenarios; name it alone"),
     };
     scenario.await
 }

@@ -6,24 +6,13 @@ use anyhow::{Result, ensure};
 use serde_json::json;
 
 use super::state::is_deleting;
-use super::{NAME, OnMachines, no_kubelets};
-use crate::support::{CONTROL_PLANE, TestRun, name};
+use super::{NAME, OnMachines};
+use crate::support::{CONTROL_PLANE, name};
 
 const PARTITION: Duration = Duration::from_mins(2);
 
-pub async fn a_rollout_waits_during_partitions_and_ends_afterwards(run: &TestRun) -> Result<()> {
-    let pool = OnMachines::pool(run, 4, e2e::pool::JOIN_PORT).await?;
-    let this = OnMachines::without_workers(run, pool, no_kubelets)?;
-    let steps = async {
-        this.settles(3).await?;
-        this.keeps_its_data(Box::pin(this.is_interrupted_twice())).await?;
-        this.nothing_is_left(this.start_deletion().await?).await
-    };
-    this.explain_failure(Box::pin(steps)).await
-}
-
 impl OnMachines<'_> {
-    async fn is_interrupted_twice(&self) -> Result<()> {
+    pub(super) async fn a_rollout_waits_during_partitions(&self) -> Result<()> {
         let old = self.controllers().await?;
         self.edit_with_argument(json!({}), "--verbose").await?;
         let mut known = old.iter().map(|one| name(one).to_owned()).collect();

@@ -13,7 +13,7 @@ use crate::recovery::snapshots::steps;
 use crate::support::{CLUSTER, PlugIn, TestRun};
 
 pub const NAME: &str = "workers";
-const STEPS: &str = "refusal,tutorial,failure,up,load,traffic,conformance,down,many";
+pub const STEPS: &str = "refusal,tutorial,failure,up,load,traffic,conformance,down,many";
 
 pub async fn serve_ci_jobs(shared: &TestRun) -> Result<()> {
     let run = &shared.within(NAME, shared.bed.k0s.clone())?;
