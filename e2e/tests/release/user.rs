@@ -44,11 +44,7 @@ impl User {
         testbed::debian::ensure(&["sudo", "buildah"])?;
         let _ = rustls::crypto::aws_lc_rs::default_provider().install_default();
         let programs = [Tool::Kubectl, Tool::Clusterctl, Tool::Helm];
-        let (paths, k0s) = (tools::ensure(&programs)?, K0s::find(K0S_VERSION)?);
-        ensure!(
-            k0s.version == K0S_VERSION,
-            "the commands name no version, so K0S_BINARY must be the default, {K0S_VERSION}"
-        );
+        let (paths, k0s) = (tools::ensure(&programs)?, default_k0s()?);
         let state = std::env::temp_dir().join("k0smotron-release");
         let cluster = Cluster::start(ClusterOptions { state, keep: None }).await?;
         let dir = cluster.dir();
@@ -127,6 +123,19 @@ pub fn commands(document: &str, heading: &str) -> Result<String> {
         blocks.filter(|it| it.kind == "sh run" && it.heading == heading).map(|it| it.text).collect();
     ensure!(!script.is_empty(), "{document} has no commands under {heading:?}");
     Ok(script)
+}
+
+/// The stage `released` runs with the same variables, and needs a `K0S_BINARY` from which it can update.
+fn default_k0s() -> Result<K0s> {
+    let mut k0s = K0s::find(K0S_VERSION)?;
+    if k0s.version != K0S_VERSION {
+        k0s = e2e::machines::given_or_found("K0S_BINARY_NEXT", K0S_VERSION)?;
+    }
+    ensure!(
+        k0s.version == K0S_VERSION,
+        "the commands name no version, so K0S_BINARY or K0S_BINARY_NEXT must be the default, {K0S_VERSION}"
+    );
+    Ok(k0s)
 }
 
 /// A folder with the release of Cluster API, and the lists in which clusterctl looks up versions.

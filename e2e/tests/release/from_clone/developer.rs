@@ -112,9 +112,8 @@ impl Developer {
             ("GOPROXY", &fs::read_to_string(self.home.join("go-proxy")).unwrap_or_default()),
             ("CLUSTERCTL_DISABLE_VERSIONCHECK", "true"),
             ("CARGO_TARGET_DIR", "/home/target"),
-            // Four optimised builds would take an hour. The image is optimised all the same.
+            // Optimising each `cargo install` would take most of an hour. Image builds do not see this.
             ("CARGO_PROFILE_RELEASE_OPT_LEVEL", "0"),
-            ("CARGO_PROFILE_RELEASE_LTO", "off"),
         ]);
         output(&mut command)
     }
