@@ -1,6 +1,8 @@
 //! Measures what many hosted control planes on simulated pods cost: their creation, repairs meanwhile, idling, a restart
 //! of the manager, and their deletion.
 
+mod control_plane;
+mod floor;
 pub mod glance;
 mod ingress;
 mod keys;
@@ -18,6 +20,7 @@ use anyhow::Result;
 pub use population::is_available;
 use testbed::tools::{self, Files, Tool};
 
+use self::ingress::Route;
 use crate::peer::Implementation;
 use crate::{isolate, manager};
 
@@ -34,7 +37,12 @@ pub struct Args {
     #[arg(long, conflicts_with_all = ["clusters", "storage"])]
     targets: bool,
     /// What is measured; the others need the clusters, so `create` is always among them
-    #[arg(long, value_enum, value_delimiter = ',', default_value = "create,repair,idle,restart,delete")]
+    #[arg(
+        long,
+        value_enum,
+        value_delimiter = ',',
+        default_value = "create,repair,idle,restart,delete,floor"
+    )]
     phases: Vec<Phase>,
     /// Seconds for which the idle manager is observed
     #[arg(long, default_value_t = 300)]
@@ -51,6 +59,12 @@ pub struct Args {
     /// Put all clusters behind one Traefik, and check that each answers there with its own certificate
     #[arg(long)]
     ingress: bool,
+    /// Like --ingress, but without Traefik: the host names lead straight to the simulated API servers
+    #[arg(long, conflicts_with_all = ["ingress", "peer"])]
+    host_names: bool,
+    /// Create K0smotronControlPlanes, each with a Cluster of Cluster API, instead of standalone clusters
+    #[arg(long, conflicts_with = "peer")]
+    control_planes: bool,
     /// Compare the creation with that by the Go manager in $K0SMOTRON_GO_MANAGER; with --targets, of 100 clusters with etcd
     #[arg(long, conflicts_with_all = ["phases", "idle", "next_manager", "ingress"])]
     peer: bool,
@@ -87,6 +101,8 @@ pub enum Phase {
     Restart,
     /// All clusters are deleted at once
     Delete,
+    /// The objects that the manager has created are applied directly, in a new environment
+    Floor,
 }
 
 /// Type of storage.
@@ -158,7 +174,8 @@ pub async fn run(args: Args) -> Result<()> {
             program: program.clone(),
             next: args.next_manager.clone().unwrap_or_else(|| program.clone()),
             audit: args.audit.clone(),
-            ingress: args.ingress,
+            route: args.ingress.then_some(Route::Traefik).or(args.host_names.then_some(Route::Direct)),
+            control_planes: args.control_planes,
         };
         eprintln!("scale: {} clusters with {}", plan.count, storage.name());
         if args.peer {

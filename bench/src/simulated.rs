@@ -152,7 +152,7 @@ impl Servers {
         let at = if called.is_empty() { self.by_address.get(&address) } else { self.by_name.get(&called) };
         let place = at.map(|at| &self.places[*at]);
         let place = place.with_context(|| format!("there is no cluster at {address} {called}"))?;
-        if part == Part::Api && !called.is_empty() {
+        if part == Part::Api && address != place.address {
             // An ingress controller that sent a client to the pod of another cluster would go unnoticed otherwise.
             let pods: Api<Pod> = Api::namespaced(self.admin.clone(), place.namespace);
             let own =

@@ -45,7 +45,7 @@ impl Manifests {
 
 /// The object without the fields that the API server has added. A cluster IP stays, because certificates and
 /// configuration contain it.
-fn manifest(object: &Value) -> Value {
+pub fn manifest(object: &Value) -> Value {
     let mut object = object.clone();
     let kept = ["name", "namespace", "labels", "annotations"];
     if let Some(metadata) = object["metadata"].as_object() {

@@ -1,6 +1,7 @@
-//! Puts all clusters behind one Traefik.
+//! Gives all clusters host names, with or without a Traefik in front of them.
 
 use std::fs;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Result, ensure};
 use api::HostedCluster;
@@ -12,30 +13,61 @@ use testbed::traefik::{self, CLASS, PASS_THROUGH, PORT};
 use workload::Handshake;
 
 use crate::environment::{Environment, NAMESPACE};
-use crate::simulated::Place;
+use crate::simulated::{API_PORT, Place};
 
 const ADDRESS: &str = "127.0.0.1";
 
+/// This program has replaced `/etc/hosts`.
+static MOUNTED: AtomicBool = AtomicBool::new(false);
+
+/// Where the host names lead.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Route {
+    /// To one Traefik, which follows the Ingresses.
+    Traefik,
+    /// Straight to the simulated API servers.
+    Direct,
+}
+
+impl Route {
+    fn port(self) -> u16 {
+        match self {
+            Self::Traefik => PORT,
+            Self::Direct => API_PORT,
+        }
+    }
+}
+
 /// `spec.ingress` of a cluster.
-pub fn spec(place: &Place) -> Value {
+pub fn spec(place: &Place, route: Route) -> Value {
     json!({
-        "apiHost": place.host_name(), "konnectivityHost": format!("agents.{}", place.host_name()), "port": PORT,
+        "apiHost": place.host_name(), "konnectivityHost": format!("agents.{}", place.host_name()), "port": route.port(),
         "className": CLASS, "annotations": {PASS_THROUGH: "true"},
     })
 }
 
-/// Starts Traefik, and makes the host names lead to it. This program has a mount namespace of its own.
-pub async fn start(environment: &Environment, places: &[Place]) -> Result<Process> {
+/// Makes the host names resolve, and starts Traefik if they lead to it. This program has a mount namespace of its own.
+pub async fn start(environment: &Environment, places: &[Place], route: Route) -> Result<Option<Process>> {
     let hosts = environment.dir().join("hosts");
-    let lines = places.iter().map(Place::host_name).chain(["localhost".to_owned()]);
-    fs::write(&hosts, lines.map(|name| format!("{ADDRESS} {name}\n")).collect::<Vec<_>>().concat())?;
+    let lines = places.iter().map(|place| match route {
+        Route::Traefik => format!("{ADDRESS} {}\n", place.host_name()),
+        Route::Direct => format!("{} {}\n", place.address, place.host_name()),
+    });
+    fs::write(&hosts, lines.chain([format!("{ADDRESS} localhost\n")]).collect::<String>())?;
+    // Nothing can be mounted over the deleted file of a former environment.
+    if MOUNTED.swap(true, Ordering::Relaxed) {
+        testbed::run::run("umount", &["/etc/hosts"])?;
+    }
     testbed::run::run("mount", &["--bind", &hosts.to_string_lossy(), "/etc/hosts"])?;
-    traefik::start(&environment.admin, &environment.kubeconfig_of("traefik")?, ADDRESS, environment.dir())
-        .await
+    if route == Route::Direct {
+        return Ok(None);
+    }
+    let kubeconfig = environment.kubeconfig_of("traefik")?;
+    traefik::start(&environment.admin, &kubeconfig, ADDRESS, environment.dir()).await.map(Some)
 }
 
 /// Checks that each host name answers with a certificate of its own cluster's CA, and that the manager has seen that.
-pub async fn check(admin: &Client, places: &[Place]) -> Result<()> {
+pub async fn check(admin: &Client, places: &[Place], route: Route) -> Result<()> {
     let clusters =
         Api::<HostedCluster>::namespaced(admin.clone(), NAMESPACE).list(&ListParams::default()).await?;
     let verified = |cluster: &&HostedCluster| json!(cluster.status)["routing"]["verified"] == true;
@@ -45,13 +77,13 @@ pub async fn check(admin: &Client, places: &[Place]) -> Result<()> {
     for place in places.iter().filter(|place| place.namespace == NAMESPACE) {
         let (ca, _) = workload::keys::read_ca(admin, NAMESPACE, &format!("{}-ca", place.name)).await?;
         let host = place.host_name();
-        let own = workload::handshake(&host, PORT, &ca).await?;
+        let own = workload::handshake(&host, route.port(), &ca).await?;
         ensure!(own == Handshake::Passed, "{host}: {own:?}");
         if let Some(other) = former_ca.replace(ca) {
-            let foreign = workload::handshake(&host, PORT, &other).await?;
+            let foreign = workload::handshake(&host, route.port(), &other).await?;
             ensure!(matches!(foreign, Handshake::Foreign(_)), "{host} with another CA: {foreign:?}");
         }
     }
-    eprintln!("scale: {all} clusters answer at {ADDRESS}:{PORT}, each with its own certificate");
+    eprintln!("scale: {all} clusters answer at their host names, each with its own certificate");
     Ok(())
 }

@@ -76,7 +76,7 @@ async fn measure(plan: &Plan, side: &Implementation) -> Result<Measured> {
         Environment::without_crds(Needs { pods, pvcs, endpoints: false, exec: Some(k0s.exec()) }).await?;
     let admin = &environment.admin;
     k0s.serve(admin);
-    let population = Population::new(admin, plan.count, storage, &plan.version, false);
+    let population = Population::new(admin, plan);
     let simulated = Simulated::serve(admin, population.places.clone()).await?;
     let Guard(manager) = &start(&environment, side).await?;
 
@@ -139,7 +139,7 @@ async fn start(environment: &Environment, side: &Implementation) -> Result<Guard
 }
 
 /// Waits until so many objects with these fields and this end of their name have existed.
-async fn seen<K>(client: &Client, fields: &str, suffix: &str, count: usize) -> Result<()>
+pub async fn seen<K>(client: &Client, fields: &str, suffix: &str, count: usize) -> Result<()>
 where
     K: Resource<Scope = NamespaceResourceScope, DynamicType = ()> + Clone + Debug + Send + 'static,
 {

@@ -7,14 +7,18 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, Result};
 use api::HostedCluster;
 use cluster_api::conditions::is_true;
+use futures::stream::BoxStream;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use kube::api::DeleteParams;
+use kube::core::NamespaceResourceScope;
 use kube::runtime::watcher::Event;
-use kube::{Api, Client, ResourceExt as _};
+use kube::{Api, Client, Resource, ResourceExt as _};
 use serde_json::json;
 
-use super::Storage;
-use super::glance::{self, Glance};
+use super::glance::{self, ControlPlane, Glance};
+use super::ingress::Route;
+use super::scenario::Plan;
+use super::{Storage, control_plane};
 use crate::environment::{CONCURRENT, NAMESPACE, PROBE_NAMESPACE, REPAIR_NAMESPACE};
 use crate::simulated::Place;
 use crate::table::median;
@@ -33,7 +37,8 @@ pub struct Population {
     pub places: Vec<Place>,
     storage: Storage,
     version: String,
-    ingress: bool,
+    route: Option<Route>,
+    control_planes: bool,
 }
 
 /// Seconds until the clusters were Available.
@@ -48,9 +53,18 @@ pub struct Created {
 
 impl Population {
     /// Describes the measured clusters without creating them.
-    pub fn new(client: &Client, count: u16, storage: Storage, version: &str, ingress: bool) -> Self {
-        let (client, version) = (client.clone(), version.to_owned());
-        Self { client, namespace: NAMESPACE, places: measured(count), storage, version, ingress }
+    pub fn new(client: &Client, plan: &Plan) -> Self {
+        let &Plan { count, storage, route, control_planes, .. } = plan;
+        let (client, version) = (client.clone(), plan.version.clone());
+        Self {
+            client,
+            namespace: NAMESPACE,
+            places: measured(count),
+            storage,
+            version,
+            route,
+            control_planes,
+        }
     }
 
     /// One more cluster of the same kind, for [`Self::until_noticed`].
@@ -63,7 +77,15 @@ impl Population {
         Self { namespace: REPAIR_NAMESPACE, places: places(REPAIR_NAMESPACE, 3, count), ..self.clone() }
     }
 
-    fn api(&self) -> Api<Glance> {
+    fn watch(&self) -> BoxStream<'static, Event<Glance>> {
+        if self.control_planes {
+            glance::watch(self.api::<ControlPlane>())
+        } else {
+            glance::watch(self.api::<Glance>())
+        }
+    }
+
+    fn api<K: Resource<Scope = NamespaceResourceScope, DynamicType = ()>>(&self) -> Api<K> {
         Api::namespaced(self.client.clone(), self.namespace)
     }
 
@@ -75,11 +97,15 @@ impl Population {
             "storage": {"type": self.storage.name()},
             "service": {"type": "ClusterIP"},
         });
-        if self.ingress {
-            spec["ingress"] = super::ingress::spec(place);
+        if let Some(route) = self.route {
+            spec["ingress"] = super::ingress::spec(place, route);
         }
         let at = Instant::now();
-        glance::create(&self.client, self.namespace, &place.name, &spec).await?;
+        if self.control_planes {
+            control_plane::create(&self.client, self.namespace, &place.name, &spec).await?;
+        } else {
+            glance::create(&self.client, self.namespace, &place.name, &spec).await?;
+        }
         Ok(at)
     }
 
@@ -109,7 +135,7 @@ impl Population {
 
     /// When each cluster was first seen in a state.
     async fn first_seen(&self, wanted: fn(&Glance) -> bool) -> Result<HashMap<String, Instant>> {
-        let (mut seen, mut events) = (HashMap::new(), glance::watch(self.api()));
+        let (mut seen, mut events) = (HashMap::new(), self.watch());
         while seen.len() < self.places.len() {
             let event = events.next().await.context("the watch ended")?;
             let (Event::Apply(cluster) | Event::InitApply(cluster)) = event else { continue };
@@ -135,11 +161,16 @@ impl Population {
 
     /// Deletes all clusters. Returns the seconds until none exists.
     pub async fn delete(&self) -> Result<f64> {
-        let (start, api) = (Instant::now(), &self.api());
+        let (start, params) = (Instant::now(), &DeleteParams::background());
         // One request for the collection would run into the API server's time limit.
         let deletion = stream::iter(&self.places)
             .map(|place| async move {
-                anyhow::Ok(api.delete(&place.name, &DeleteParams::background()).await.map(drop)?)
+                if self.control_planes {
+                    self.api::<ControlPlane>().delete(&place.name, params).await?;
+                } else {
+                    self.api::<Glance>().delete(&place.name, params).await?;
+                }
+                anyhow::Ok(())
             })
             .buffer_unordered(CONCURRENT)
             .try_collect::<()>();
@@ -148,7 +179,7 @@ impl Population {
     }
 
     async fn gone(&self) -> Result<()> {
-        let (mut left, mut listed, mut events) = (HashSet::new(), false, glance::watch(self.api()));
+        let (mut left, mut listed, mut events) = (HashSet::new(), false, self.watch());
         while !listed || !left.is_empty() {
             match events.next().await.context("the watch ended")? {
                 Event::Init => (left, listed) = (HashSet::new(), false),

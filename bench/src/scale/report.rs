@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::Storage;
+use super::floor::Floor;
 use super::keys::Keys;
 use super::repair::Times;
 use super::scenario::{Cost, Outcome, Repaired, Restart};
@@ -13,6 +14,8 @@ use crate::usage::Usage;
 const FAIRNESS: f64 = 0.6;
 /// How many times as long a repair may take during that burst.
 const REPAIR: f64 = 2.0;
+/// How many times as long as the floor the creation of 100 clusters may take.
+const ABOVE_FLOOR: f64 = 1.25;
 
 type Part = fn(&Outcome) -> Option<&Cost>;
 const PARTS: [(&str, Part); 4] = [
@@ -97,6 +100,7 @@ fn costs(outcomes: &[Outcome], keys: &Keys) -> Table {
     add("memory: settled, of it anonymous", &|it| format!("{:.1}", settled(it).own));
     add("memory: peak, MiB RSS", &|it| format!("{:.1}", settled(it).peak));
 
+    floor(&mut table, outcomes);
     repairs(&mut table, outcomes);
 
     let mut add = |what, figure: &dyn Fn(&Outcome, &Cost) -> String| {
@@ -132,6 +136,17 @@ fn costs(outcomes: &[Outcome], keys: &Keys) -> Table {
 
 fn settled(outcome: &Outcome) -> Usage {
     outcome.idle.as_ref().unwrap_or(&outcome.creation).usage
+}
+
+fn floor(table: &mut Table, outcomes: &[Outcome]) {
+    let mut add = |what: &str, figure: &dyn Fn(&Outcome, &Floor) -> String| {
+        row(table, outcomes, |it| it.floor.as_ref(), what, figure);
+    };
+    add("floor: objects per cluster", &|it, floor| format!("{:.1}", per(it, as_f64(floor.objects))));
+    add("floor: applied directly, all pods Ready, s", &|_, floor| format!("{:.1}", floor.seconds));
+    add(&format!("floor: all Available / floor (target for 100: {ABOVE_FLOOR})"), &|it, floor| {
+        format!("{:.2}", it.created.all / floor.seconds)
+    });
 }
 
 fn repairs(table: &mut Table, outcomes: &[Outcome]) {
@@ -176,6 +191,7 @@ fn per_cluster(outcomes: &[Outcome]) -> Table {
     };
     let each_managed = |outcome: &Outcome, figure: f64| figure / as_f64(outcome.managed);
     add("create: time, ms", &|it| Some(1e3 * per(it, it.created.all)));
+    add("floor: time, ms", &|it| Some(1e3 * per(it, it.floor.as_ref()?.seconds)));
     add("create: CPU, ms", &|it| Some(1e3 * per(it, it.creation.cpu)));
     add("create: requests", &|it| Some(per(it, as_f64(it.creation.requests.all()))));
     add("create: reconciles", &|it| Some(per(it, it.creation.reconciles)));

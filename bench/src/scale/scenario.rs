@@ -4,15 +4,18 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use anyhow::Result;
+use testbed::process::Process;
 
+use super::floor::{Floor, Recording};
+use super::ingress::{self, Route};
 use super::population::{Created, Population};
 use super::repair::{self, Repairs, Times};
 use super::unchanged::Snapshot;
-use super::{Phase, Storage, ingress};
+use super::{Phase, Storage};
 use crate::environment::{Environment, Needs, REPAIR_NAMESPACE};
 use crate::manager::{Counters, Manager, Start};
 use crate::requests::Requests;
-use crate::simulated::Simulated;
+use crate::simulated::{Place, Simulated};
 use crate::usage::Usage;
 
 /// The parameters of a run.
@@ -33,8 +36,10 @@ pub struct Plan {
     pub next: PathBuf,
     /// The folder for the audit log, if it is saved.
     pub audit: Option<PathBuf>,
-    /// The clusters are behind one ingress controller.
-    pub ingress: bool,
+    /// Where their host names lead, if they have any.
+    pub route: Option<Route>,
+    /// They are K0smotronControlPlanes.
+    pub control_planes: bool,
 }
 
 /// The cost of a phase.
@@ -78,6 +83,8 @@ pub struct Outcome {
     pub restart: Option<Restart>,
     /// From the deletion until no cluster exists.
     pub deletion: Option<Cost>,
+    /// The same objects without a manager.
+    pub floor: Option<Floor>,
 }
 
 /// The same repair at two times.
@@ -102,32 +109,68 @@ pub struct Restart {
     pub probe: f64,
 }
 
-/// Runs the scenario in a new environment.
+impl Plan {
+    /// The number of further clusters, which are repaired.
+    fn broken(&self) -> u16 {
+        if self.phases.contains(&Phase::Repair) { repair::CLUSTERS } else { 0 }
+    }
+
+    async fn environment(&self) -> Result<Environment> {
+        // One more cluster is needed for the probe.
+        let room = usize::from(self.count + self.broken()) + 1;
+        let (pods, pvcs) = (room * self.storage.pods(), room * self.storage.pvcs());
+        let endpoints = self.route == Some(Route::Traefik);
+        let environment = Environment::without_crds(Needs { pods, pvcs, endpoints, exec: None }).await?;
+        environment.serve_our_kinds().await?;
+        if self.control_planes {
+            environment.serve_cluster_api().await?;
+        }
+        Ok(environment)
+    }
+
+    async fn route(&self, environment: &Environment, places: &[Place]) -> Result<Option<Process>> {
+        let Some(route) = self.route else { return Ok(None) };
+        ingress::start(environment, places, route).await
+    }
+}
+
+/// Runs the scenario in a new environment, and measures the floor in another one after that has ended.
 pub async fn run(plan: &Plan) -> Result<Outcome> {
-    let &Plan { count, storage, ingress: routed, .. } = plan;
+    let (mut outcome, recording, warm_up) = Box::pin(with_manager(plan)).await?;
+    if let Some(recording) = recording {
+        let environment = plan.environment().await?;
+        let population = Population::new(&environment.admin, plan);
+        let _traefik = plan.route(&environment, &population.places).await?;
+        // Otherwise the floor would include the start of Kubernetes' controllers.
+        tokio::time::sleep(warm_up).await;
+        let replay = recording.replay(&environment.admin, outcome.count * plan.storage.pods());
+        outcome.floor = Some(population.in_time("Ready without a manager", Box::pin(replay)).await?);
+    }
+    Ok(outcome)
+}
+
+/// Also returns the objects for the floor, and how long the environment had to warm up.
+async fn with_manager(plan: &Plan) -> Result<(Outcome, Option<Recording>, Duration)> {
+    let &Plan { count, storage, .. } = plan;
     let wanted = |phase| plan.phases.contains(&phase);
-    let broken = if wanted(Phase::Repair) { repair::CLUSTERS } else { 0 };
-    let total = usize::from(count + broken);
-    // One more cluster is needed for the probe.
-    let (pods, pvcs) = ((total + 1) * storage.pods(), (total + 1) * storage.pvcs());
-    let environment = Environment::without_crds(Needs { pods, pvcs, endpoints: routed, exec: None }).await?;
-    environment.serve_our_kinds().await?;
+    let environment = plan.environment().await?;
     let start = Start {
         program: plan.program.clone(),
         kubeconfig: environment.manager_kubeconfig()?,
         dir: environment.dir().to_owned(),
-        controllers: "standalone",
+        controllers: if plan.control_planes { "control-plane" } else { "standalone" },
     };
-    let population = Population::new(&environment.admin, count, storage, &plan.version, routed);
-    let (probe, to_repair) = (population.probe(), population.to_repair(broken));
+    let population = Population::new(&environment.admin, plan);
+    let (probe, to_repair) = (population.probe(), population.to_repair(plan.broken()));
     let places = [&population, &probe, &to_repair].map(|it| it.places.as_slice()).concat();
-    let _traefik = if routed { Some(ingress::start(&environment, &places).await?) } else { None };
+    let _traefik = plan.route(&environment, &places).await?;
     let simulated = Simulated::serve(&environment.admin, places).await?;
     let meter = Meter { environment: &environment, simulated: &simulated };
 
     let mut manager = Manager::start(&start)?;
     manager.synced().await?;
     let empty = manager.at_rest().await?;
+    let warm_up = Duration::from_secs_f64(manager.age());
 
     let mut quiet = None;
     if wanted(Phase::Repair) {
@@ -148,9 +191,11 @@ pub async fn run(plan: &Plan) -> Result<Outcome> {
     eprintln!("scale: half Available after {:.1} s, all after {:.1} s", created.half, created.all);
     manager.settled().await?;
     let creation = meter.since(mark, &manager).await?;
-    if routed {
-        ingress::check(&environment.admin, &population.places).await?;
+    if let Some(route) = plan.route {
+        ingress::check(&environment.admin, &population.places, route).await?;
     }
+    let recording =
+        if wanted(Phase::Floor) { Some(Recording::of(&environment, count.into()).await?) } else { None };
 
     let (mut idle, mut restart, mut deletion) = (None, None, None);
     if wanted(Phase::Idle) {
@@ -174,9 +219,9 @@ pub async fn run(plan: &Plan) -> Result<Outcome> {
     if let Some(folder) = &plan.audit {
         environment.keep_audit(&folder.join(format!("{count}-{}.audit.log", storage.name())))?;
     }
-    Ok(Outcome {
+    let outcome = Outcome {
         count: count.into(),
-        managed: total,
+        managed: usize::from(count + plan.broken()),
         storage,
         empty,
         created,
@@ -185,7 +230,9 @@ pub async fn run(plan: &Plan) -> Result<Outcome> {
         idle,
         restart,
         deletion,
-    })
+        floor: None,
+    };
+    Ok((outcome, recording, warm_up))
 }
 
 async fn restarted(
