@@ -14,8 +14,9 @@ use e2e::bed::{self, Bed};
 use e2e::demo::{Demo, condition};
 use e2e::pool::{JOIN_PORT, Pool};
 use e2e::writer::Writer;
+use k8s_openapi::api::core::v1::Secret;
 use kube::config::{KubeConfigOptions, Kubeconfig};
-use kube::{Client, Config};
+use kube::{Api, Client, Config};
 use serde_json::Value;
 
 use self::by_hand::ByHand;
@@ -64,11 +65,15 @@ async fn measure(bed: &Bed, program: PathBuf, args: &Args) -> Result<Table> {
 
     let pool = fresh_hosts(bed).await?;
     let objects = pool.cluster(bed, &demo)?;
+    let secrets = Api::<Secret>::namespaced(bed.cluster.client().await?, &demo.namespace);
     let before = bed.cluster.audit()?.len();
     let began = Instant::now();
     demo.apply_objects(bed, &objects)?;
-    let kubeconfig = retry(async || demo.kubeconfig(&bed.cluster)).await?;
-    let workload = client(&std::fs::read_to_string(kubeconfig)?).await?;
+    let applied = began.elapsed().as_secs_f64();
+    // Polling with kubectl would take CPU from what is measured.
+    let secret = retry(async || Ok(secrets.get(&format!("{}-kubeconfig", demo.name)).await?)).await?;
+    let kubeconfig = secret.data.and_then(|mut it| it.remove("value")).context("the kubeconfig is empty")?;
+    let workload = client(str::from_utf8(&kubeconfig.0)?).await?;
     let moments = moments::until_complete(&workload, began).await?;
     let ours = moments::last(&moments);
     eprintln!("machines: {ours:.1} s with K0sControlPlane");
@@ -79,6 +84,7 @@ async fn measure(bed: &Bed, program: PathBuf, args: &Args) -> Result<Table> {
     let mut row = |what: &str, figure: f64, target: &str| table.row(what, [&format!("{figure:.2}"), target]);
     row("shell commands, s", by_hand, "");
     row("K0sControlPlane, s", ours, "");
+    row("of that for kubectl apply, s", applied, "");
     row("ratio", ours / by_hand, "1.15");
     for ((what, ours), (_, by_hand)) in moments.iter().zip(&moments_by_hand) {
         row(&format!("{what}: shell commands, s"), *by_hand, "");
