@@ -3,7 +3,11 @@
 pub(crate) mod budget;
 mod entries;
 mod fill;
+pub(crate) mod index;
+#[cfg(test)]
+mod tests;
 
+use std::any::TypeId;
 use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock, RwLockReadGuard, RwLockWriteGuard};
@@ -23,6 +27,7 @@ use crate::stored::Stored;
 use crate::{Missing, clock, without_permit};
 use budget::{Budget, Share};
 use entries::Entries;
+use index::Index;
 
 /// Which objects a cache contains.
 #[derive(Clone, Debug)]
@@ -137,7 +142,36 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
         self.read().list(namespace, labels)
     }
 
-    /// All objects, sorted by namespace and name.
+    /// The objects for which `index` returns one of these terms, sorted by namespace and name.
+    pub fn find(&self, index: impl Index<F>, terms: &[&str]) -> Vec<Arc<Entry<F>>> {
+        self.look_up(None, index, terms)
+    }
+
+    /// The same in one namespace.
+    pub fn find_in(&self, namespace: &str, index: impl Index<F>, terms: &[&str]) -> Vec<Arc<Entry<F>>> {
+        self.look_up(Some(namespace), index, terms)
+    }
+
+    /// The same, read from the API server, which has to send the whole namespace.
+    pub(crate) async fn find_live(
+        &self,
+        namespace: &str,
+        index: impl Index<F>,
+        terms: &[&str],
+    ) -> anyhow::Result<Vec<Arc<Entry<F>>>> {
+        let mut found = self.list_live(namespace, &[]).await?;
+        found.retain(|entry| index::has_any(entry, &index, terms));
+        Ok(found)
+    }
+
+    fn look_up<I: Index<F>>(&self, namespace: Option<&str>, index: I, terms: &[&str]) -> Vec<Arc<Entry<F>>> {
+        const { assert!(size_of::<I>() == 0, "an index must be a function that captures nothing") };
+        let id = TypeId::of::<I>();
+        let found = self.read().table(id).map(|table| table.find(namespace, terms));
+        found.unwrap_or_else(|| self.write().add_table(id, Box::new(index)).find(namespace, terms))
+    }
+
+    /// All objects, sorted by namespace and name. Work that is done for each cluster uses [`Cache::find`] instead.
     pub fn all(&self) -> Vec<Arc<Entry<F>>> {
         self.read().by_key().values().cloned().collect()
     }

@@ -245,6 +245,19 @@ impl<K> Reconcile<K> {
         self.get(cache, &Key::new(&self.key.namespace, name)).await
     }
 
+    /// The objects in this object's namespace for which `index` returns one of these terms, sorted by name.
+    pub async fn find_here<F: Clone + Send + Sync + 'static>(
+        &self,
+        cache: &Cache<F>,
+        index: impl crate::Index<F>,
+        terms: &[&str],
+    ) -> anyhow::Result<Vec<Arc<Entry<F>>>> {
+        match self.reads {
+            Reads::Cached => Ok(cache.find_in(&self.key.namespace, index, terms)),
+            Reads::Live => cache.find_live(&self.key.namespace, index, terms).await,
+        }
+    }
+
     /// All objects of a watched kind in this object's namespace that have these labels, sorted by name.
     pub async fn list_here<F: Clone + Send + Sync + 'static>(
         &self,

@@ -52,6 +52,7 @@ mod unreadable;
 mod watching;
 mod writer;
 
+pub use cache::index::Index;
 pub use cache::{Cache, Select, nothing};
 pub use client::client;
 pub use context::{Context, Missing, SHUTDOWN_GRACE, Scope, WATCH_FILTER_LABEL};

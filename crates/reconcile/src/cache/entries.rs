@@ -1,11 +1,12 @@
-//! The entries of a cache, by key and by cluster.
+//! The entries of a cache, by key, by cluster and by other indexes.
 
-use std::collections::{BTreeMap, HashMap};
-use std::hash::{BuildHasher as _, RandomState};
+use std::any::TypeId;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use cluster_api::names::LABEL_CLUSTER_NAME;
 
+use super::index::{Index, Table};
 use crate::entry::{Entry, Key};
 
 /// The labels that name the cluster of an object. Each reconcile of a cluster lists its objects by one of them, and a
@@ -14,66 +15,67 @@ const INDEXED: [&str; 2] = ["cluster", LABEL_CLUSTER_NAME];
 
 pub(super) struct Entries<F> {
     by_key: BTreeMap<Key, Arc<Entry<F>>>,
-    /// By a hash of namespace, label and value, which takes less memory than these texts.
-    by_label: HashMap<u64, Vec<Arc<Entry<F>>>>,
-    hasher: RandomState,
+    by_label: Table<F>,
+    indexes: Vec<(TypeId, Table<F>)>,
 }
 
-impl<F> Default for Entries<F> {
+impl<F: 'static> Default for Entries<F> {
     fn default() -> Self {
-        Self { by_key: BTreeMap::new(), by_label: HashMap::new(), hasher: RandomState::new() }
+        let values =
+            |entry: &Entry<F>| INDEXED.iter().filter_map(|it| entry.label(it)).map(str::to_owned).collect();
+        Self { by_key: BTreeMap::new(), by_label: Table::new(Box::new(values)), indexes: Vec::new() }
     }
 }
 
-impl<F> Entries<F> {
+impl<F: 'static> Entries<F> {
     pub(super) fn by_key(&self) -> &BTreeMap<Key, Arc<Entry<F>>> {
         &self.by_key
     }
 
     /// The entries of a namespace that have these labels, sorted by name.
     pub(super) fn list(&self, namespace: &str, labels: &[(&str, &str)]) -> Vec<Arc<Entry<F>>> {
-        let Some((label, value)) = labels.iter().find(|(label, _)| INDEXED.contains(label)) else {
+        let Some((_, value)) = labels.iter().find(|(label, _)| INDEXED.contains(label)) else {
             let all = self.by_key.range(Key::new(namespace, "")..);
             let here = all.take_while(|(key, _)| key.namespace == namespace).map(|(_, entry)| entry);
             return here.filter(|entry| entry.has(labels)).cloned().collect();
         };
-        let candidates = self.by_label.get(&self.hash(namespace, label, value)).into_iter().flatten();
-        let mut found: Vec<_> =
-            candidates.filter(|entry| entry.namespace() == namespace && entry.has(labels)).cloned().collect();
-        found.sort_by(|a, b| a.name().cmp(b.name()));
+        let mut found = self.by_label.find(Some(namespace), &[value]);
+        found.retain(|entry| entry.has(labels));
         found
+    }
+
+    pub(super) fn table(&self, id: TypeId) -> Option<&Table<F>> {
+        self.indexes.iter().find(|(known, _)| *known == id).map(|(_, table)| table)
+    }
+
+    /// Builds an index, unless another thread has just done so.
+    pub(super) fn add_table(&mut self, id: TypeId, index: Box<dyn Index<F>>) -> &Table<F> {
+        let at = self.indexes.iter().position(|(known, _)| *known == id).unwrap_or_else(|| {
+            let mut table = Table::new(index);
+            self.by_key.values().for_each(|entry| table.insert(entry));
+            self.indexes.push((id, table));
+            self.indexes.len() - 1
+        });
+        &self.indexes[at].1
     }
 
     /// Returns the former entry of this key.
     pub(super) fn insert(&mut self, entry: Arc<Entry<F>>) -> Option<Arc<Entry<F>>> {
         let key = entry.key();
         let before = self.remove(&key);
-        for hash in self.hashes(&entry) {
-            self.by_label.entry(hash).or_default().push(entry.clone());
-        }
+        self.tables().for_each(|table| table.insert(&entry));
         self.by_key.insert(key, entry);
         before
     }
 
     pub(super) fn remove(&mut self, key: &Key) -> Option<Arc<Entry<F>>> {
         let removed = self.by_key.remove(key)?;
-        for hash in self.hashes(&removed) {
-            let Some(others) = self.by_label.get_mut(&hash) else { continue };
-            others.retain(|other| !Arc::ptr_eq(other, &removed));
-            if others.is_empty() {
-                self.by_label.remove(&hash);
-            }
-        }
+        self.tables().for_each(|table| table.remove(&removed));
         Some(removed)
     }
 
-    fn hashes(&self, entry: &Entry<F>) -> Vec<u64> {
-        let hash = |label| Some(self.hash(entry.namespace(), label, entry.label(label)?));
-        INDEXED.into_iter().filter_map(hash).collect()
-    }
-
-    fn hash(&self, namespace: &str, label: &str, value: &str) -> u64 {
-        self.hasher.hash_one((namespace, label, value))
+    fn tables(&mut self) -> impl Iterator<Item = &mut Table<F>> {
+        self.indexes.iter_mut().map(|(_, table)| table).chain([&mut self.by_label])
     }
 }
 

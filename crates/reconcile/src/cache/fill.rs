@@ -99,7 +99,7 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
         });
     }
 
-    fn put(&self, watch: usize, object: Stored) {
+    pub(super) fn put(&self, watch: usize, object: Stored) {
         let version = version_of(&object);
         let key = Key::of(&object);
         let share = match self.0.budget.get().map(|budget| budget.reserve(self.kind(), object.object())) {
@@ -127,7 +127,7 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
         self.saw(watch, version);
     }
 
-    fn delete(&self, watch: usize, object: &Stored) {
+    pub(super) fn delete(&self, watch: usize, object: &Stored) {
         self.remove(Key::of(object));
         self.saw(watch, version_of(object));
     }
@@ -141,7 +141,7 @@ impl<F: Clone + Send + Sync + 'static> Cache<F> {
     }
 
     /// After a new list: what it does not contain is gone.
-    fn keep_only(&self, namespace: &str, keep: &HashSet<Key>) {
+    pub(super) fn keep_only(&self, namespace: &str, keep: &HashSet<Key>) {
         for key in self.keys() {
             if (namespace.is_empty() || key.namespace == namespace) && !keep.contains(&key) {
                 self.remove(key);
