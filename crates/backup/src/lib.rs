@@ -7,6 +7,7 @@
 //! Does not restore, and never connects to a store. The controller of a control plane writes its `BackupReady`.
 
 mod gauges;
+mod indexes;
 mod retention;
 mod schedule;
 mod snapshot;

@@ -11,6 +11,7 @@ use kube::ResourceExt as _;
 use reconcile::{Cache, Context, Controller, Effect, FieldManager, Next, Plan, Reconcile, Triggers};
 use snapshot_access::ControlPlane;
 
+use crate::indexes;
 use crate::subject::Subject;
 
 /// Clusters with the same schedule are spread over so many seconds.
@@ -123,8 +124,11 @@ impl<K: Scheduled> Controller for Scheduler<K> {
 
     async fn observe(&self, reconcile: &Reconcile<K>) -> anyhow::Result<Observed> {
         let subject = Subject::of(&*reconcile.object);
-        let all =
-            if subject.backup.is_some() { reconcile.list_here(&self.0, &[]).await? } else { Vec::new() };
+        let all = if subject.backup.is_some() {
+            reconcile.find_here(&self.0, indexes::snapshot, &[&subject.cluster]).await?
+        } else {
+            Vec::new()
+        };
         Ok(Observed {
             snapshots: snapshot_access::of_cluster(&all, &subject.cluster),
             subject,
@@ -145,7 +149,7 @@ pub async fn run<K: Scheduled>(context: Context, control_planes: Cache<K>, snaps
     let all = control_planes.clone();
     let triggers = Triggers::new().by(&snapshots, move |change| {
         let cluster = change.entry().map(|it| &*it.fact.spec.cluster_name);
-        let here = all.list(&change.key.namespace, &[]);
+        let here = all.find_in(&change.key.namespace, indexes::control_plane, cluster.as_slice());
         here.iter().filter(|it| it.fact.cluster_name() == cluster).map(|it| it.key()).collect()
     });
     reconcile::run(

@@ -8,7 +8,7 @@ use k8s_openapi::api::batch::v1::Job;
 use k8s_openapi::api::core::v1::{Pod, PodSpec, Secret};
 use kube::api::{ApiResource, ListParams};
 use kube::{Api, Client, ResourceExt as _};
-use reconcile::{Cache, Context, Key, ObjectId, Primary, Reconcile, Triggers, read_secret};
+use reconcile::{Cache, Context, Entry, Key, ObjectId, Primary, Reconcile, Triggers, read_secret};
 use snapshot_jobs::{JobFacts, LABEL, Objects, Outcome, Placement, PodFacts, outcome};
 
 use crate::Snapshots;
@@ -60,9 +60,8 @@ impl Snapshots {
 
     /// The names of the cached Jobs of an owner.
     pub fn job_names(&self, namespace: &str, owner_uid: &str) -> Vec<String> {
-        let all = self.jobs.list(namespace, &[]);
-        let own = all.iter().filter(|job| job.owners().iter().any(|owner| owner.uid == owner_uid));
-        own.map(|job| job.name().to_owned()).collect()
+        let owners = |job: &Entry<JobFacts>| job.owners().iter().map(|owner| owner.uid.clone()).collect();
+        self.jobs.find_in(namespace, owners, &[owner_uid]).iter().map(|job| job.name().to_owned()).collect()
     }
 
     /// Where a Job runs, given the pod of a hosted database.

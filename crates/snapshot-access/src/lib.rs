@@ -20,7 +20,7 @@ use api::snapshot::TRIGGER;
 use cluster_api::Validate as _;
 use kube::ResourceExt as _;
 use kube::api::{ApiResource, DynamicObject};
-use reconcile::{Cache, Context, Entry, OptionalKind, Reconcile, Served, Triggers};
+use reconcile::{Cache, Context, Entry, Key, OptionalKind, Reconcile, Served, Triggers};
 use serde_json::json;
 use snapshot_jobs::{JobFacts, PodFacts};
 
@@ -80,7 +80,8 @@ impl Snapshots {
                 let is_concerned = |it: &K| {
                     it.cluster_name() == cluster || it.snapshot_to_restore() == Some(&*change.key.name)
                 };
-                let here = some.list(&change.key.namespace, &[]);
+                let names = [cluster.unwrap_or_default(), change.key.name.as_str()];
+                let here = some.find_in(&change.key.namespace, by_names, &names);
                 here.iter().filter(|it| is_concerned(&it.fact)).map(|it| it.key()).collect()
             },
             move || {
@@ -124,7 +125,7 @@ impl Snapshots {
         cluster: &str,
     ) -> anyhow::Result<Option<String>> {
         let all = match self.cache().await {
-            Ok(cache) => reconcile.list_here(&cache, &[]).await?,
+            Ok(cache) => reconcile.find_here(&cache, by_cluster, &[cluster]).await?,
             Err(_) if matches!(self.kind.now(), Served::No) => return Ok(None),
             Err(why) => anyhow::bail!(why),
         };
@@ -133,12 +134,12 @@ impl Snapshots {
             .iter()
             .map(|it| &it.fact)
             .filter(|it| it.is_pending() && it.metadata.deletion_timestamp.is_none());
-        Ok(under_way.filter(|it| it.spec.cluster_name == cluster).map(Snapshot::name_any).min())
+        Ok(under_way.map(Snapshot::name_any).min())
     }
 
     /// The cached Snapshots of a cluster, oldest first, or why they are not known.
     pub async fn of_cluster(&self, namespace: &str, cluster: &str) -> Result<Vec<Snapshot>, String> {
-        Ok(of_cluster(&self.cache().await?.list(namespace, &[]), cluster))
+        Ok(of_cluster(&self.cache().await?.find_in(namespace, by_cluster, &[cluster]), cluster))
     }
 
     /// The newest Snapshot of a cluster that can be restored.
@@ -149,11 +150,27 @@ impl Snapshots {
     /// A warning, if `spec.restore` names a Snapshot whose data had a newer one when the control plane was created.
     pub async fn passed_over(&self, control_plane: &impl ControlPlane) -> Option<String> {
         let (name, created) = (control_plane.snapshot_to_restore()?, control_plane.creation_timestamp()?.0);
-        let all = self.cache().await.ok()?.list(&control_plane.namespace()?, &[]);
+        let cache = self.cache().await.ok()?;
+        let named = cache.get(&Key::new(control_plane.namespace()?, name))?;
+        let all =
+            cache.find_in(named.namespace(), by_data, &[named.fact.spec.stored.as_ref()?.data_id.as_str()]);
         let earlier = all.iter().map(|it| &it.fact).filter(|it| it.time() < created);
-        let newer = all.iter().find(|it| it.name() == name)?.fact.newest_successor(earlier)?;
+        let newer = named.fact.newest_successor(earlier)?;
         Some(format!("Snapshot {} has newer data than {name}", newer.name_any()))
     }
+}
+
+fn by_names<K: ControlPlane>(control_plane: &Entry<K>) -> Vec<String> {
+    let names = [control_plane.fact.cluster_name(), control_plane.fact.snapshot_to_restore()];
+    names.into_iter().flatten().map(str::to_owned).collect()
+}
+
+fn by_cluster(snapshot: &Entry<Snapshot>) -> Vec<String> {
+    vec![snapshot.fact.spec.cluster_name.clone()]
+}
+
+fn by_data(snapshot: &Entry<Snapshot>) -> Vec<String> {
+    snapshot.fact.spec.stored.iter().map(|stored| stored.data_id.clone()).collect()
 }
 
 /// Those of these Snapshots that belong to a cluster, oldest first.

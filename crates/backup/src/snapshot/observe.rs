@@ -24,6 +24,7 @@ use super::decide::{Step, decide};
 use super::record::{self, Record, Stage};
 use super::source::{self, Found, Hosted, Obstacle};
 use super::{Taker, node_job};
+use crate::indexes;
 use crate::subject::{State, Subject};
 
 /// How long a reconcile waits for the first list of K0sControlPlanes.
@@ -54,11 +55,12 @@ pub struct Observed {
 pub(super) async fn observe(taker: &Taker, reconcile: &Reconcile<Snapshot>) -> anyhow::Result<Observed> {
     let (snapshot, backups) = (&reconcile.object, &taker.backups);
     let cluster = &*snapshot.spec.cluster_name;
-    let all_hosted = reconcile.list_here(&backups.hosted, &[]).await?;
+    let concerned = [cluster, indexes::RESTORING];
+    let all_hosted = reconcile.find_here(&backups.hosted, indexes::control_plane, &concerned).await?;
     let mut all_on_machines = Vec::new();
     if let Some(cache) = backups.on_machines.get() {
         cache.filled(FIRST_LIST).await.map_err(anyhow::Error::msg)?;
-        all_on_machines = reconcile.list_here(cache, &[]).await?;
+        all_on_machines = reconcile.find_here(cache, indexes::control_plane, &concerned).await?;
     }
     let hosted = all_hosted.iter().map(|it| &it.fact).find(|it| it.cluster_name() == Some(cluster));
     let on_machines = all_on_machines.iter().map(|it| &it.fact).find(|it| it.cluster_name() == Some(cluster));
@@ -144,9 +146,7 @@ async fn is_awaited(taker: &Taker, seen: &Observed) -> anyhow::Result<bool> {
 }
 
 fn if_restoring(control_plane: &impl ControlPlane) -> Option<Subject> {
-    let runs =
-        cluster_api::conditions::is_true(control_plane.conditions(), api::reasons::cluster::restoring::TYPE);
-    (runs || control_plane.snapshot_to_restore().is_some()).then(|| Subject::of(control_plane))
+    indexes::is_restoring(control_plane).then(|| Subject::of(control_plane))
 }
 
 /// The StatefulSet with the database, if the control plane is hosted.

@@ -25,15 +25,14 @@ use api::HostedCluster;
 use api::hosted::HostedClusterStatus;
 use api::reasons::cluster::{control_plane_exposed, reconciled};
 use reconcile::{
-    Cache, Change, Condition, Context, Controller, Effect, FieldManager, Key, Plan, Reads, Reconcile,
-    Triggers,
+    Cache, Condition, Context, Controller, Effect, FieldManager, Key, Plan, Reads, Reconcile, Triggers,
 };
 use tokio::sync::mpsc;
 use workload::{References, WorkloadClusters};
 
 use clients::hosted::Hosted;
 use clients::hosting::HostingClusters;
-use clients::{Management, gauges};
+use clients::{Management, gauges, lookups};
 use model::hosting::{Hosting, Problem};
 use model::observed::Observed;
 use model::routes::TLS_ROUTE;
@@ -84,7 +83,7 @@ pub async fn run(context: Context, options: Options) {
         elsewhere: HostingClusters::new(management, kubeconfigs, wake, concurrency),
     };
     let triggers = triggers
-        .by(&primary, rivals(primary.clone()))
+        .by(&primary, lookups::rivals(primary.clone()))
         .signal(woken)
         .signal(changed_references)
         .signal(changed_kubeconfigs);
@@ -95,17 +94,6 @@ pub async fn run(context: Context, options: Options) {
 struct Clusters {
     here: Arc<Hosted>,
     elsewhere: HostingClusters,
-}
-
-/// The other clusters that want a host name which a cluster has taken or given up.
-fn rivals(clusters: Cache<HostedCluster>) -> impl Fn(&Change<HostedCluster>) -> Vec<Key> {
-    move |change| {
-        let [before, after] = [&change.before, &change.after].map(|it| it.as_ref().map(|it| &it.fact));
-        let hosts = routing::changed_hosts(before, after);
-        let all = if hosts.is_empty() { Vec::new() } else { clusters.all() };
-        let others = all.iter().filter(|entry| routing::wants_any(&entry.fact, &hosts));
-        others.map(|entry| entry.key()).filter(|key| *key != change.key).collect()
-    }
 }
 
 impl Controller for Clusters {

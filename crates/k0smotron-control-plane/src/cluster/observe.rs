@@ -233,16 +233,16 @@ async fn read_nodes(hosted: &Hosted, seen: &mut Observed) {
 
 /// Join token requests for the cluster with this uid, in all namespaces.
 fn requests_for(hosted: &Hosted, uid: &str) -> Vec<Request> {
-    let belongs = |entry: &&Arc<Entry<JoinTokenRequest>>| {
-        let mut owners = entry.owners().iter();
-        !entry.deleting() && (entry.label(CLUSTER_UID) == Some(uid) || owners.any(|owner| owner.uid == uid))
+    let uids = |entry: &Entry<JoinTokenRequest>| {
+        let owners = entry.owners().iter().map(|owner| owner.uid.as_str());
+        owners.chain(entry.label(CLUSTER_UID)).map(str::to_owned).collect()
     };
     let request = |entry: &Arc<Entry<JoinTokenRequest>>| Request {
         namespace: entry.key().namespace,
         name: entry.name().to_owned(),
         uid: entry.uid().to_owned(),
     };
-    hosted.management.requests.all().iter().filter(belongs).map(request).collect()
+    hosted.management.requests.find(uids, &[uid]).iter().filter(|it| !it.deleting()).map(request).collect()
 }
 
 fn all<F: Clone>(entries: Vec<Arc<Entry<F>>>) -> Vec<Seen<F>> {
@@ -255,8 +255,9 @@ fn read_budgets(cache: &Cache<BudgetFact>, seen: &Observed) -> Vec<Seen<BudgetFa
     let own = [names.control_plane(), names.etcd()];
     let mut all: Vec<_> = own.iter().filter_map(|name| cache.get(&Key::new(&**namespace, &**name))).collect();
     if seen.spec.effective_replicas() > 1 || seen.etcd_pods.len() > 1 {
-        let of_a_user = |budget: &Entry<BudgetFact>| budget.fact.selector.is_some();
-        all.extend(cache.list(namespace, &[]).into_iter().filter(|budget| of_a_user(budget)));
+        let author =
+            |budget: &Entry<BudgetFact>| budget.fact.selector.iter().map(|_| "user".to_owned()).collect();
+        all.extend(cache.find_in(namespace, author, &["user"]));
     }
     all.iter().map(|budget| Seen::of(budget)).collect()
 }

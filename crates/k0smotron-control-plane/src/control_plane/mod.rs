@@ -65,11 +65,10 @@ pub async fn run(context: Context, concurrency: usize) {
     let of_cluster = {
         let primary = primary.clone();
         move |namespace: &str, cluster: &str| -> Vec<Key> {
-            let all = primary.list(namespace, &[]);
-            let owned = |entry: &Arc<Entry<K0smotronControlPlane>>| {
-                cluster_api::cluster_owner(&entry.fact.metadata).is_some_and(|owner| owner.name == cluster)
+            let owner = |entry: &Entry<K0smotronControlPlane>| {
+                Vec::from_iter(cluster_api::cluster_owner(&entry.fact.metadata).map(|it| it.name.to_owned()))
             };
-            all.iter().filter(|entry| owned(entry)).map(|entry| entry.key()).collect()
+            primary.find_in(namespace, owner, &[cluster]).iter().map(|entry| entry.key()).collect()
         }
     };
     let (by_cluster, by_machine, by_pool) = (of_cluster.clone(), of_cluster.clone(), of_cluster.clone());

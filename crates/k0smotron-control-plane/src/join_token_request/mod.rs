@@ -118,11 +118,7 @@ fn of_cluster(requests: Cache<JoinTokenRequest>) -> impl Fn(&Change<HostedCluste
         if !change.differs(facts::relevant) {
             return Vec::new();
         }
-        let uid = change.entry().map(Entry::uid);
-        matching(&requests, |request| {
-            let issued_for = request.status.as_ref().and_then(facts::issued_for);
-            facts::cluster_key(request) == change.key || (issued_for.is_some() && issued_for == uid)
-        })
+        matching(&requests, &[&change.key.to_string(), change.entry().map_or("", Entry::uid)])
     }
 }
 
@@ -133,14 +129,18 @@ fn of_secret(requests: Cache<JoinTokenRequest>) -> impl Fn(&Change<SecretFact>) 
         let Key { namespace, name } = &change.key;
         let cluster = name.strip_suffix("-kubeconfig").or_else(|| name.strip_suffix("-ca"));
         let cluster = cluster.map(|cluster| Key::new(&**namespace, cluster));
-        let mut keys = cluster
-            .map(|cluster| matching(&requests, |request| facts::cluster_key(request) == cluster))
-            .unwrap_or_default();
+        let mut keys =
+            cluster.map(|cluster| matching(&requests, &[&cluster.to_string()])).unwrap_or_default();
         keys.extend(requests.get(&change.key).map(|entry| entry.key()));
         keys
     }
 }
 
-fn matching(requests: &Cache<JoinTokenRequest>, matches: impl Fn(&JoinTokenRequest) -> bool) -> Vec<Key> {
-    requests.all().iter().filter(|entry| matches(&entry.fact)).map(|entry| entry.key()).collect()
+/// The requests for Clusters, each given as `namespace/name` or by its uid.
+fn matching(requests: &Cache<JoinTokenRequest>, clusters: &[&str]) -> Vec<Key> {
+    let clusters_of = |request: &Entry<JoinTokenRequest>| {
+        let issued_for = request.fact.status.as_ref().and_then(facts::issued_for).map(str::to_owned);
+        issued_for.into_iter().chain([facts::cluster_key(&request.fact).to_string()]).collect()
+    };
+    requests.find(clusters_of, clusters).iter().map(|entry| entry.key()).collect()
 }

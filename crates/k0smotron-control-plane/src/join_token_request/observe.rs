@@ -110,7 +110,7 @@ impl JoinTokens {
             let without_spec = Arc::unwrap_or_clone(entry).with_fact(fact);
             return request.deleting_since.map(|_| Arc::new(without_spec));
         }
-        self.clusters.all().into_iter().find(|entry| entry.uid() == uid).or(named)
+        self.clusters.find(|it: &Entry<HostedCluster>| vec![it.uid().to_owned()], &[uid]).pop().or(named)
     }
 
     async fn ca(

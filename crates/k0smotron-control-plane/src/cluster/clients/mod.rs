@@ -4,6 +4,7 @@ pub mod etcd;
 pub mod gauges;
 pub mod hosted;
 pub mod hosting;
+pub mod lookups;
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::{Arc, Mutex};

@@ -4,6 +4,7 @@ use api::defaults::{Backend, KineSource};
 use api::{HostedCluster, HostedControlPlaneSpec};
 use jiff::SignedDuration;
 use kube::Client;
+use reconcile::Entry;
 
 use crate::cluster::clients::hosted::Hosted;
 use crate::cluster::model::observed::Observed;
@@ -29,9 +30,11 @@ impl Hosted {
         if seen.storage().external_etcd().is_none() || seen.has_run() {
             return;
         }
-        if let Some(error) =
-            prefixes::taken(cluster, self.management.clusters.all().iter().map(|entry| &entry.fact))
-        {
+        let terms = prefixes::terms_of_rivals(cluster);
+        let terms: Vec<_> = terms.iter().map(String::as_str).collect();
+        let rivals =
+            self.management.clusters.find(|it: &Entry<HostedCluster>| prefixes::terms(&it.fact), &terms);
+        if let Some(error) = prefixes::taken(cluster, rivals.iter().map(|entry| &entry.fact)) {
             seen.errors.push(error);
             seen.retry = seen.now.checked_add(SignedDuration::from_mins(1)).ok();
         }

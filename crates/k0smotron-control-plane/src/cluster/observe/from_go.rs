@@ -7,12 +7,12 @@ use cluster_api::names::SECRET_KEY_VALUE;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use kube::{Api, ResourceExt};
-use reconcile::Reconcile;
+use reconcile::{Entry, Reads, Reconcile};
 use serde_json::json;
 
 use super::all;
 use crate::cluster::clients::hosted::Hosted;
-use crate::cluster::model::facts::Seen;
+use crate::cluster::model::facts::{ClaimFact, Seen};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::rules::adoption::root_owner::{TAKE_OVER, root_owner};
@@ -29,14 +29,18 @@ impl Hosted {
     ) -> anyhow::Result<()> {
         seen.origin.go = recognition::inherited(seen);
         // PVCs outlive the StatefulSets whose selectors lead to them.
-        let by_uid = [(CLUSTER_UID, &*seen.origin.uid)];
+        let uid = &*seen.origin.uid;
+        let by_uid = |claim: &Entry<ClaimFact>| Vec::from_iter(claim.label(CLUSTER_UID).map(str::to_owned));
+        let cached = || self.claims.find_in(&reconcile.key.namespace, by_uid, &[uid]);
         let is_new = |claim: &str| seen.claims.iter().all(|known| known.name != claim);
-        let has_more =
-            || self.claims.list(&reconcile.key.namespace, &by_uid).iter().any(|it| is_new(it.name()));
+        let has_more = || cached().iter().any(|it| is_new(it.name()));
         if (seen.deleting && has_more())
             || ["app", "cluster"].iter().any(|key| seen.origin.labels.contains_key(*key))
         {
-            let claims = all(reconcile.list_here(&self.claims, &by_uid).await?);
+            let claims = all(match reconcile.reads {
+                Reads::Cached => cached(),
+                Reads::Live => reconcile.list_here(&self.claims, &[(CLUSTER_UID, uid)]).await?,
+            });
             add(&mut seen.claims, claims, |_| true);
         }
         if seen.origin.go.is_none() {

@@ -59,10 +59,8 @@ impl Hosted {
         let may_begin = request::keeps_down(seen);
         seen.recovery.has_twin =
             asked.filter(|_| may_begin).and_then(|name| seen.stored(&name)).is_some_and(|stored| {
-                self.config_maps.all().iter().any(|map| {
-                    map.fact.data.as_ref().is_some_and(|other| other.id == stored.data_id)
-                        && seen.data_map().is_none_or(|own| own.uid != map.uid())
-                })
+                let records = self.data_records(&stored.data_id);
+                records.iter().any(|map| seen.data_map().is_none_or(|own| own.uid != map.uid()))
             });
         self.read_jobs(reconcile, seen).await?;
         self.read_move(reconcile, seen).await?;

@@ -70,25 +70,6 @@ impl Hosted {
         Ok(())
     }
 
-    fn other_owner(&self, cluster: &HostedCluster, host: &str) -> Option<Key> {
-        let mut routes = self.ingresses.all();
-        if let Served::Yes(cache) = self.known_tls_routes() {
-            routes.extend(cache.all());
-        }
-        let holders: Vec<_> = routes
-            .iter()
-            .filter(|route| route.fact.hosts.iter().any(|one| one.name == host))
-            .filter_map(|route| Some(Key::new(route.namespace(), route.label("cluster")?)))
-            .collect();
-        let clusters = self.management.clusters.all();
-        routing::other_owner(
-            cluster,
-            host,
-            &clusters.iter().map(|entry| &entry.fact).collect::<Vec<_>>(),
-            &holders,
-        )
-    }
-
     /// Finds the host names that the cluster must not have, although they are in its routes or in the spec that it
     /// follows. Two clusters may have taken one at the same moment, and the recorded spec can be edited.
     pub(super) fn find_forbidden_hosts(&self, cluster: &HostedCluster, seen: &mut Observed) {

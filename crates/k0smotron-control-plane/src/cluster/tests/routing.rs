@@ -115,6 +115,28 @@ fn a_route_keeps_its_host_name_for_a_cluster_that_is_restored() {
     );
 }
 
+#[test]
+fn clusters_that_neither_claim_nor_route_a_host_name_do_not_decide_its_owner() {
+    // Each cluster wants the name or not, holds it or not, and has a route or not.
+    for case in 0..1 << 9 {
+        let (mut all, mut routed) = (Vec::new(), Vec::new());
+        for (at, (name, created)) in [("a", 2), ("b", 1), ("c", 2)].into_iter().enumerate() {
+            let [wanted, held, route] = [0, 1, 2].map(|bit| ["g", "h"][(case >> (3 * at + bit)) & 1]);
+            all.push(cluster(name, created, wanted, &[held]));
+            routed.extend((route == "h").then(|| Key::new("ns", name)));
+        }
+        let all: Vec<_> = all.iter().collect();
+        let mut claimants = all.clone();
+        claimants.retain(|it| routing::claimed(it).any(|host| host == "h") || routed.contains(&Key::of(*it)));
+        for one in &all {
+            assert_eq!(
+                routing::other_owner(one, "h", &claimants, &routed),
+                routing::other_owner(one, "h", &all, &routed)
+            );
+        }
+    }
+}
+
 /// The observation has the Ingress that its plan applies.
 fn with_its_ingress(mut seen: Observed) -> Observed {
     let fact = crate::cluster::routing::route(

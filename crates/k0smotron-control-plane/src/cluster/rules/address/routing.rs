@@ -18,6 +18,7 @@ use workload::Handshake;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::routes::TLS_ROUTE;
 
+pub(in crate::cluster) use host_names::claimed;
 pub use host_names::{changed_hosts, other_owner, wants_any};
 
 /// Annotation: the cluster moves to new host names without a handshake, because the manager cannot reach them.

@@ -7,6 +7,9 @@ use reconcile::Key;
 
 use crate::cluster::model::storage::{Source, Storage};
 
+/// Only so many segments of a prefix are indexed, which bounds the work for a long one.
+const INDEXED_SEGMENTS: usize = 4;
+
 /// The error for a new cluster whose keys would be among those of one of these.
 pub fn taken<'a>(
     cluster: &HostedCluster,
@@ -37,9 +40,57 @@ pub fn taken<'a>(
     Some(ValidationError::new("spec.storage.etcd.external.prefix", prefix.trim_end_matches('/'), remedy))
 }
 
+/// The terms of a cluster in an index of prefixes.
+pub fn terms(cluster: &HostedCluster) -> Vec<String> {
+    marked(cluster, "at", "within")
+}
+
+/// A cluster whose prefix overlaps has one of these [`terms`]: it is within this prefix, or at one of its ancestors.
+pub fn terms_of_rivals(cluster: &HostedCluster) -> Vec<String> {
+    marked(cluster, "within", "at")
+}
+
+fn marked(cluster: &HostedCluster, whole: &str, ancestor: &str) -> Vec<String> {
+    let Some((_, prefix)) = keys(cluster) else { return Vec::new() };
+    let paths = || prefix.match_indices('/').take(INDEXED_SEGMENTS).map(|(end, _)| &prefix[..end]);
+    paths()
+        .map(|it| format!("{ancestor} {it}"))
+        .chain(paths().last().map(|it| format!("{whole} {it}")))
+        .collect()
+}
+
 /// The endpoints, and the prefix with a slash at its end.
 fn keys(cluster: &HostedCluster) -> Option<(&[String], String)> {
     let external = Storage::of(&cluster.spec, &Source::None).external_etcd()?;
     let Key { namespace, name } = Key::of(cluster);
     Some((&external.endpoints, format!("{}/", external.prefix_of(&namespace, &name).trim_matches('/'))))
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_index_finds_overlapping_prefixes_and_no_siblings() {
+        let all = ["/", "a", "/a/", "ab", "a/b", "a/c", "a//b", "a/b/c/d", "a/b/c/d/e", "a/b/c/d/e/f"].map(
+            |prefix| {
+                let external = json!({"endpoints": ["https://etcd:2379"], "prefix": prefix});
+                let spec = json!({"storage": {"type": "etcd", "etcd": {"external": external}}});
+                HostedCluster::new("one", serde_json::from_value(spec).unwrap())
+            },
+        );
+        for one in &all {
+            for other in &all {
+                let [ours, theirs] = [one, other].map(|it| keys(it).unwrap().1);
+                let is_found = terms_of_rivals(one).iter().any(|term| terms(other).contains(term));
+                assert_eq!(
+                    is_found,
+                    ours.starts_with(&theirs) || theirs.starts_with(&ours),
+                    "{ours} {theirs}"
+                );
+            }
+        }
+    }
 }

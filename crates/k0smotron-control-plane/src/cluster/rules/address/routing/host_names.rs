@@ -38,15 +38,19 @@ pub fn changed_hosts<'a>(
     before: Option<&'a HostedCluster>,
     after: Option<&'a HostedCluster>,
 ) -> Vec<&'a str> {
-    let [before, after] = [before, after].map(|cluster| -> Vec<_> {
-        cluster.into_iter().flat_map(|cluster| wanted(cluster).chain(held(cluster))).collect()
-    });
+    let [before, after] =
+        [before, after].map(|cluster| -> Vec<_> { cluster.into_iter().flat_map(claimed).collect() });
     if before == after { Vec::new() } else { [before, after].concat() }
 }
 
 /// Whether the spec has one of these host names.
 pub fn wants_any(cluster: &HostedCluster, hosts: &[&str]) -> bool {
     wanted(cluster).any(|host| hosts.contains(&host))
+}
+
+/// The host names in spec and status. For any other name, only a route makes a cluster matter to [`other_owner`].
+pub fn claimed(cluster: &HostedCluster) -> impl Iterator<Item = &str> {
+    wanted(cluster).chain(held(cluster))
 }
 
 fn wanted(cluster: &HostedCluster) -> impl Iterator<Item = &str> {

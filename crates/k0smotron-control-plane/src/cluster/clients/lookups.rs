@@ -1,0 +1,57 @@
+//! What a cluster needs to know about others. Indexes keep the cost independent of their number.
+
+use std::sync::Arc;
+
+use api::HostedCluster;
+use reconcile::{Cache, Change, Entry, Key, Served};
+
+use super::hosted::Hosted;
+use crate::cluster::model::facts::ConfigMapFact;
+use crate::cluster::model::routes::RouteFact;
+use crate::cluster::rules::address::routing;
+
+fn claimed_hosts(cluster: &Entry<HostedCluster>) -> Vec<String> {
+    routing::claimed(&cluster.fact).map(str::to_owned).collect()
+}
+
+fn routed_hosts(route: &Entry<RouteFact>) -> Vec<String> {
+    route.fact.hosts.iter().map(|host| host.name.clone()).collect()
+}
+
+/// The other clusters that want a host name which a cluster has taken or given up.
+pub(in crate::cluster) fn rivals(
+    clusters: Cache<HostedCluster>,
+) -> impl Fn(&Change<HostedCluster>) -> Vec<Key> {
+    move |change| {
+        let [before, after] = [&change.before, &change.after].map(|it| it.as_ref().map(|it| &it.fact));
+        let hosts = routing::changed_hosts(before, after);
+        let claimants = clusters.find(claimed_hosts, &hosts);
+        let others = claimants.iter().filter(|entry| routing::wants_any(&entry.fact, &hosts));
+        others.map(|entry| entry.key()).filter(|key| *key != change.key).collect()
+    }
+}
+
+impl Hosted {
+    /// The cluster to which a host name belongs instead of to this one.
+    pub fn other_owner(&self, cluster: &HostedCluster, host: &str) -> Option<Key> {
+        let mut routes = self.ingresses.find(routed_hosts, &[host]);
+        if let Served::Yes(cache) = self.known_tls_routes() {
+            routes.extend(cache.find(routed_hosts, &[host]));
+        }
+        let holders: Vec<_> = routes
+            .iter()
+            .filter_map(|route| Some(Key::new(route.namespace(), route.label("cluster")?)))
+            .collect();
+        let mut claimants = self.management.clusters.find(claimed_hosts, &[host]);
+        claimants.extend(holders.iter().filter_map(|key| self.management.clusters.get(key)));
+        claimants.sort_by_key(|entry| entry.key());
+        let claimants: Vec<_> = claimants.iter().map(|entry| &entry.fact).collect();
+        routing::other_owner(cluster, host, &claimants, &holders)
+    }
+
+    /// The records of all clusters that have this data.
+    pub fn data_records(&self, data_id: &str) -> Vec<Arc<Entry<ConfigMapFact>>> {
+        let id = |map: &Entry<ConfigMapFact>| map.fact.data.iter().map(|record| record.id.clone()).collect();
+        self.config_maps.find(id, &[data_id])
+    }
+}
