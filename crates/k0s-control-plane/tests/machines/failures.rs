@@ -10,7 +10,8 @@ use crate::actor::State::{self, Gone, Joining, Voting};
 use crate::world::{KIND, World, api_server};
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_manager_that_is_killed_after_any_write_ends_with_the_same_objects() -> Result<()> {
+#[ignore = "takes minutes, and the next test also has joins and leaves; run sudo hack/test long"]
+async fn long_run_a_manager_that_is_killed_after_any_write_ends_with_the_same_objects() -> Result<()> {
     ends_the_same_if_killed(life).await
 }
 

@@ -13,7 +13,7 @@ use testbed::faults::FaultHandle;
 use crate::etcds::Etcds;
 use crate::killed_manager::Killed;
 use crate::members::{etcd_is, members};
-use crate::runs::with_each_failure;
+use crate::runs::{in_the_long_run, with_each_failure};
 use crate::stories::{a_restarted_manager_writes_nothing, available, has};
 use crate::world::World;
 
@@ -26,8 +26,7 @@ fn on_sql(replicas: i32) -> Value {
 #[ignore = "needs root; run sudo hack/test"]
 async fn h69_three_members_wake_up_with_their_data_also_if_the_manager_is_killed() -> Result<()> {
     let world = World::new().await?;
-    let failures: &[_] = if testbed::is_long_run() { &[Killed::AfterWrite(1)] } else { &[] };
-    let outcomes = with_each_failure(&world, failures, async |run| {
+    let outcomes = with_each_failure(&world, in_the_long_run(&[Killed::AfterWrite(1)]), async |run| {
         run.etcds = Some(Etcds::of(&run.world, "one")?);
         let healthy = |one: &_| available(one) && members(one) == 3 && etcd_is(one, "AllMembersHealthy");
         run.world.create("one", json!({"version": "v1.36.3+k0s.2", "replicas": 3})).await?;
@@ -52,7 +51,7 @@ async fn h69_three_members_wake_up_with_their_data_also_if_the_manager_is_killed
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn h26_a_surge_needs_one_more_pod_and_one_restart_also_if_the_manager_is_killed() -> Result<()> {
     let world = World::new().await?;
-    let outcomes = with_each_failure(&world, &[Killed::AfterWrite(1)], async |run| {
+    let outcomes = with_each_failure(&world, in_the_long_run(&[Killed::AfterWrite(1)]), async |run| {
         run.world.create("one", on_sql(1)).await?;
         run.reaches("created", available).await?;
         run.world

@@ -8,7 +8,7 @@ use kube::api::{Api, DeleteParams, Patch, PatchParams};
 use serde_json::{Value, json};
 use testbed::control_plane::apply;
 
-use crate::runs::{Run, failures, with_each_failure};
+use crate::runs::{Run, failures, in_the_long_run, with_each_failure};
 use crate::world::World;
 
 const INFRASTRUCTURE: &str = "infrastructure.cluster.x-k8s.io";
@@ -18,7 +18,9 @@ const CONTROL_PLANE: &str = "controlplane.cluster.x-k8s.io";
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_k0smotron_control_plane_reports_the_same_to_cluster_api_whenever_the_manager_is_killed()
 -> Result<()> {
-    let outcomes = with_each_failure(&World::with_cluster_api().await?, failures(false), scenario).await?;
+    let outcomes =
+        with_each_failure(&World::with_cluster_api().await?, in_the_long_run(failures(false)), scenario)
+            .await?;
     // The first pod restarts for the address and for the version. The second one is created between the two.
     for outcome in outcomes {
         outcome.wrote("delete pods kmc-one-0", 2)?;

@@ -29,8 +29,8 @@ async fn sizes(etcds: &Etcds) -> Result<Vec<u64>> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs root; run sudo hack/test"]
-async fn an_etcd_that_is_mostly_free_space_shrinks_under_a_writer() -> Result<()> {
+#[ignore = "needs root, and waits for a schedule; run sudo hack/test long"]
+async fn long_run_an_etcd_that_is_mostly_free_space_shrinks_under_a_writer() -> Result<()> {
     let mebibytes: usize = if testbed::is_long_run() { 300 } else { 8 };
     let world = World::new().await?;
     let _manager = world.manager(&FaultHandle::new())?;

@@ -9,7 +9,7 @@ use serde_json::json;
 
 use crate::etcds::Etcds;
 use crate::members::{cluster_id, etcd_is, id_of, members};
-use crate::runs::{Run, failures, with_each_failure};
+use crate::runs::{Run, failures, in_the_long_run, with_each_failure};
 use crate::stories::available;
 use crate::world::World;
 
@@ -28,7 +28,8 @@ fn serves(replicas: i32, version: &str) -> impl Fn(&HostedCluster) -> bool {
 async fn a_cluster_with_an_sql_database_has_the_same_objects_whenever_the_manager_is_killed() -> Result<()> {
     const FIRST: &str = "v1.36.3+k0s.2";
     const THEN: &str = "v1.36.4+k0s.0";
-    let outcomes = with_each_failure(&World::new().await?, failures(false), async |run| {
+    let failures = in_the_long_run(failures(false));
+    let outcomes = with_each_failure(&World::new().await?, failures, async |run| {
         let db: Secret = serde_json::from_value(json!({
             "metadata": {"name": "db"}, "stringData": {"K0SMOTRON_KINE_DATASOURCE_URL": "postgres://a:b@c/d"},
         }))?;

@@ -36,9 +36,9 @@ pub fn id_of(cluster: &HostedCluster, name: &str) -> Option<String> {
 
 /// The cluster of etcd stays the same all the time, with its data (H-30, H-31).
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs root; run sudo hack/test"]
-async fn an_etcd_grows_to_three_survives_the_loss_of_a_volume_and_shrinks_to_one_with_its_data() -> Result<()>
-{
+#[ignore = "needs root, and `lifecycle` takes the same steps; run sudo hack/test long"]
+async fn long_run_an_etcd_grows_to_three_survives_the_loss_of_a_volume_and_shrinks_to_one_with_its_data()
+-> Result<()> {
     let world = World::new().await?;
     let faults = FaultHandle::new();
     let _manager = world.manager(&faults)?;

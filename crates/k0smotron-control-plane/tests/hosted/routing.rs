@@ -106,7 +106,8 @@ async fn terminated_tls_and_a_host_name_in_use_are_named_until_they_are_repaired
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_running_cluster_keeps_its_address_until_the_new_one_works_whenever_the_manager_is_killed()
+#[ignore = "starts a manager for each write; run sudo hack/test long"]
+async fn long_run_a_running_cluster_keeps_its_address_until_the_new_one_works_whenever_the_manager_is_killed()
 -> Result<()> {
     let world = World::new().await?;
     let proxy = Proxy::that_terminates_tls().await?;

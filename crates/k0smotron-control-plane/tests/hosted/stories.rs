@@ -277,7 +277,9 @@ async fn a_node_port_that_is_in_use_is_reported_with_its_service_until_it_is_fre
 
 /// The manager is killed once, and the next one completes the creation. `lifecycle` shows the same for later changes.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_manager_killed_after_any_write_of_the_creation_ends_with_the_same_objects() -> Result<()> {
+#[ignore = "creates 17 clusters; run sudo hack/test long"]
+async fn long_run_a_manager_killed_after_any_write_of_the_creation_ends_with_the_same_objects() -> Result<()>
+{
     let failures: Vec<_> = (1..=16).map(Killed::OnceAfterWrite).collect();
     let outcomes = with_each_failure(&World::new().await?, &failures, async |run| {
         run.world.create("one", sqlite()).await?;

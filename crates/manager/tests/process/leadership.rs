@@ -87,7 +87,8 @@ async fn p_7_a_leader_that_was_suspended_beyond_its_deadline_writes_nothing_and_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn p_7_a_leader_that_cannot_reach_the_api_server_ends_at_its_deadline_and_the_next_process_waits()
+#[ignore = "restarts the API server; run sudo hack/test long"]
+async fn long_run_p_7_a_leader_that_cannot_reach_the_api_server_ends_at_its_deadline_and_the_next_process_waits()
 -> Result<()> {
     let mut bed = Bed::with(Bundle::Standalone).await?;
     bed.namespace("away").await?;

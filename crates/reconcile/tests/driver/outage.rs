@@ -87,14 +87,14 @@ async fn work_goes_on_soon_after_the_api_server_returns_and_when_another_one_ans
     world.server.start_apiserver().await?;
     let killed = until_more_than(&world, done, SOON).await?;
     world.until_status("outage", 401).await?;
+    println!("work goes on {frozen:?} after a freeze of {away:?}, and {killed:?} after a stop");
 
     // A dead connection looks like one on which nothing happens, until a time limit is over.
-    dies.send_replace(());
-    world.scale("outage", 402).await?;
-    let silent = until_more_than(&world, 401, PATIENCE).await?;
-    println!(
-        "work goes on {frozen:?} after the API server was frozen for {away:?}, {killed:?} after it was stopped for the \
-        same time, and {silent:?} after its connections died"
-    );
+    if testbed::is_long_run() {
+        dies.send_replace(());
+        world.scale("outage", 402).await?;
+        let silent = until_more_than(&world, 401, PATIENCE).await?;
+        println!("work goes on {silent:?} after the connections died");
+    }
     Ok(())
 }

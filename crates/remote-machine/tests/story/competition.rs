@@ -17,8 +17,11 @@ use crate::world::{Process, World, join};
 
 const HOSTS: u16 = 60;
 const MACHINES: u16 = 100;
-const RESTARTS: u16 = 10;
 const DELETIONS_PER_RESTART: u16 = 3;
+
+fn restarts() -> u16 {
+    if testbed::is_long_run() { 10 } else { 3 }
+}
 
 #[tokio::test]
 async fn r14_a_hundred_machines_share_sixty_hosts_under_deletions_conflicts_and_restarts() {
@@ -51,7 +54,7 @@ async fn compete(world: &World) {
     stream::iter(&names)
         .for_each_concurrent(8, |name| world.machine_with(name, &steps, json!({"pool": "p"})))
         .await;
-    for restart in 0..RESTARTS {
+    for restart in 0..restarts() {
         let faults = FaultHandle::new();
         faults.events_do_not_count();
         faults.cut_after_write((20 + random.below(100)).into());
@@ -114,7 +117,7 @@ async fn all_hosts_are_taken(world: &World) -> BTreeSet<String> {
 /// Checks every version of every RemoteMachine, until all are gone.
 async fn no_host_is_shared_or_exchanged(remotes: Api<RemoteMachine>, mut version: String) {
     let mut ports = BTreeMap::new();
-    let mut remaining = MACHINES + RESTARTS * DELETIONS_PER_RESTART;
+    let mut remaining = MACHINES + restarts() * DELETIONS_PER_RESTART;
     while remaining > 0 {
         let mut events = remotes.watch(&WatchParams::default(), &version).await.unwrap().boxed();
         while remaining > 0

@@ -23,7 +23,8 @@ async fn way_to(world: &World, name: &str, host: &Host, jump: &Host) -> Value {
 }
 
 #[tokio::test]
-async fn r46_twenty_hosts_behind_one_jump_host_are_bootstrapped_at_once() {
+#[ignore = "needs root, and starts 21 SSH servers; run sudo hack/test long"]
+async fn long_run_r46_twenty_hosts_behind_one_jump_host_are_bootstrapped_at_once() {
     let (world, jump) = (World::new().await, Host::jump_host(""));
     let hosts: Vec<_> = (1..=20).map(|number| (format!("m{number}"), jump.behind(number))).collect();
     // No bootstrap ends before all have begun.

@@ -98,7 +98,8 @@ async fn a_host_becomes_a_machine_without_needless_requests_and_is_cleaned_for_a
 async fn r2_a_manager_that_is_interrupted_after_any_write_ends_with_the_same_result() {
     let (world, host) = (World::new().await, Host::start());
     host.add_k0s();
-    for n in 1.. {
+    let stride = if testbed::is_long_run() { 1 } else { 4 };
+    for n in (1..).map(|round| round * stride) {
         let name = format!("m{n}");
         let faults = FaultHandle::new();
         faults.cut_after_write(n);

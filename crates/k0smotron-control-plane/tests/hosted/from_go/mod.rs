@@ -109,7 +109,7 @@ async fn create(world: &World, clusters: &[GoCluster]) -> Result<()> {
     world.eventually("Go's pods run", run).await
 }
 
-async fn rows_where(world: &World, is_chosen: fn(&str) -> bool) -> Result<Vec<GoCluster>> {
+async fn create_rows(world: &World) -> Result<Vec<GoCluster>> {
     let namespace = world.namespace();
     let kubeconfig = world.server.access("hosting", &["system:masters"])?.kubeconfig();
     apply(world, ("v1", "Secret"), "hosting", json!({"stringData": {"value": kubeconfig}})).await?;
@@ -118,7 +118,6 @@ async fn rows_where(world: &World, is_chosen: fn(&str) -> bool) -> Result<Vec<Go
     all.push(GoCluster::new(namespace, "remote", json!({"remoteHostCluster": hosting})));
     // Its objects have the labels by which those of its neighbour are found.
     all.push(GoCluster::new(namespace, "twin", json!({})).labels(json!({"cluster": "plain"})));
-    all.retain(|go| is_chosen(&go.name));
     create(world, &all).await?;
     Ok(all)
 }
@@ -137,7 +136,7 @@ async fn all_are_kept(world: &World, clusters: &[GoCluster]) -> Result<()> {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn t1_each_kind_of_cluster_is_kept_with_few_writes_and_follows_later_changes() -> Result<()> {
     let world = &World::with_cluster_api().await?;
-    let clusters = rows_where(world, |_| true).await?;
+    let clusters = create_rows(world).await?;
     let before = state(world)?;
     let faults = FaultHandle::new();
     let manager = world.manager(&faults)?;
@@ -173,12 +172,10 @@ async fn t1_each_kind_of_cluster_is_kept_with_few_writes_and_follows_later_chang
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn t1_a_manager_that_is_killed_after_each_write_comes_to_the_same_end() -> Result<()> {
+#[ignore = "starts a manager for each write; run sudo hack/test long"]
+async fn long_run_t1_a_manager_that_is_killed_after_each_write_comes_to_the_same_end() -> Result<()> {
     let world = &World::with_cluster_api().await?;
-    let clusters = rows_where(world, |name| {
-        testbed::is_long_run() || ["labelled", "nats", "hcp", "remote"].contains(&name)
-    })
-    .await?;
+    let clusters = create_rows(world).await?;
     let before = state(world)?;
     // This is how a copy from a backup looks (T-10).
     world.kubectl(&[

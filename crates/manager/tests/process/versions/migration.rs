@@ -17,7 +17,8 @@ const CRD: &str = "jointokenrequests.k0smotron.io";
 const PENDING: &str = r#"k0smotron_crd_migration_pending{crd="jointokenrequests.k0smotron.io"}"#;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn p_21_stored_objects_are_rewritten_although_the_manager_is_killed_and_then_need_no_webhook()
+#[ignore = "rewrites at least 1,000 objects; run sudo hack/test long"]
+async fn long_run_p_21_stored_objects_are_rewritten_although_the_manager_is_killed_and_then_need_no_webhook()
 -> Result<()> {
     let count: u16 = if testbed::is_long_run() { 10_000 } else { 1000 };
     let bed = Bed::bare(ControlPlaneOptions::default()).await?;

@@ -8,12 +8,12 @@ use testbed::dice::Dice;
 
 use super::Installation;
 
-const SAMPLE: usize = 3;
 /// Most random objects break a rule.
 const ATTEMPTS: u64 = 500;
 
 pub async fn p_5_random_objects_come_back_unchanged(this: &Installation) -> Result<()> {
     this.bed.namespace("random").await?;
+    let sample = if testbed::is_long_run() { 3 } else { 1 };
     let params = PostParams::default();
     for (kind, [version, other]) in KINDS.iter().flat_map(|kind| {
         let [one, other] = Version::ALL;
@@ -40,11 +40,11 @@ pub async fn p_5_random_objects_come_back_unchanged(this: &Installation) -> Resu
             without_defaults_of_v1beta1(&mut before, &mut after);
             assert_eq!(after, before, "{} {name}", kind.kind);
             accepted += 1;
-            if accepted == SAMPLE {
+            if accepted == sample {
                 break;
             }
         }
-        assert_eq!(accepted, SAMPLE, "{} in {version:?}", kind.kind);
+        assert_eq!(accepted, sample, "{} in {version:?}", kind.kind);
     }
     Ok(())
 }

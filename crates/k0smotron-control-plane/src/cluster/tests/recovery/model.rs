@@ -116,15 +116,15 @@ fn h91_h93_no_history_has_two_databases_or_loses_data_and_each_ends_well() {
 #[test]
 fn planted_bugs_are_found() {
     // The search begins where it is known to succeed soon.
-    for (bug, first) in [
+    let frequent = [(Bug::TrustsAnySnapshot, 0), (Bug::ReusesOldVolumes, 1), (Bug::NeverBlocksAMove, 2)];
+    // After a change of the rules, the search for these can take minutes.
+    let rare = [
         (Bug::WaitsForNoApiServer, 5),
         (Bug::WaitsForNoMember, 23),
-        (Bug::TrustsAnySnapshot, 0),
-        (Bug::ReusesOldVolumes, 1),
-        (Bug::NeverBlocksAMove, 2),
         (Bug::DoesNotCountRestores, 9),
         (Bug::NeedsNoQuorum, 32),
-    ] {
+    ];
+    for (bug, first) in frequent.into_iter().chain(rare.into_iter().filter(|_| testbed::is_long_run())) {
         let found = (first..first + 200).find_map(|seed| Some((seed, history(seed, Some(bug))?)));
         println!("{bug:?}: {found:?}");
         assert!(found.is_some_and(|(seed, _)| history(seed, None).is_none()), "{bug:?}");
