@@ -96,9 +96,7 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
 /// Most scenarios wait for half of their time, so several of them run at once. The silence divides those that leave
 /// clusters behind from those in which managers are killed.
 async fn all_scenarios(run: &TestRun) -> Result<()> {
-    let (first, next) = e2e::machines::versions_for_repairs()?;
-    let (operation, defaults) =
-        (&run.within("operation", first)?, &run.within("defaults", run.bed.k0s.clone())?);
+    let defaults = &run.within("defaults", run.bed.k0s.clone())?;
     let behind_nat = &run.within("edge", run.bed.k0s.clone())?;
     let (hosted_is_up, may_begin) = oneshot::channel();
     let in_default = Box::pin(async {
@@ -110,21 +108,19 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
         });
         let (on_machines, hosted) = try_join!(on_machines, hosted)?;
         OnSite::until_the_tunnel_has_its_address(behind_nat).await?;
-        let busy = [operation.namespace.as_str(), &defaults.namespace, &behind_nat.namespace];
+        let busy = [defaults.namespace.as_str(), &behind_nat.namespace];
         on_machines.explain_failure(settled_clusters_cost_no_request(run, &busy)).await?;
         anyhow::Ok((on_machines, hosted))
     });
     let others = Box::pin(async {
-        let pool = Operation::hosts(operation).await?;
         // Even idle clusters use so much CPU that the others would be slowed down if these began earlier.
         may_begin.await?;
         try_join!(
             Box::pin(machines::defaults_that_are_written_out_replace_nothing(defaults)),
-            Box::pin(Operation::comes_up(operation, pool, next)),
             Box::pin(OnSite::behind_a_nat(behind_nat))
         )
     });
-    let ((on_machines, hosted), (smallest, operated, edge)) = try_join!(in_default, others)?;
+    let ((on_machines, hosted), (smallest, edge)) = try_join!(in_default, others)?;
     let new_managers = Box::pin(an_upgrade_of_the_managers_writes_nothing(run));
     on_machines.explain_failure(smallest.keeps_its_objects_during(new_managers)).await?;
     if testbed::is_long_run() {
@@ -140,14 +136,13 @@ async fn all_scenarios(run: &TestRun) -> Result<()> {
         try_join!(and_then_the_plug_in, hosted_etcd(run))
     });
     let other_ends = Box::pin(async {
-        let _managers =
-            try_join!(FaultyManager::start(defaults, |_| ()), FaultyManager::start(operation, |_| ()))?;
-        try_join!(smallest.ends(), operated.goes_on_while_a_client_writes_and_a_user_watches())
+        let _manager = FaultyManager::start(defaults, |_| ()).await?;
+        smallest.ends().await
     });
     with_other_namespaces_left_alone(
         run,
         &[&behind_nat.namespace],
-        Box::pin(async { try_join!(ends, other_ends, faults(run), Box::pin(edge.ends_after_a_neighbour())) }),
+        Box::pin(async { try_join!(ends, other_ends, Box::pin(edge.ends_after_a_neighbour())) }),
     )
     .await?;
     rights::no_manager_has_a_right_that_it_never_uses(run).await

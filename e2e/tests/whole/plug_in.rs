@@ -12,7 +12,8 @@ use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, ChildStdin};
 
 use crate::support::{
-    CLUSTER, PlugIn, TIMEOUT, TestRun, answer, kubectl, name, signal, with_the_manager_killed,
+    CLUSTER, PlugIn, TIMEOUT, TestRun, answer, kubectl, name, runs_all_variants, signal,
+    with_the_manager_killed,
 };
 
 pub const INTERRUPTED: &str = "interrupted";
@@ -23,6 +24,9 @@ const TIME_TO_LIVE: Duration = Duration::from_secs(40);
 pub async fn serves_jobs_and_developers(run: &TestRun) -> Result<()> {
     let plug_in = &PlugIn::with_role(run, "edit").await?;
     a_job_gets_its_exit_code_and_leaves_nothing(run, plug_in).await?;
+    if !runs_all_variants() {
+        return a_developer_uses_a_cluster(run, plug_in).await;
+    }
     tokio::try_join!(
         the_cluster_of_a_killed_job_ends(run, plug_in),
         a_developer_uses_a_cluster(run, plug_in)

@@ -1,4 +1,4 @@
-//! Five hosted control planes, each with another storage, behind all types of Service.
+//! Hosted control planes, each with another storage, behind all types of Service.
 
 use std::collections::BTreeMap;
 
@@ -11,11 +11,12 @@ use testbed::postgres::Postgres;
 
 use crate::support::{
     CLUSTER, PlugIn, TestRun, WITHOUT_NODES, answer, eventually, hosted, hosted_ready, kubectl, pods,
-    workload_client,
+    runs_all_variants, workload_client,
 };
 
 /// The cluster whose data is on a PVC. A worker joins it later.
 pub const ON_A_PVC: &str = "pvc";
+const ON_A_HOST_PATH: &str = "path";
 const ON_SQL: &str = "sql";
 /// Not the default port, because this computer may already have a PostgreSQL server.
 const PORT: u16 = 15_432;
@@ -72,7 +73,7 @@ fn samples(run: &TestRun) -> Result<Vec<Sample>> {
         ),
         sample(ON_A_PVC, true, 0, on_a_pvc),
         sample(
-            "path",
+            ON_A_HOST_PATH,
             true,
             0,
             json!({"version": version, "storage": {"type": "kine"}, "service": {"type": "LoadBalancer"},
@@ -102,7 +103,8 @@ impl Storages {
         let postgres = Postgres::start(&run.bed.cluster.dir(), NODE_IP, PORT, &[POD_SUBNET]).await?;
         let source = json!({"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "database", "namespace": "default"},
             "stringData": {"K0SMOTRON_KINE_DATASOURCE_URL": postgres.data_source("kine")}});
-        let samples = samples(run)?;
+        let mut samples = samples(run)?;
+        samples.retain(|sample| sample.name != ON_A_HOST_PATH || runs_all_variants());
         for pair in samples.chunks(2) {
             for sample in pair {
                 run.apply(&[hosted(sample.name, &sample.spec)]).await?;
@@ -115,7 +117,7 @@ impl Storages {
                 hosted_ready(run, sample.name, 1, sample.members).await?;
             }
         }
-        run.log("five control planes are Available: sqlite on emptyDir, PVC and hostPath, PostgreSQL, etcd");
+        run.log("control planes on sqlite, PostgreSQL and etcd are Available");
         Ok(Self { samples, _postgres: postgres })
     }
 
@@ -144,7 +146,7 @@ impl Storages {
                 ensure!(note.as_deref() == Some(name), "{name} has lost what was written: {note:?}");
             }
         }
-        run.log("the data on PVC and hostPath, in PostgreSQL and in etcd survived the deletion of the pod");
+        run.log("the data on volumes, in PostgreSQL and in etcd survived the deletion of the pod");
         Ok(())
     }
 
@@ -156,7 +158,7 @@ impl Storages {
         for sample in &self.samples {
             run.until_deleted(CLUSTER, sample.name).await?;
         }
-        eventually("nothing of the five clusters is left", || async {
+        eventually("nothing of the storage clusters is left", || async {
             let kinds = "statefulset,pod,service,configmap,secret,persistentvolumeclaim";
             let left = kubectl(&run.kubeconfig(), &["get", kinds, "-o", "name"]).await?;
             let of = |line: &str, name: &str| {
@@ -166,7 +168,7 @@ impl Storages {
         })
         .await?;
         run.bed.cluster.kubectl(&["delete", "secret", "database"])?;
-        run.log("the five clusters and their volumes are deleted");
+        run.log("the storage clusters and their volumes are deleted");
         Ok(())
     }
 }

@@ -117,6 +117,10 @@ pub async fn a_deleted_cluster_leaves_nothing_and_its_host_joins_another(
     })
     .await?;
     run.log("the first cluster is deleted");
+    // The cluster on machines also uses a host twice.
+    if !crate::support::runs_all_variants() {
+        return Ok(());
+    }
     let second = Demo { name: "second".into(), namespace: "default".into() };
     // The second cluster has the smallest control plane, with sqlite on the data volume.
     second.apply(&run.bed, &fleet.machines[0], &fleet.key, |object| {

@@ -46,6 +46,11 @@ pub fn scenario() -> String {
     std::env::var("K0SMOTRON_SCENARIO").unwrap_or_default()
 }
 
+/// Whether to run the variants for which CI has no time: in the long run, and if a scenario is chosen by name.
+pub fn runs_all_variants() -> bool {
+    testbed::is_long_run() || !scenario().is_empty()
+}
+
 /// The state of the test run: the test bed, a client for it, and a clock.
 pub struct TestRun {
     pub bed: Bed,
