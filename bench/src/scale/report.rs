@@ -79,7 +79,7 @@ fn costs(outcomes: &[Outcome], keys: &Keys) -> Table {
     add("create: the same, p99 s", &|it| format!("{:.1}", percentile(&it.created.each, 99.0)));
     add("create: writes per cluster", &|it| {
         let writes = per(it, as_f64(it.creation.requests.writes));
-        format!("{writes:.1} (target: at most {})", it.storage.most_writes())
+        format!("{writes:.1} (target if standalone: {})", it.storage.most_writes())
     });
     add("create: reads per cluster", &|it| format!("{:.1}", per(it, as_f64(it.creation.requests.reads))));
     add("create: of them not found", &|it| format!("{:.1}", per(it, as_f64(it.creation.requests.not_found))));
