@@ -83,6 +83,8 @@ pub fn plan(observed: &Observed) -> OwnPlan {
         plan.independent.extend(observed.joined().filter_map(|it| certificates::record(observed, it)));
         plan.independent.extend(observed.machines.iter().filter_map(|it| content::record(observed, it)));
         add_encryption(&mut plan, observed, &facts);
+        // After the addresses, which the bootstrap provider reads as soon as it sees this.
+        plan.independent.extend(objects::hand_over_config(observed));
     }
     add_recovery(&mut plan, observed, &facts);
     plan.events.extend(tunnel::route_event(observed));

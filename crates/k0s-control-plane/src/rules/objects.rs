@@ -9,21 +9,22 @@ use api::{K0sConfigSpec, K0sControllerConfig, K0sControllerConfigSpec};
 use base64::Engine as _;
 use cluster_api::names::{
     ANNOTATION_CLONED_FROM_GROUP_KIND, ANNOTATION_CLONED_FROM_NAME, ANNOTATION_CONTROL_PLANE_HOOK,
-    ANNOTATION_REMEDIATION_FOR, ANNOTATION_REMEDIATION_IN_PROGRESS, FINALIZER_MACHINE, LABEL_CLUSTER_NAME,
-    LABEL_CONTROL_PLANE, LABEL_CONTROL_PLANE_NAME, LABEL_WATCH_FILTER,
+    ANNOTATION_PAUSED, ANNOTATION_REMEDIATION_FOR, ANNOTATION_REMEDIATION_IN_PROGRESS, FINALIZER_MACHINE,
+    LABEL_CLUSTER_NAME, LABEL_CONTROL_PLANE, LABEL_CONTROL_PLANE_NAME, LABEL_WATCH_FILTER,
 };
 use cluster_api::{Bootstrap, Cluster, ContractVersionedObjectReference as Reference, Machine, MachineSpec};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
 use kube::{Resource, ResourceExt};
 use membership::Facts;
+use reconcile::{Effect, Guard, ObjectId};
 use serde_json::{Value, json};
 use workload::keys;
 
 use crate::model::annotations::{
     AUDIT_RULES, CONFIG, CONFIG_HASH, CREATED_FROM, ENDPOINT_SETTINGS, FIXED, TEMPLATE, TUNNEL,
 };
-use crate::model::{Observed, WORKER_ENABLED};
+use crate::model::{Action, Observed, WORKER_ENABLED, annotations};
 use crate::rules::{content, label, machine_template, refused, server_files, tunnel, up_to_date};
 
 /// All annotations of an object together may have 256 KiB.
@@ -131,6 +132,22 @@ pub fn of_machine(observed: &Observed, facts: &Facts, name: &str) -> Option<[Dyn
     ]);
     annotations.extend(records.filter_map(|(key, value)| Some((key.to_owned(), value?))));
     Some([clone, config, machine])
+}
+
+/// Makes the Machine that was just created the controller of its config, which the bootstrap provider waits for. Cluster API
+/// does that only in its second reconcile, a second later. Our own reference stays, so it still writes the final owners.
+pub fn hand_over_config(observed: &Observed) -> Option<Effect<Action>> {
+    let (name, _) = annotations::creating(observed.object.annotations())?;
+    let machine =
+        observed.machine(name).filter(|it| !it.object.is_deleting() && !it.has(ANNOTATION_PAUSED))?;
+    let ours = observed.object.owner_ref(&())?;
+    let config = machine.config.as_ref().filter(|it| matches!(it.owners(), [only] if *only == ours))?;
+    let controller = OwnerReference { controller: Some(true), ..machine.object.owner_ref(&())? };
+    Some(Effect::Patch {
+        what: ObjectId::of::<K0sControllerConfig>(observed.namespace(), config.name()),
+        guard: Guard::Version(config.version().to_owned()),
+        patch: json!({ "metadata": { "ownerReferences": [ours, controller] } }),
+    })
 }
 
 /// The annotations that say with which `k0sConfigSpec` a Machine runs.

@@ -313,3 +313,30 @@ fn a_joiner_that_fails_its_health_check_goes_when_its_time_is_over() {
         assert_eq!(plan(&observed).message == "Machine m1 has never joined", goes, "{minutes}");
     }
 }
+
+#[test]
+fn a_new_machine_controls_its_config_without_waiting_for_cluster_api() {
+    let owners = |change: fn(&mut Machine, &mut ObjectMeta)| {
+        let mut observed = with_controllers(1);
+        let [_, config, _] = objects::of_machine(&observed, &observed.facts(), "m0").unwrap();
+        let mut meta = config.metadata.clone();
+        change(machine(&mut observed, 0), &mut meta);
+        observed.machines[0].config = Some(entry(&meta, kept::config(config).unwrap()));
+        let recorded = Arc::make_mut(&mut observed.object).annotations_mut();
+        recorded.insert(crate::model::annotations::CREATING.into(), "m0@1".into());
+        plan(&observed).independent.into_iter().find_map(|effect| match effect {
+            Effect::Patch { what, patch, .. } if what.resource.kind == "K0sControllerConfig" => {
+                let all = patch["metadata"]["ownerReferences"].as_array()?;
+                Some(all.iter().map(|it| json!([it["uid"], it["controller"]])).collect::<Value>())
+            }
+            _ => None,
+        })
+    };
+    assert_eq!(owners(|_, _| {}), Some(json!([["u", null], ["m0", true]])));
+    assert_eq!(owners(|_, config| config.owner_references.as_mut().unwrap()[0].uid = "other".into()), None);
+    assert_eq!(owners(|it, _| it.metadata.deletion_timestamp = it.creation_timestamp()), None);
+    assert_eq!(
+        owners(|it, _| drop(it.annotations_mut().insert("cluster.x-k8s.io/paused".into(), String::new()))),
+        None
+    );
+}
