@@ -17,7 +17,7 @@ use tempfile::NamedTempFile;
 
 use crate::find::{Target, find};
 use crate::management::{Management, kind};
-use crate::object::{label, name, text, uid};
+use crate::object::{items, label, name, text, uid};
 use crate::output;
 
 /// An address that does not answer within this time counts as unreachable from here. kube-proxy learns of a new pod up to
@@ -47,7 +47,11 @@ pub async fn read(management: &Management, cluster: &str, hosted: Option<&Value>
 
 /// Clusters of both kinds can have the same name, and then only one of them has its Secret.
 fn is_of(secret: &Value, cluster: &str, hosted: Option<&Value>) -> bool {
-    label(secret, LABEL_CLUSTER_NAME) == Some(cluster) && label(secret, CLUSTER_UID) == hosted.map(uid)
+    let owners = items(secret, "/metadata/ownerReferences");
+    // `clusterctl move` updates the owner, and keeps the label.
+    let is_owned = hosted.is_some_and(|hosted| owners.iter().any(|it| it["uid"] == uid(hosted)));
+    label(secret, LABEL_CLUSTER_NAME) == Some(cluster)
+        && (is_owned || label(secret, CLUSTER_UID) == hosted.map(uid))
 }
 
 /// Only addresses and credentials are taken from the Secret: others may be able to write it, and a kubeconfig can name
@@ -159,6 +163,16 @@ mod tests {
         let hosted = json!({"metadata": {"uid": "1"}});
         assert!(is_of(&of_machines, "a", None) && is_of(&of_pods, "a", Some(&hosted)));
         assert!(!is_of(&of_machines, "a", Some(&hosted)) && !is_of(&of_pods, "a", None));
+    }
+
+    #[test]
+    fn a_moved_secret_is_known_by_its_owner() {
+        let hosted = json!({"metadata": {"uid": "new"}});
+        for (owner, is_used) in [("new", true), ("old", false)] {
+            let labels = json!({LABEL_CLUSTER_NAME: "a", CLUSTER_UID: "old"});
+            let secret = json!({"metadata": {"labels": labels, "ownerReferences": [{"uid": owner}]}});
+            assert_eq!(is_of(&secret, "a", Some(&hosted)), is_used, "{owner}");
+        }
     }
 
     #[test]
