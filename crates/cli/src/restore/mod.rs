@@ -95,7 +95,9 @@ async fn follow(management: &Management, control_plane: &ControlPlane, options: 
             let state = state.filter(|it| !is_deleting(it)).context("somebody has deleted the cluster")?;
             let next = course.next(&state, &options.from);
             let Next::Wait(line) = next else { return Ok(Some(next)) };
-            progress.show(&line);
+            // The manager's message asks the user to do what this command has done.
+            let has_discarded = options.discard_unsaved && course::awaits_deletion(&state, &options.from);
+            progress.show(if has_discarded { "Waiting for the deletions to finish." } else { &line });
             Ok(None)
         });
         match next.await? {
