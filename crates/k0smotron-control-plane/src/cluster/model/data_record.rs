@@ -44,6 +44,8 @@ pub struct DataRecord {
     pub restored: Option<String>,
     /// Revoked join tokens may have come back with it.
     pub has_old_tokens: bool,
+    /// The final Snapshot of the last move since then.
+    pub moved_with: Option<String>,
     /// The Snapshot that has passed its check and is being restored.
     pub snapshot: Option<String>,
     /// The Snapshot that has every write. While stopping, it may not be stored yet.
@@ -70,8 +72,14 @@ impl DataRecord {
     /// The same without a hibernation or restore.
     #[must_use]
     pub fn serving(&self) -> Self {
-        let Self { id, prefix, restores, restored, has_old_tokens, .. } = self.clone();
-        Self { id, prefix, restores, restored, has_old_tokens, ..Self::default() }
+        let Self { id, prefix, restores, restored, has_old_tokens, moved_with, .. } = self.clone();
+        Self { id, prefix, restores, restored, has_old_tokens, moved_with, ..Self::default() }
+    }
+
+    /// The final Snapshot of a move since the last restore, even if the cluster has not woken up yet.
+    pub(in crate::cluster) fn last_move(&self, origin: &Origin) -> Option<&str> {
+        let has_arrived = self.stopped_by.as_ref().is_some_and(|uid| *uid != origin.uid);
+        self.final_snapshot.as_deref().filter(|_| has_arrived).or(self.moved_with.as_deref())
     }
 
     /// Reads the data of a ConfigMap.
@@ -87,6 +95,7 @@ impl DataRecord {
             restores: text("restores").and_then(|it| it.parse().ok()).unwrap_or_default(),
             restored: text("restored"),
             has_old_tokens: text("oldTokens").is_some(),
+            moved_with: text("movedWith"),
             snapshot: text("snapshot"),
             final_snapshot: text("finalSnapshot"),
             since: text("since").and_then(|it| it.parse().ok()),
@@ -108,6 +117,7 @@ impl DataRecord {
             "restores": (self.restores > 0).then(|| self.restores.to_string()),
             "restored": self.restored,
             "oldTokens": self.has_old_tokens.then_some("true"),
+            "movedWith": self.moved_with,
             "snapshot": self.snapshot,
             "finalSnapshot": self.final_snapshot,
             "since": self.since,

@@ -60,7 +60,12 @@ pub(super) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) ->
 fn restoring(situation: &Situation<'_>, offered: &mut Option<String>) -> Option<Condition> {
     let Situation { seen, wanted, recovery, .. } = situation;
     let (phase, asked) = (seen.data_phase(), seen.spec.snapshot_to_restore());
-    let newer = seen.recovery.passed_over.as_ref().map(|it| format!("{it}; ")).unwrap_or_default();
+    let restored = seen.data_record().and_then(|record| record.restored.as_deref());
+    let moved_with =
+        seen.data_record().filter(|_| asked == restored).and_then(|it| it.last_move(&seen.origin));
+    // A cluster that has moved is younger than its own Snapshots, and has passed over none of them.
+    let passed_over = seen.recovery.passed_over.as_ref().filter(|_| moved_with.is_none());
+    let newer = passed_over.map(|it| format!("{it}; ")).unwrap_or_default();
     let keys = if seen.spec.own_encryption_flag()
         && seen.data_record().is_none_or(|it| it.restored.as_deref() != asked)
     {
@@ -78,7 +83,6 @@ fn restoring(situation: &Situation<'_>, offered: &mut Option<String>) -> Option<
         return condition(false, reasons::REFUSED, format!("Snapshot {snapshot} cannot be restored: {why}"));
     }
     let target = request::target(seen, wanted);
-    let restored = seen.data_record().and_then(|record| record.restored.as_deref());
     let progress = match (target, phase) {
         (Some(_), _) | (_, DataPhase::Replacing) => recovery
             .progress
@@ -103,7 +107,15 @@ fn restoring(situation: &Situation<'_>, offered: &mut Option<String>) -> Option<
         return condition(!waits, reason, message);
     }
     let snapshot = asked?;
-    let (reason, message) = if asked == restored {
+    let (reason, message) = if let Some(last) = moved_with {
+        let warning = other_endpoint(situation, last).unwrap_or_default();
+        let message = format!(
+            "the data has moved here in Snapshot {last}; {warning}spec.restore was carried out before that, and can be \
+             removed; to go back to Snapshot {snapshot}, {}",
+            how(snapshot)
+        );
+        (reasons::RESTORED, message)
+    } else if asked == restored {
         let warning = other_endpoint(situation, snapshot).unwrap_or_default();
         (
             reasons::RESTORED,

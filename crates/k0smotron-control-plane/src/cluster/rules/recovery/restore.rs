@@ -116,7 +116,9 @@ impl Rules<'_> {
             // After a move the cluster goes on where it stopped.
             if record.final_snapshot != record.snapshot || seen.spec.snapshot_to_restore() == target {
                 (next.restores, next.restored) = (record.restores.saturating_add(1), record.snapshot.clone());
-                next.has_old_tokens = true;
+                (next.has_old_tokens, next.moved_with) = (true, None);
+            } else {
+                next.moved_with.clone_from(&record.snapshot);
             }
             filling.with(DataStep::Finish(Box::new(next)))
         })
