@@ -67,7 +67,7 @@ func reset(g *global, kubeletRoot, criSocket string) error {
 		unmountUnder(dir)
 		failed = errors.Join(failed, empty(dir))
 	}
-	for _, p := range []string{"/etc/cni/net.d/10-kuberouter.conflist", "/var/lib/cni/networks/mynet"} {
+	for _, p := range []string{"/etc/cni/net.d/10-stand-in.conflist", "/var/lib/cni/networks/mynet"} {
 		failed = errors.Join(failed, os.RemoveAll(p))
 	}
 	for _, link := range []string{"kube-bridge"} {

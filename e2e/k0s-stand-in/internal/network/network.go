@@ -171,7 +171,8 @@ func writeConflist(cidrs []string, mtu int) error {
 	if err != nil {
 		return err
 	}
-	path := "/etc/cni/net.d/10-kuberouter.conflist"
+	// With kube-router's file name, a worker in a pod would wait for that process.
+	path := "/etc/cni/net.d/10-stand-in.conflist"
 	if old, err := os.ReadFile(path); err == nil && string(old) == string(b) {
 		return nil
 	}
