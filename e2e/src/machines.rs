@@ -89,13 +89,21 @@ pub fn old_version() -> Result<K0s> {
 
 /// The k0s from which a cluster is upgraded by one minor version: `K0S_BINARY_PREVIOUS`, or one that is found as usual.
 pub fn previous_minor_version() -> Result<K0s> {
-    given_or_found("K0S_BINARY_PREVIOUS", PREVIOUS_MINOR)
+    earlier("K0S_BINARY_PREVIOUS", PREVIOUS_MINOR)
+}
+
+/// With only `K0S_BINARY`, a stage of the long run would pass without upgrading anything.
+fn earlier(variable: &str, version: &str) -> Result<K0s> {
+    let k0s = given_or_found(variable, version)?;
+    let is_that_minor = k0s.version.split('.').take(2).eq(version.split('.').take(2));
+    ensure!(is_that_minor || !testbed::is_long_run(), "set {variable} to a k0s such as {version}");
+    Ok(k0s)
 }
 
 /// The two minor versions before this k0s, and then this one. With `K0S_BINARY`, only
 /// `K0S_BINARY_SECOND_PREVIOUS` and `K0S_BINARY_PREVIOUS` come before it, if they are set.
 pub fn upgrades_to(last: &K0s) -> Result<Vec<K0s>> {
-    let first = given_or_found("K0S_BINARY_SECOND_PREVIOUS", SECOND_PREVIOUS_MINOR)?;
+    let first = earlier("K0S_BINARY_SECOND_PREVIOUS", SECOND_PREVIOUS_MINOR)?;
     let mut all = vec![first, previous_minor_version()?];
     all.retain(|k0s| k0s.version != last.version);
     all.push(last.clone());
