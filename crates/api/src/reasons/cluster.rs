@@ -343,7 +343,7 @@ reasons! {
     }
 
     condition resilient "Resilient" {
-        tells: "Present only while the cluster depends on one of several nodes or zones; a K0smotronControlPlane repeats it.",
+        tells: "Present only while the cluster depends on one of several nodes or zones, or on deleted PVCs; a K0smotronControlPlane repeats it.",
 
         NODE_ADDRESS "NodeAddress" {
             meaning: "Workers reach the API at the address of one node.",
@@ -354,6 +354,11 @@ reasons! {
             meaning: "The database loses its quorum if one node or zone fails.",
             next: "Members stay where their volumes are.",
             remedy: "Move a member: delete its pod, or replace it if its volume cannot follow.",
+        }
+        VOLUMES_DELETED "VolumesDeleted" {
+            meaning: "PVCs of the database have been deleted, and last only as long as their pods.",
+            next: "The cluster loses its data or its quorum when those pods end.",
+            remedy: "Retain the volumes at once, and bind them to new PVCs later. With three or more etcd members, you can replace one pod at a time instead.",
         }
     }
 

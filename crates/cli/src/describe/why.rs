@@ -18,12 +18,13 @@ const SUMMARIES: [&str; 3] = ["Available", "Ready", "MachinesReady"];
 /// Conditions of Cluster API that have a cause of their own.
 const OF_CLUSTER_API: [&str; 4] = ["Paused", "Deleting", "TopologyReconciled", "HealthCheckSucceeded"];
 /// Reasons that are worth knowing, but explain no failure.
-const REMARKS: [&str; 10] = [
+const REMARKS: [&str; 11] = [
     secrets_encrypted::ADDING_KEY.name,
     secrets_encrypted::SWITCHING_KEY.name,
     secrets_encrypted::REWRITING.name,
     secrets_encrypted::WAITING_FOR_SNAPSHOT.name,
     secrets_encrypted::REWRITE_FAILED.name,
+    resilient::VOLUMES_DELETED.name,
     resilient::NODE_ADDRESS.name,
     resilient::QUORUM_IN_ONE_PLACE.name,
     storage_available::ALMOST_FULL.name,

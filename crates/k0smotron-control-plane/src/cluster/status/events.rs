@@ -18,7 +18,7 @@ use crate::cluster::situation::Situation;
 /// which needs no warning.
 pub fn of_conditions(conditions: &[Condition]) -> Vec<Event> {
     /// Reasons that mean that something has failed or that a user must act.
-    const WARNINGS: [Reason; 37] = [
+    const WARNINGS: [Reason; 38] = [
         secrets_encrypted::KEYS_UNUSABLE,
         secrets_encrypted::REWRITE_FAILED,
         nodes_available::NODE_DOWN,
@@ -26,6 +26,7 @@ pub fn of_conditions(conditions: &[Condition]) -> Vec<Event> {
         nodes_available::VOLUME_STRANDED,
         storage_available::ALMOST_FULL,
         storage_available::FULL,
+        resilient::VOLUMES_DELETED,
         resilient::NODE_ADDRESS,
         resilient::QUORUM_IN_ONE_PLACE,
         control_plane_exposed::NODE_NOT_READY,

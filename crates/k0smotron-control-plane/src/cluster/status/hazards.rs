@@ -4,15 +4,16 @@ use api::reasons::cluster::{nodes_available, resilient, storage_available};
 use reconcile::Condition;
 
 use crate::cluster::rules::nodes::{dead, risks};
-use crate::cluster::rules::storage::space;
+use crate::cluster::rules::storage::{loss, space};
 use crate::cluster::situation::Situation;
 
 pub(super) fn of(situation: &Situation<'_>) -> impl Iterator<Item = Condition> {
     let seen = situation.seen;
+    let doomed = loss::impending(seen, &situation.wanted).map(|it| (resilient::VOLUMES_DELETED, it));
     let all = [
         (nodes_available::TYPE, dead::problem(seen)),
         (storage_available::TYPE, space::problem(seen)),
-        (resilient::TYPE, risks::of(seen, situation.endpoint())),
+        (resilient::TYPE, doomed.or_else(|| risks::of(seen, situation.endpoint()))),
     ];
     all.into_iter().filter_map(|(type_, found)| {
         found.map(|(reason, message)| Condition::new(type_, false, reason, message))

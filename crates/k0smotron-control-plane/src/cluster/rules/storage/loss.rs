@@ -137,3 +137,26 @@ pub fn new_mark<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Option<&'a str> 
     (is_labelled && !kept::control_plane(seen) && (!is_marked || is_accepted(&seen.origin)))
         .then_some(&pod.uid)
 }
+
+/// A warning, if deleted PVCs wait for the end of pods that the database cannot spare (H-98). Deleting fewer is a way to
+/// replace members.
+pub(in crate::cluster) fn impending(seen: &Observed, wanted: &Wanted<'_>) -> Option<String> {
+    if seen.storage().location() != Location::Claims {
+        return None;
+    }
+    let pods = if wanted.runs_etcd() { &seen.etcd_pods } else { &seen.pods };
+    let (deleted, affected): (Vec<_>, Vec<_>) = claims::with_data(seen, wanted)
+        .filter(|claim| claim.deleting)
+        .filter_map(|claim| Some((&*claim.name, pods.iter().find(|pod| claim.name.ends_with(&pod.name))?)))
+        .unzip();
+    let is_in_use = affected.iter().any(|pod| !pod.deleting && pod.fact.ready_since.is_some());
+    // The Job that saves sqlite would have to mount the deleted PVC, which the scheduler refuses.
+    let backup = if wanted.runs_etcd() && seen.spec.backup.is_some() { ", and take a Snapshot" } else { "" };
+    (is_in_use && pods.len() < k0s::quorum(pods.len()) + deleted.len()).then(|| {
+        format!(
+            "PVCs {} have been deleted; before any pod restarts, set persistentVolumeReclaimPolicy to Retain on their \
+             PersistentVolumes{backup}",
+            deleted.join(", ")
+        )
+    })
+}

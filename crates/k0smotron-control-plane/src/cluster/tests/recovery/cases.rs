@@ -82,6 +82,22 @@ fn lost_volumes_name_the_newest_snapshot_and_only_the_user_gives_up_their_substi
 }
 
 #[test]
+fn h98_deleted_volumes_are_reported_while_their_data_can_be_saved() {
+    for spec in [ETCD, ON_CLAIM] {
+        let mut world = World::new(spec);
+        for index in 0..=world.seen.claims.len() / 2 {
+            assert!(world.condition("Resilient").is_none());
+            world.seen.claims[index].deleting = true;
+        }
+        world.says("Resilient", "VolumesDeleted", &world.seen.claims[0].name);
+        let event =
+            plan(&world.observed()).events.into_iter().find(|it| it.message.contains("Retain")).unwrap();
+        assert!(event.warning);
+        assert_eq!(event.message.contains("Snapshot"), spec == ETCD);
+    }
+}
+
+#[test]
 fn h91_a_cluster_that_has_never_served_here_waits_for_no_final_snapshot_and_keeps_its_pvc() {
     let mut world = World::new(ON_CLAIM);
     world.seen.status.version = None;
@@ -265,6 +281,25 @@ fn h93_a_move_there_and_back_and_a_cancelled_one_lose_no_write() {
 }
 
 #[test]
+fn after_a_move_restored_names_the_final_snapshot_until_the_next_restore() {
+    let mut world = World::new(ETCD);
+    world.restore("old");
+    world.rounds(20);
+    world.hibernate(true);
+    let last = world.seen.saved_as().unwrap().to_owned();
+    assert!(world.moves());
+    world.seen.recovery.passed_over = Some("another has newer data".into());
+    for hibernates in [true, false] {
+        world.hibernate(hibernates);
+        let message = world.condition("Restoring").unwrap().message;
+        assert!(message.starts_with(&format!("the data has moved here in Snapshot {last};")), "{message}");
+    }
+    world.restore("old");
+    world.rounds(20);
+    world.says("Restoring", "Restored", "Snapshot old was restored");
+}
+
+#[test]
 fn a_cluster_that_moves_back_without_having_woken_takes_its_volumes_back() {
     let mut world = World::new(ETCD);
     world.hibernate(true);
@@ -420,6 +455,8 @@ fn the_stored_form_of_the_record_stays_readable() {
         "dataID": "d", "etcdPrefix": "p", "phase": "Stopped", "restores": "2", "restored": "a", "oldTokens": "true",
         "snapshot": "b", "finalSnapshot": "c", "since": "2026-06-01T12:00:00Z", "stoppedBy": "u", "releasedClaims": "x y",
     });
+    assert_eq!(clean(DataRecord::parse(&data).unwrap().data()), data);
+    data["movedWith"] = "m".into();
     assert_eq!(clean(DataRecord::parse(&data).unwrap().data()), data);
     data["phase"] = "OfALaterRelease".into();
     assert_eq!(DataRecord::parse(&data).unwrap().phase, DataPhase::Replacing);
