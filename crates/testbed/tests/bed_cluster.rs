@@ -122,6 +122,14 @@ async fn a_pod_with_a_pvc_can_be_reached_in_all_ways_and_leaves_nothing_behind()
     let state = dir.path().join("state");
     let before = traces(&state)?;
     let bed = Cluster::start(ClusterOptions { state: state.clone(), ..Default::default() }).await?;
+    let node_port = format!("{}:30080", cluster::network::NODE_IP);
+    let from_one_port = || output("curl", &["-s", "-m", "2", "--local-port", "29500", &node_port]);
+    let service: Vec<_> = web().into_iter().filter(|it| it["kind"] == "Service").collect();
+    apply(&bed.client().await?, &service).await?;
+    eventually("waiting for kube-proxy to know the node port", || {
+        Ok(output("nft", &["list", "table", "ip", "kube-proxy"])?.contains("30080").then_some(()))
+    })?;
+    assert_eq!(from_one_port()?, "");
     apply(&bed.client().await?, &web()).await?;
     bed.kubectl(&["wait", "--for=condition=Ready", "pod/web", "--timeout=60s"])?;
     assert_eq!(bed.kubectl(&["logs", "web"])?, "logged\n");
@@ -139,12 +147,12 @@ async fn a_pod_with_a_pvc_can_be_reached_in_all_ways_and_leaves_nothing_behind()
             .filter(|(_, balancer)| !balancer.is_empty())
             .map(|it| (it.0.to_owned(), it.1.to_owned())))
     })?;
-    let node_port = format!("{}:30080", cluster::network::NODE_IP);
     for url in [&addresses.0, &addresses.1, &node_port] {
         eventually("waiting for an answer of the Service", || {
             Ok((output("curl", &["-s", "-m", "2", url])? == "served\n").then_some(()))
         })?;
     }
+    assert_eq!(from_one_port()?, "served\n", "a refusal outlasts the outage");
     for name in ["web.default.svc.cluster.local", addresses.1.as_str()] {
         let url = format!("http://{name}");
         let fetched = bed.kubectl(&["exec", "web", "--", "wget", "-q", "-O", "-", &url])?;

@@ -77,11 +77,17 @@ pub fn up() -> Result<()> {
     firewall::admit(BRIDGE)?;
     // Pods reach other networks with the address of this computer. That includes those of machines.
     // A neighbour in the LAN could route to the cluster, so only this computer and its containers get in.
+    // kube-proxy rejects calls to a node port without endpoints only on input, when conntrack has already recorded those from
+    // this computer. For two minutes, a call from the same source port would then skip NAT and be refused, even with endpoints.
     nft(&format!(
         r#"table ip {TABLE} {{
             chain outside {{
                 type nat hook postrouting priority srcnat
                 ip saddr {POD_SUBNET} ip daddr != 10.210.0.0/14 masquerade
+            }}
+            chain unserved_node_ports {{
+                type filter hook output priority filter
+                ip daddr {NODE_IP} tcp dport 30000-32767 ct state new ct status & dnat == 0 reject with tcp reset
             }}
             chain neighbours {{
                 type filter hook prerouting priority raw
