@@ -1,17 +1,11 @@
-//! The terms by which caches find Snapshots and control planes.
+//! The terms by which caches find control planes.
 
-use api::Snapshot;
 use api::reasons::cluster::restoring;
 use reconcile::Entry;
 use snapshot_access::ControlPlane;
 
 /// The term for control planes that restore a Snapshot or name one. No cluster can have this name.
 pub const RESTORING: &str = "/restoring";
-
-/// The name of its cluster.
-pub fn snapshot(entry: &Entry<Snapshot>) -> Vec<String> {
-    vec![entry.fact.spec.cluster_name.clone()]
-}
 
 /// The name of its cluster, and perhaps [`RESTORING`].
 pub fn control_plane<K: ControlPlane>(entry: &Entry<K>) -> Vec<String> {

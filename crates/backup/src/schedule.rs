@@ -125,7 +125,7 @@ impl<K: Scheduled> Controller for Scheduler<K> {
     async fn observe(&self, reconcile: &Reconcile<K>) -> anyhow::Result<Observed> {
         let subject = Subject::of(&*reconcile.object);
         let all = if subject.backup.is_some() {
-            reconcile.find_here(&self.0, indexes::snapshot, &[&subject.cluster]).await?
+            reconcile.find_here(&self.0, snapshot_access::by_cluster, &[&subject.cluster]).await?
         } else {
             Vec::new()
         };

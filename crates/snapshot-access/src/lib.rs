@@ -165,7 +165,8 @@ fn by_names<K: ControlPlane>(control_plane: &Entry<K>) -> Vec<String> {
     names.into_iter().flatten().map(str::to_owned).collect()
 }
 
-fn by_cluster(snapshot: &Entry<Snapshot>) -> Vec<String> {
+/// The cache index of Snapshots by their cluster's name.
+pub fn by_cluster(snapshot: &Entry<Snapshot>) -> Vec<String> {
     vec![snapshot.fact.spec.cluster_name.clone()]
 }
 

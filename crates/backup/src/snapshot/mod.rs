@@ -20,7 +20,7 @@ use kube::api::ApiResource;
 use reconcile::{Cache, Context, Controller, FieldManager, Key, Plan, Reconcile, Triggered, Triggers};
 use tokio::sync::mpsc::UnboundedReceiver;
 
-use crate::{Backups, indexes};
+use crate::Backups;
 use decide::Action;
 use observe::Observed;
 use record::Record;
@@ -72,7 +72,7 @@ pub async fn run(
 
 /// The Snapshots of a cluster.
 pub fn keys_of(all: &Cache<Snapshot>, namespace: &str, cluster: &str) -> Vec<Key> {
-    all.find_in(namespace, indexes::snapshot, &[cluster]).iter().map(|it| it.key()).collect()
+    all.find_in(namespace, snapshot_access::by_cluster, &[cluster]).iter().map(|it| it.key()).collect()
 }
 
 impl Controller for Taker {
