@@ -47,7 +47,10 @@ impl Hosted {
         }
         let record = seen.data_record().cloned().unwrap_or_default();
         let asked = seen.spec.snapshot_to_restore().map(str::to_owned);
-        for name in [asked.clone(), record.snapshot, record.final_snapshot].into_iter().flatten() {
+        // The message about spec.restore compares the endpoint with the one before the move.
+        let moved_with = record.moved_with.filter(|_| asked.is_some());
+        for name in [asked.clone(), record.snapshot, record.final_snapshot, moved_with].into_iter().flatten()
+        {
             match snapshots.get(reconcile, &name).await {
                 // A cluster that runs is maintained even if Snapshots cannot be read, which BackupReady reports.
                 Err(_) if record.phase == DataPhase::Serving => {}
