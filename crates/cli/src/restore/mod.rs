@@ -90,27 +90,29 @@ fn choose<'a>(snapshots: &'a [Value], cluster: &str, from: &str) -> Result<&'a V
 
 async fn follow(management: &Management, control_plane: &ControlPlane, options: &Options) -> Result<()> {
     let (cluster, mut course, mut progress) = (&options.name.name, Course::default(), Progress::default());
+    let mut has_discarded = false;
     loop {
         let next = management.watch(&control_plane.kind, &control_plane.object, |state| {
             let state = state.filter(|it| !is_deleting(it)).context("somebody has deleted the cluster")?;
             let next = course.next(&state, &options.from);
             let Next::Wait(line) = next else { return Ok(Some(next)) };
             // The manager's message asks the user to do what this command has done.
-            let has_discarded = options.discard_unsaved && course::awaits_deletion(&state, &options.from);
-            progress.show(if has_discarded { "Waiting for the deletions to finish." } else { &line });
+            let is_done = has_discarded && course::awaits_deletion(&state, &options.from);
+            progress.show(if is_done { "Waiting for the deletions to finish." } else { &line });
             Ok(None)
         });
         match next.await? {
             Next::Wait(_) => {}
             Next::Confirm(value) => request::confirm(management, control_plane, Some(&value)).await?,
             Next::DeleteVolumes => {
-                discard(management, control_plane, &kind::<PersistentVolumeClaim>(), "", options).await?;
+                has_discarded =
+                    discard(management, control_plane, &kind::<PersistentVolumeClaim>(), "", options).await?;
             }
             Next::DeleteMachines => {
                 output::note("Hosts of the former controllers that cannot be cleaned must stay off.");
                 let (kind, labels) =
                     (kind::<Machine>(), format!("{},{LABEL_CONTROL_PLANE}", members_of(cluster)));
-                discard(management, control_plane, &kind, &labels, options).await?;
+                has_discarded = discard(management, control_plane, &kind, &labels, options).await?;
             }
             Next::Refused(message) => {
                 // Otherwise the cluster would stop unannounced as soon as somebody removes the cause.
@@ -131,25 +133,25 @@ async fn follow(management: &Management, control_plane: &ControlPlane, options: 
     }
 }
 
-/// Deletes what the manager never deletes by itself, or says how to.
+/// Deletes what the manager never deletes by itself, or says how to. Returns whether all of it is being deleted.
 async fn discard(
     management: &Management,
     control_plane: &ControlPlane,
     kind: &ApiResource,
     labels: &str,
     options: &Options,
-) -> Result<()> {
+) -> Result<bool> {
     let waiting = async || {
         let now = management.get(&control_plane.kind, name(&control_plane.object)).await?;
         anyhow::Ok(now.filter(|it| course::awaits_deletion(it, &options.from)))
     };
     // In this order, the list has nothing that the restore has created since.
     let mut all = management.list(kind, labels).await?;
-    let Some(state) = waiting().await? else { return Ok(()) };
+    let Some(state) = waiting().await? else { return Ok(false) };
     all.retain(|it| asked::is_in_the_way(&state, it));
     let names = all.iter().filter(|it| !is_deleting(it)).map(name).collect::<Vec<_>>().join(" ");
     if names.is_empty() {
-        return Ok(());
+        return Ok(!all.is_empty());
     }
     output::note(&format!("These {} must go, and may hold data that no Snapshot has: {names}", kind.plural));
     if !(options.discard_unsaved || !options.yes && agrees("Delete them?")?) {
@@ -158,17 +160,17 @@ async fn discard(
         output::note(&format!(
             "The restore waits until you run `{delete}`, or repeat this with --discard-unsaved."
         ));
-        return Ok(());
+        return Ok(false);
     }
     // While the question was open, somebody may have cancelled the restore, and the cluster serves again.
     if waiting().await?.is_none() {
         output::note("The restore no longer waits for that, so nothing was deleted.");
-        return Ok(());
+        return Ok(false);
     }
     for object in &all {
         management.delete(kind, object).await?;
     }
-    Ok(())
+    Ok(true)
 }
 
 /// Without a terminal the answer is no.
