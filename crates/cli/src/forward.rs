@@ -12,7 +12,7 @@ use kube::Api;
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::net::TcpListener;
 
-use crate::management::{Management, kind};
+use crate::management::{Management, kind, refusal};
 use crate::object::{is_deleting, is_true, items, name, own_container, parts_of};
 use crate::output;
 
@@ -57,11 +57,13 @@ async fn open(management: &Management, cluster: &str) -> Result<impl AsyncRead +
     let port = port.and_then(|port| u16::try_from(port["containerPort"].as_u64()?).ok());
     let port = port.with_context(|| format!("pod {} has no port named api", name(pod)))?;
     let api = Api::<Pod>::namespaced(management.client.clone(), &management.namespace);
-    let mut forwarder = api.portforward(name(pod), &[port]).await.with_context(|| {
-        format!(
-            "cannot forward a port to pod {}, which needs the right to get and create pods/portforward",
-            name(pod)
-        )
+    let forwarder = api.portforward(name(pod), &[port]).await.map_err(anyhow::Error::from);
+    let mut forwarder = forwarder.map_err(|error| {
+        let remedy = match refusal(&error) {
+            Some(403) => ", which needs the right to get and create pods/portforward",
+            _ => "",
+        };
+        error.context(format!("cannot forward a port to pod {}{remedy}", name(pod)))
     })?;
     let (stream, error) = (forwarder.take_stream(port), forwarder.take_error(port));
     tokio::spawn(async move {
