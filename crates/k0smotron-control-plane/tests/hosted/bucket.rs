@@ -17,6 +17,9 @@ use testbed::tools::{self, Tool};
 use crate::etcds::Etcds;
 use crate::world::World;
 
+/// The API address in every Snapshot.
+pub const FORMER_ENDPOINT: &str = "127.0.0.8:30443";
+
 /// Creates the two Secrets, and returns `spec.backup`.
 pub async fn backup(world: &World) -> Result<Value> {
     let secret = |name: &str, data: Value| {
@@ -88,7 +91,7 @@ async fn store(world: &World, etcds: Option<&Etcds>, name: &str) -> Result<()> {
     let stored = json!({"spec": {"stored": {
         "format": 1, "s3": s3(), "encryptionSecretName": "key", "path": format!("{name}.age"), "sha256": id, "size": 1,
         "storage": if etcds.is_some() { "etcd" } else { "sqlite" }, "etcdPrefix": etcds.map(|_| "one"),
-        "version": "v1.36.3+k0s.2", "dataID": world.namespace(),
+        "version": "v1.36.3+k0s.2", "dataID": world.namespace(), "endpoint": FORMER_ENDPOINT,
         "sealedKeys": identities.seal(&Keys { file: FileKey::generate(), cluster }, &id)?,
     }}});
     world.api::<Snapshot>().patch(name, &PatchParams::default(), &Patch::Merge(stored)).await?;

@@ -78,6 +78,8 @@ async fn scenario(run: &mut Run, with_etcd: bool, is_long: bool) -> Result<()> {
         is_restored(run, "awake", &["before", "later"]).await?;
     }
     ensure!(is_blocked(&run.world).await?, "the target could be moved");
+    let message = says(run, "Restoring", "Restored").await?;
+    ensure!(message.contains(bucket::FORMER_ENDPOINT), "no warning about the changed address: {message}");
     let snapshots = run.world.api::<Snapshot>().list(&ListParams::default()).await?.items.len();
     ensure!(snapshots == 3 + usize::from(is_long), "{snapshots} Snapshots");
 
