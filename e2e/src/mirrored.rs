@@ -20,7 +20,7 @@ pub fn of_k0s(k0s: &K0s) -> Result<Vec<PathBuf>> {
         let image = match short(name) {
             "pause" => alone(Tool::Pause)?,
             "coredns" => alone(Tool::WorkloadCoredns)?,
-            "metrics-server" => alone(Tool::WorkloadMetricsServer)?,
+            "metrics-server" => alone(Tool::MetricsServer)?,
             "apiserver-network-proxy-agent" => alone(Tool::KonnectivityAgent)?,
             "kube-proxy" => running(with_network_tools(name)?, Tool::KubeProxy)?,
             "kube-router" => running(with_network_tools(name)?, Tool::WorkloadKubeRouter)?,

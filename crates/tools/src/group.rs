@@ -19,7 +19,6 @@ pub enum Group {
     Ignition,
     Kwok,
     Traefik,
-    MetricsServer,
     KubeRouter,
     Release,
     CertManager,
@@ -38,7 +37,7 @@ pub fn folder() -> PathBuf {
 }
 
 impl Group {
-    pub const ALL: [Self; 15] = [
+    pub const ALL: [Self; 14] = [
         Self::Programs,
         Self::Etcdctl,
         Self::HostedEtcd,
@@ -46,7 +45,6 @@ impl Group {
         Self::Ignition,
         Self::Kwok,
         Self::Traefik,
-        Self::MetricsServer,
         Self::KubeRouter,
         Self::Release,
         Self::CertManager,
@@ -64,12 +62,11 @@ impl Group {
             Tool::IgnitionCompare | Tool::Ignition => Self::Ignition,
             Tool::Kwok => Self::Kwok,
             Tool::Traefik => Self::Traefik,
-            Tool::MetricsServer => Self::MetricsServer,
             Tool::KubeRouter => Self::KubeRouter,
             Tool::Helm | Tool::Actionlint => Self::Release,
             Tool::WorkloadCoredns
             | Tool::WorkloadKubeRouter
-            | Tool::WorkloadMetricsServer
+            | Tool::MetricsServer
             | Tool::KubernetesTests
             | Tool::Ginkgo
             | Tool::Agnhost
@@ -93,7 +90,6 @@ impl Group {
             Self::Ignition => "ignition",
             Self::Kwok => "kwok",
             Self::Traefik => "traefik",
-            Self::MetricsServer => "metrics-server",
             Self::KubeRouter => "kube-router",
             Self::GatewayApi => "gateway-api",
             Self::Release => "release",
@@ -215,7 +211,7 @@ pub fn source(tool: Tool) -> (&'static str, Option<&'static str>) {
         }
         Tool::Traefik => ("github.com/traefik/traefik/v3", Some("github.com/traefik/traefik/v3/cmd/traefik")),
         Tool::NatsServer => (NATS, Some(NATS)),
-        Tool::MetricsServer | Tool::WorkloadMetricsServer => {
+        Tool::MetricsServer => {
             ("sigs.k8s.io/metrics-server", Some("sigs.k8s.io/metrics-server/cmd/metrics-server"))
         }
         Tool::KubeRouter | Tool::WorkloadKubeRouter => {

@@ -74,7 +74,7 @@ pub enum Tool {
     Traefik,
     /// A NATS server outside of pods. Only the long run uses it.
     NatsServer,
-    /// Tells autoscalers what pods use. Only the long run uses it.
+    /// Tells autoscalers what pods use, in the management cluster and where k0s deploys it.
     MetricsServer,
     /// Enforces NetworkPolicies. Only the long run uses it.
     KubeRouter,
@@ -84,8 +84,6 @@ pub enum Tool {
     WorkloadCoredns,
     /// The kube-router that k0s deploys.
     WorkloadKubeRouter,
-    /// The metrics-server for k0s to deploy.
-    WorkloadMetricsServer,
     /// `e2e.test`, the end-to-end tests of Kubernetes.
     KubernetesTests,
     Ginkgo,
@@ -167,7 +165,7 @@ impl Tool {
             Self::Kwok => "kwok",
             Self::Traefik => "traefik",
             Self::NatsServer => "nats-server",
-            Self::MetricsServer | Self::WorkloadMetricsServer => "metrics-server",
+            Self::MetricsServer => "metrics-server",
             Self::KubeRouter | Self::WorkloadKubeRouter => "kube-router",
             Self::Pause => "pause",
             Self::KubernetesTests => "e2e.test",

@@ -78,7 +78,6 @@ pub fn release(tool: Tool, version: &str) -> Option<Release> {
         | Tool::Actionlint
         | Tool::WorkloadCoredns
         | Tool::WorkloadKubeRouter
-        | Tool::WorkloadMetricsServer
         | Tool::KubernetesTests
         | Tool::Ginkgo
         | Tool::Agnhost
