@@ -3,8 +3,12 @@
 //! The CRDs are generated from it. A kind that is added here gets its file in `crds/`, its place in a bundle and its
 //! tests.
 
+mod columns;
+
 use serde_json::{Value, json};
 
+pub use self::columns::Column;
+use self::columns::{AGE, CLUSTER, CONFIG_COLUMNS, CONTROL_PLANE_COLUMNS_IN_V1BETA1, PAUSED, column, wide};
 use crate::{
     control_plane::{K0sControlPlaneSpec, K0sControlPlaneStatus, K0sControlPlaneTemplateSpec},
     controller_config::K0sControllerConfigSpec,
@@ -35,19 +39,6 @@ pub enum Component {
     ControlPlane,
     /// `infrastructure-components.yaml`.
     Infrastructure,
-}
-
-/// A printer column.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Column {
-    /// Its heading.
-    pub name: &'static str,
-    /// Its type: `string`, `integer`, `boolean` or `date`.
-    pub type_: &'static str,
-    /// The JSON path of its value.
-    pub path: &'static str,
-    /// 0: always shown. More: only with `-o wide`.
-    pub priority: i32,
 }
 
 /// A version of the API.
@@ -124,39 +115,6 @@ pub struct Kind {
     /// What is different in v1beta1.
     pub(crate) former: Former,
 }
-
-const CLUSTER_LABEL: &str = r".metadata.labels['cluster\.x-k8s\.io/cluster-name']";
-
-const fn column(name: &'static str, type_: &'static str, path: &'static str) -> Column {
-    Column { name, type_, path, priority: 0 }
-}
-
-const fn wide(name: &'static str, type_: &'static str, path: &'static str) -> Column {
-    Column { name, type_, path, priority: 10 }
-}
-
-const AGE: Column = column("Age", "date", ".metadata.creationTimestamp");
-const CLUSTER: Column = column("Cluster", "string", CLUSTER_LABEL);
-const PAUSED: Column = wide("Paused", "string", ".status.conditions[?(@.type=='Paused')].status");
-const CONFIG_COLUMNS: &[Column] = &[
-    CLUSTER,
-    column("Ready", "boolean", ".status.initialization.dataSecretCreated"),
-    column("Data secret", "string", ".status.dataSecretName"),
-    AGE,
-];
-
-const CONTROL_PLANE_COLUMNS_IN_V1BETA1: &[Column] = &[
-    CLUSTER,
-    column("API Server Available", "boolean", ".status.ready"),
-    wide("Desired", "integer", ".spec.replicas"),
-    column("Replicas", "integer", ".status.replicas"),
-    column("Ready", "integer", ".status.readyReplicas"),
-    column("Updated", "integer", ".status.updatedReplicas"),
-    column("Unavailable", "integer", ".status.unavailableReplicas"),
-    AGE,
-    column("Version", "string", ".spec.version"),
-    PAUSED,
-];
 
 const fn hub(spec: fn() -> Value, status: Option<fn() -> Value>, columns: &'static [Column]) -> Hub {
     Hub { spec, status, spec_default: None, status_default: None, columns }

@@ -28,13 +28,14 @@ use crate::controller::{Controller, Reads, Reconcile};
 use crate::effect::{Event, Next};
 use crate::entry::{Change, Entry, Key};
 use crate::events::reference;
+use crate::expected::{self, Expected};
 use crate::metrics::Outcome;
 use crate::pause;
 use crate::permit::with_permit;
 use crate::progress::{self, Progress};
 use crate::queue::{Lane, Queue};
 use crate::triggers::{Triggered, Triggers};
-use crate::writer::{self, Applied, Expected, Writer};
+use crate::writer::{Applied, Writer};
 
 /// A change is followed by a reconcile after this time, so that changes that come together, such as those of a
 /// StatefulSet and its pods, lead to one reconcile.
@@ -231,7 +232,7 @@ impl<C: Controller> Driver<C> {
             (Outcome::Error, Vec::new())
         };
         metrics.reconcile_ended(&started, outcome);
-        self.context.stop().run_until_cancelled(writer::shown(expected)).await;
+        self.context.stop().run_until_cancelled(expected::shown(expected)).await;
         self.queue.done(&key);
     }
 

@@ -20,6 +20,7 @@ mod effect;
 mod entry;
 mod errors;
 mod events;
+mod expected;
 mod failures;
 mod fence;
 mod field_manager;

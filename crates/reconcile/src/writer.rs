@@ -3,7 +3,6 @@
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
-use std::time::Duration;
 
 use anyhow::Context as _;
 use either::Either;
@@ -13,65 +12,19 @@ use kube::api::{
 use kube::core::{DynamicResourceScope, GroupVersionKind, Status};
 use kube::{Client, Resource, ResourceExt};
 use serde_json::{Value, json};
-use tokio::sync::watch;
 
 use crate::cache::AnyCache;
-use crate::clock;
 use crate::context::Context;
 use crate::effect::{Guard, ObjectId};
 use crate::entry::Key;
 use crate::errors::code;
+use crate::expected::{Expected, What};
 use crate::field_manager::FieldManager;
 use crate::objects::NO_VERSION;
 use crate::owned::{Digest, Part, STORED_FORM, forms, is_empty, wanted_digest};
 use crate::redact::redacted;
 use crate::restored_fields::taken_back;
 use crate::stored::Stored;
-
-/// What a cache must show before the next reconcile of the object begins.
-#[derive(Clone)]
-pub(crate) struct Expected {
-    cache: Arc<dyn AnyCache>,
-    seen: watch::Receiver<u64>,
-    what: What,
-}
-
-#[derive(Clone)]
-enum What {
-    /// A change with this version or a later one.
-    Seen(u64),
-    /// The object with this uid is gone.
-    Gone(Key, String),
-}
-
-/// The longest time for which a reconcile waits for that. A watch that is further behind has failed and will be started
-/// again. The reconcile then works with an outdated cache, but fixed names and guards keep it from doing harm.
-const PATIENCE: Duration = Duration::from_secs(10);
-
-impl Expected {
-    async fn met(&self) {
-        let mut seen = self.seen.clone();
-        let met = seen.wait_for(|seen| match &self.what {
-            What::Seen(version) => seen >= version,
-            What::Gone(key, uid) => self.cache.uid(key).as_ref() != Some(uid),
-        });
-        // An error means that the cache is gone, and that happens only when the process stops.
-        let _ = met.await;
-    }
-}
-
-/// Waits until the caches show all of this.
-pub(crate) async fn shown(all: Vec<Expected>) {
-    let shown = async {
-        for expected in &all {
-            expected.met().await;
-        }
-    };
-    tokio::select! {
-        () = shown => {}
-        () = clock::sleep(PATIENCE) => tracing::warn!("a watch is more than {PATIENCE:?} behind our own writes"),
-    }
-}
 
 /// The writes of one reconcile. Clones share what they record.
 #[derive(Clone)]

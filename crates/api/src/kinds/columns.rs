@@ -1,0 +1,47 @@
+//! Printer columns, and those that several kinds share.
+
+/// A printer column.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Column {
+    /// Its heading.
+    pub name: &'static str,
+    /// Its type: `string`, `integer`, `boolean` or `date`.
+    pub type_: &'static str,
+    /// The JSON path of its value.
+    pub path: &'static str,
+    /// 0: always shown. More: only with `-o wide`.
+    pub priority: i32,
+}
+
+const CLUSTER_LABEL: &str = r".metadata.labels['cluster\.x-k8s\.io/cluster-name']";
+
+pub(super) const fn column(name: &'static str, type_: &'static str, path: &'static str) -> Column {
+    Column { name, type_, path, priority: 0 }
+}
+
+pub(super) const fn wide(name: &'static str, type_: &'static str, path: &'static str) -> Column {
+    Column { name, type_, path, priority: 10 }
+}
+
+pub(super) const AGE: Column = column("Age", "date", ".metadata.creationTimestamp");
+pub(super) const CLUSTER: Column = column("Cluster", "string", CLUSTER_LABEL);
+pub(super) const PAUSED: Column = wide("Paused", "string", ".status.conditions[?(@.type=='Paused')].status");
+pub(super) const CONFIG_COLUMNS: &[Column] = &[
+    CLUSTER,
+    column("Ready", "boolean", ".status.initialization.dataSecretCreated"),
+    column("Data secret", "string", ".status.dataSecretName"),
+    AGE,
+];
+
+pub(super) const CONTROL_PLANE_COLUMNS_IN_V1BETA1: &[Column] = &[
+    CLUSTER,
+    column("API Server Available", "boolean", ".status.ready"),
+    wide("Desired", "integer", ".spec.replicas"),
+    column("Replicas", "integer", ".status.replicas"),
+    column("Ready", "integer", ".status.readyReplicas"),
+    column("Updated", "integer", ".status.updatedReplicas"),
+    column("Unavailable", "integer", ".status.unavailableReplicas"),
+    AGE,
+    column("Version", "string", ".spec.version"),
+    PAUSED,
+];
