@@ -93,14 +93,23 @@ async fn restarts_in_its_window_without_a_failed_request(run: &TestRun, kubeconf
         "a pod has started outside the window"
     );
 
-    let maps: Api<ConfigMap> = Api::namespaced(without_retries(kubeconfig).await?, "default");
+    let connect =
+        async || anyhow::Ok(Api::<ConfigMap>::namespaced(without_retries(kubeconfig).await?, "default"));
+    let kept = connect().await?;
     let map = serde_json::from_value(json!({"metadata": {"generateName": "surge-"}}))?;
-    let mut written = 0;
+    let (params, mut written, mut closed) = (PostParams::default(), 0, 0);
     let writes = async {
         loop {
-            maps.create(&PostParams::default(), &map)
+            connect()
+                .await?
+                .create(&params, &map)
                 .await
-                .context("a request has failed during the surge")?;
+                .context("a new connection failed during the surge")?;
+            match kept.create(&params, &map).await {
+                // Both API servers close idle connections when they stop, and HTTP/1.1 cannot announce that.
+                Err(error) if closed < 2 && error.to_string().contains("SendRequest") => closed += 1,
+                result => drop(result.context("an open connection failed during the surge")?),
+            }
             written += 1;
             tokio::time::sleep(Duration::from_millis(100)).await;
         }
@@ -115,7 +124,10 @@ async fn restarts_in_its_window_without_a_failed_request(run: &TestRun, kubeconf
         restarted = restart => restarted,
     }?;
     ensure!(uid().await? != before, "the pod has not restarted");
-    run.log(&format!("the only replica has restarted, and none of {written} writes has failed"));
+    run.log(&format!(
+        "the only replica has restarted, and {written} writes on new connections succeeded; \
+         {closed} met a closing connection"
+    ));
     Ok(())
 }
 
