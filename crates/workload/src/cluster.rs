@@ -302,6 +302,7 @@ impl WorkloadCluster {
         let object = DynamicObject::new("k0s", &resource).within(KUBE_SYSTEM).data(json!({ "spec": spec }));
         let done = self.ask("apply the k0s configuration", |client| async move {
             let api: Api<DynamicObject> = Api::namespaced_with(client, KUBE_SYSTEM, &resource);
+            Box::pin(crate::initial_config::release(&api)).await?;
             match api
                 .patch(
                     "k0s",

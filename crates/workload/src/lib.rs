@@ -17,6 +17,7 @@ mod follow;
 mod from_go;
 mod handshake;
 mod hosting;
+mod initial_config;
 mod join_api;
 pub mod keys;
 mod kubeconfig;

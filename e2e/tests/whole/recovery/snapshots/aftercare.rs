@@ -13,6 +13,11 @@ const NAME: &str = "wiki";
 
 pub async fn configuration_and_tokens_are_current(run: &TestRun, store: &Store) -> Result<()> {
     let config = |profile: &str| json!({"spec": {"workerProfiles": [{"name": profile, "values": {"failCgroupV1": false}}]}});
+    let (mut old, mut new) = (config("old"), config("new"));
+    let image = json!({"pushgateway": {"image": "testbed.local/unused", "version": "1"}});
+    for (key, value) in [("scheduler", json!({"extraArgs": {"v": "2"}})), ("images", image)] {
+        (old["spec"][key], new["spec"][key]) = (value, json!(null));
+    }
     let request = async |name: &str| {
         let object = json!({"apiVersion": "k0smotron.io/v1beta2", "kind": "JoinTokenRequest",
             "metadata": {"name": name, "namespace": run.namespace}, "spec": {"clusterName": NAME}});
@@ -20,28 +25,25 @@ pub async fn configuration_and_tokens_are_current(run: &TestRun, store: &Store) 
         answer("the token is issued", || async { ask(run, &["get", "secret", name]).await.map(drop) }).await
     };
     let service = json!({"type": "NodePort", "portAllocation": "Auto"});
-    apply_standalone(
-        run,
-        NAME,
-        json!({"service": service, "backup": store.backup(), "k0sConfig": config("old")}),
-    )
-    .await?;
+    apply_standalone(run, NAME, json!({"service": service, "backup": store.backup(), "k0sConfig": old}))
+        .await?;
     hosted_ready(run, NAME, 1, 1).await?;
     let witness = Witness::writes(run, NAME).await?;
     request("revoked").await?;
     let snapshot = back_up(run, NAME).await?;
 
-    run.patch(CLUSTER, NAME, json!({"spec": {"k0sConfig": config("new")}})).await?;
+    run.patch(CLUSTER, NAME, json!({"spec": {"k0sConfig": new}})).await?;
     ask(run, &["delete", "jointokenrequest", "revoked"]).await?;
     request("later").await?;
     let of_type = "--field-selector=type=bootstrap.kubernetes.io/token";
     let tokens = ["-nkube-system", "get", "secrets", of_type, "-o=jsonpath={.items[*].data.token-secret}"];
-    let profiles =
-        ["-nkube-system", "get", "clusterconfig", "k0s", "-o=jsonpath={.spec.workerProfiles[*].name}"];
+    let fields =
+        "-o=jsonpath={.spec.workerProfiles[*].name} {.spec.scheduler.extraArgs.v} {.spec.images.pushgateway}";
     let valid = witness.ask(&tokens).await?;
     ensure!(valid.split_whitespace().count() == 1, "there is not exactly one token");
     let are_current = || async {
-        ensure!(witness.ask(&profiles).await?.trim() == "new", "the configuration is the old one");
+        let found = witness.ask(&["-nkube-system", "get", "clusterconfig", "k0s", fields]).await?;
+        ensure!(found.trim() == "new", "the configuration has: {found}");
         ensure!(witness.ask(&tokens).await? == valid, "other tokens are valid");
         Ok(())
     };
