@@ -108,7 +108,7 @@ async fn controllers_join_one_at_a_time(world: &mut World<'_>) -> Result<()> {
 async fn a_changed_mtu_reaches_the_running_cluster(world: &mut World<'_>) -> Result<()> {
     // k0s shares the fields of its initial configuration.
     let initial = json!({"apiVersion": "k0s.k0sproject.io/v1beta1", "kind": "ClusterConfig",
-        "spec": {"network": {"kuberouter": {"mtu": 1300}}}});
+        "metadata": {"name": "k0s"}, "spec": {"network": {"kuberouter": {"mtu": 1300}}}});
     let as_k0s = kube::api::PatchParams::apply("k0s");
     world.objects.api("ClusterConfig").0.patch("k0s", &as_k0s, &kube::api::Patch::Apply(initial)).await?;
     for mtu in [json!(1300), json!(null)] {
