@@ -97,7 +97,10 @@ func (h *host) command(args ...string) *exec.Cmd {
 	script := fmt.Sprintf(`hostname %s; mount --bind %[2]s/run /run; mount --bind %[2]s/etc /etc/k0s; mount --bind %[2]s/data /var/lib/k0s; mount --bind %[2]s/etc/hosts /etc/hosts
 [ ! -e %[2]s/etc/passwd ] || mount --bind %[2]s/etc/passwd /etc/passwd
 exec "$@"`, h.name(), h.dir)
-	return exec.Command("ip", append([]string{"netns", "exec", h.ns(), "unshare", "-mu", "sh", "-ec", script, "sh"}, args...)...)
+	cmd := exec.Command("ip", append([]string{"netns", "exec", h.ns(), "unshare", "-mu", "sh", "-ec", script, "sh"}, args...)...)
+	// `k0s kubectl` would otherwise use the kubeconfig of whoever runs the tests.
+	cmd.Env = append(os.Environ(), "KUBECONFIG=/var/lib/k0s/pki/admin.conf")
+	return cmd
 }
 
 func (h *host) run(args ...string) (string, error) {
