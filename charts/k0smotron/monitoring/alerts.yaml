@@ -88,6 +88,16 @@ groups:
       summary: The etcd of {{ $labels.namespace }}/{{ $labels.cluster }} cannot lose another member.
       runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronetcdquorumatrisk
 
+  - alert: K0smotronVolumesDeleted
+    expr: |
+      max by (namespace, cluster) (k0smotron_object_condition{reason="VolumesDeleted"})
+      unless on (namespace, cluster) cluster:k0smotron_resting:max
+    for: 3m
+    labels: {severity: critical}
+    annotations:
+      summary: The PVCs of {{ $labels.namespace }}/{{ $labels.cluster }} have been deleted, and its data ends with its pods.
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronvolumesdeleted
+
   - alert: K0smotronDatabaseAlmostFull
     expr: max by (namespace, cluster) (k0smotron_database_size_bytes / k0smotron_database_limit_bytes) > 0.7
     for: 5m

@@ -73,6 +73,8 @@ fn cases() -> Vec<(&'static str, Vec<Series>)> {
         ("", etcd("5x140", "4x140")),
         ("", etcd("2x140", "2x140")),
         ("", etcd(ALWAYS, ALWAYS)),
+        ("VolumesDeleted", vec![condition("Resilient", "False", "VolumesDeleted")]),
+        ("", vec![condition("Resilient", "False", "NodeAddress")]),
         (
             "DatabaseAlmostFull",
             vec![

@@ -47,7 +47,7 @@ impl Series<'_> {
 
     /// Adds the conditions that alerts and dashboards need. All of them would double the series of a cluster.
     pub fn conditions(&mut self, labels: &[(&str, &str)], conditions: &[Condition]) {
-        const TYPES: [&str; 10] = [
+        const TYPES: [&str; 11] = [
             "Available",
             "BackupReady",
             "CertificatesAvailable",
@@ -56,6 +56,7 @@ impl Series<'_> {
             "Initialized",
             "Paused",
             "Reconciled",
+            "Resilient",
             "Restoring",
             "RollingOut",
         ];

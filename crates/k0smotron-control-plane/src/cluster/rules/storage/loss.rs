@@ -149,7 +149,9 @@ pub(in crate::cluster) fn impending(seen: &Observed, wanted: &Wanted<'_>) -> Opt
         .filter(|claim| claim.deleting)
         .filter_map(|claim| Some((&*claim.name, pods.iter().find(|pod| claim.name.ends_with(&pod.name))?)))
         .unzip();
-    let is_in_use = affected.iter().any(|pod| !pod.deleting && pod.fact.ready_since.is_some());
+    // A pod that is no longer Ready is the one that its operator will delete next.
+    let is_in_use =
+        affected.iter().any(|pod| !pod.deleting && pod.fact.ready_since.or(pod.fact.unready_since).is_some());
     // The Job that saves sqlite would have to mount the deleted PVC, which the scheduler refuses.
     let backup = if wanted.runs_etcd() && seen.spec.backup.is_some() { ", and take a Snapshot" } else { "" };
     (is_in_use && pods.len() < k0s::quorum(pods.len()) + deleted.len()).then(|| {
