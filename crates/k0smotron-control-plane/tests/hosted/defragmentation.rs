@@ -12,9 +12,6 @@ use crate::world::World;
 
 const PODS: [&str; 3] = ["kmc-one-etcd-0", "kmc-one-etcd-1", "kmc-one-etcd-2"];
 
-/// The largest argument that a program can get has 128 KiB.
-const VALUE: usize = 120 << 10;
-
 async fn status(etcds: &Etcds, pod: &str) -> Result<Value> {
     let all: Value = serde_json::from_str(&etcds.ctl(pod, &["endpoint", "status", "-w", "json"]).await?)?;
     Ok(all[0]["Status"].clone())
@@ -41,9 +38,11 @@ async fn long_run_an_etcd_that_is_mostly_free_space_shrinks_under_a_writer() -> 
         Ok(members(&one) == 3 && etcd_is(&one, "AllMembersHealthy"))
     };
     etcds.until("three members", healthy).await?;
-    let value = "x".repeat(VALUE);
-    for _ in 0..=(mebibytes << 20) / VALUE {
-        etcds.ctl(PODS[0], &["put", "ballast", &value]).await?;
+    let value = world.server.dir().join("ballast");
+    std::fs::write(&value, "x".repeat(1 << 20))?;
+    for _ in 0..mebibytes {
+        let input = std::fs::File::open(&value)?.into();
+        etcds.ctl_reading(PODS[0], &["put", "ballast", "--command-timeout=60s"], input).await?;
     }
     let revision = status(&etcds, PODS[0]).await?["header"]["revision"].to_string();
     etcds.ctl(PODS[0], &["compact", "--physical", "--command-timeout=60s", &revision]).await?;

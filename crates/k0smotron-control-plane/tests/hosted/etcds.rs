@@ -235,25 +235,29 @@ impl Etcds {
 
     /// Runs etcdctl against one member.
     pub async fn ctl(&self, name: &str, args: &[&str]) -> Result<String> {
-        let uid = self
-            .running
-            .iter()
-            .find(|(_, running)| running.pod == name)
-            .map(|(uid, _)| uid)
-            .with_context(|| format!("{name} does not run"))?;
-        let home = self.dir.join(format!("{name}-{uid}"));
+        self.ctl_reading(name, args, Stdio::null()).await
+    }
+
+    pub async fn ctl_reading(&self, name: &str, args: &[&str], input: Stdio) -> Result<String> {
+        let member = self.running.values().find(|running| running.pod == name);
+        let pid = member.with_context(|| format!("{name} does not run"))?.child.id();
         let set = format!("kmc-{}-etcd", self.cluster);
-        let empty = self.dir.join("empty");
-        fs::create_dir_all(&empty)?;
-        let pki = home.join("pki");
-        let mut command = self.inside(&pki, &home.join("members"), &empty)?;
+        // Setting up another namespace would cost more than etcdctl itself.
+        let mut command = Command::new("nsenter");
         command
-            .args(["etcdctl", &format!("--endpoints=https://{name}.{set}:2379")])
+            .args(["--mount", "--target", &pid.to_string()])
+            .stdin(input)
+            .arg(tools::path(Tool::HostedEtcdctl)?)
+            .arg(format!("--endpoints=https://{name}.{set}:2379"))
             .arg("--cacert=/var/lib/k0s/pki/etcd/ca.crt")
             .args(["--cert=/var/lib/k0s/pki/etcd/server.crt", "--key=/var/lib/k0s/pki/etcd/server.key"])
             .args(args);
         let output = tokio::process::Command::from(command).kill_on_drop(true).output().await?;
-        anyhow::ensure!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+        anyhow::ensure!(
+            output.status.success(),
+            "etcdctl {args:?}: {}",
+            String::from_utf8_lossy(&output.stderr)
+        );
         Ok(String::from_utf8(output.stdout)?)
     }
 

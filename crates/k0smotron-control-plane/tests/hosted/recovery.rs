@@ -103,7 +103,9 @@ async fn scenario(run: &mut Run, with_etcd: bool, is_long: bool) -> Result<()> {
 }
 
 async fn create(world: &World, spec: &Value) -> Result<()> {
-    let [_, infrastructure, cluster, mut control_plane] = objects(world.namespace());
+    let [_, infrastructure, mut cluster, mut control_plane] = objects(world.namespace());
+    // No API runs here. Without its answer, each run would be provisioned after two minutes, at another checkpoint (K-39).
+    cluster["metadata"]["annotations"] = json!({api::records::CLUSTER_ID: "kube-system:answered"});
     control_plane["spec"] = spec.clone();
     apply(&world.admin, &[infrastructure, cluster, control_plane]).await?;
     own(world).await

@@ -186,17 +186,25 @@ async fn long_run_t1_a_manager_that_is_killed_after_each_write_comes_to_the_same
         r#"{"metadata": {"ownerReferences": null}}"#,
     ])?;
     let manager = KilledManager::start(world.managers.clone(), Killed::AfterWrite(1));
-    // On a busy machine, so many starts of a manager take longer than one wait may.
-    for kills in 1..=25 {
-        world.eventually("another manager is killed", || async { Ok(manager.kills() >= kills) }).await?;
-    }
+    let reaches = async |name: &str, wanted: &dyn Fn(&api::HostedCluster) -> bool| {
+        // All clusters share managers that write once each, so one of them can wait for over a hundred starts.
+        let is_reached = || async { anyhow::Ok(wanted(&world.clusters().get(name).await?)) };
+        while !is_reached().await? {
+            let kills = manager.kills();
+            anyhow::ensure!(kills < 300, "the writes do not end: {:?}", manager.writes());
+            let goes_on = || async { Ok(manager.kills() > kills || is_reached().await?) };
+            world.eventually(name, goes_on).await.with_context(|| format!("{:?}", manager.writes()))?;
+        }
+        Ok(())
+    };
     let root = world.kubectl(&["get", "configmap", "remote-root-owner", "-o", "jsonpath={.metadata.uid}"])?;
-    world.until("remote", "left alone", has("Reconciled", "NotTakenOver", &root)).await?;
+    reaches("remote", &has("Reconciled", "NotTakenOver", &root)).await?;
     world.patch("remote", json!({"metadata": {"annotations": {"k0smotron.io/take-over": root}}})).await?;
-    world
-        .until("remote", "available", has("Available", "Available", ""))
-        .await
-        .with_context(|| format!("{:?}", manager.writes()))?;
+    reaches("remote", &has("Available", "Available", "")).await?;
+    for go in &clusters {
+        reaches(&go.name, &has_layout("go")).await?;
+    }
+    assert!(manager.kills() >= 25, "{:?}", manager.writes());
     all_are_kept(world, &clusters).await.with_context(|| format!("{:?}", manager.writes()))?;
     assert_kept(world, &before)?;
     tokio::try_join!(changes::new_version(world, "labelled"), changes::with_consent(world, "nats", "NATS"))?;
