@@ -77,13 +77,14 @@ impl Machine {
         tokio::task::spawn_blocking(move || container::kill(&id)).await?
     }
 
-    /// Shuts the machine down properly, as `poweroff` would, within half a minute. The disk stays.
+    /// Shuts the machine down properly, as `poweroff` would. The disk stays.
     pub async fn power_off(&self) -> Result<()> {
         let id = self.id();
         tokio::task::spawn_blocking(move || {
             // 38 is SIGRTMIN+4, with which systemd starts poweroff.target.
             record::runc(&["kill", &id, "38"])?;
-            container::await_end(&id, Duration::from_secs(30))?;
+            // Without quorum, k0s waits for each of its components in turn. systemd gives a service 90 s.
+            container::await_end(&id, Duration::from_mins(2))?;
             container::kill(&id)
         })
         .await?
