@@ -934,6 +934,10 @@ spec:
               dynamicConfig:
                 description: The part of the k0s configuration that was applied in the running cluster.
                 properties:
+                  agentPort:
+                    description: "The node port that the konnectivity agents were given. Only hosted clusters with `portAllocation: Auto` have it."
+                    format: int32
+                    type: integer
                   childUID:
                     description: UID of the namespace `kube-system` of the cluster in which it was applied.
                     type: string
@@ -1935,6 +1939,10 @@ spec:
               dynamicConfig:
                 description: The part of the k0s configuration that was applied in the running cluster.
                 properties:
+                  agentPort:
+                    description: "The node port that the konnectivity agents were given. Only hosted clusters with `portAllocation: Auto` have it."
+                    format: int32
+                    type: integer
                   childUID:
                     description: UID of the namespace `kube-system` of the cluster in which it was applied.
                     type: string
@@ -22109,6 +22117,10 @@ spec:
               dynamicConfig:
                 description: The part of the k0s configuration that was applied in the running cluster.
                 properties:
+                  agentPort:
+                    description: "The node port that the konnectivity agents were given. Only hosted clusters with `portAllocation: Auto` have it."
+                    format: int32
+                    type: integer
                   childUID:
                     description: UID of the namespace `kube-system` of the cluster in which it was applied.
                     type: string
@@ -25515,6 +25527,10 @@ spec:
               dynamicConfig:
                 description: The part of the k0s configuration that was applied in the running cluster.
                 properties:
+                  agentPort:
+                    description: "The node port that the konnectivity agents were given. Only hosted clusters with `portAllocation: Auto` have it."
+                    format: int32
+                    type: integer
                   childUID:
                     description: UID of the namespace `kube-system` of the cluster in which it was applied.
                     type: string

@@ -913,6 +913,10 @@ spec:
               dynamicConfig:
                 description: The part of the k0s configuration that was applied in the running cluster.
                 properties:
+                  agentPort:
+                    description: "The node port that the konnectivity agents were given. Only hosted clusters with `portAllocation: Auto` have it."
+                    format: int32
+                    type: integer
                   childUID:
                     description: UID of the namespace `kube-system` of the cluster in which it was applied.
                     type: string
@@ -1914,6 +1918,10 @@ spec:
               dynamicConfig:
                 description: The part of the k0s configuration that was applied in the running cluster.
                 properties:
+                  agentPort:
+                    description: "The node port that the konnectivity agents were given. Only hosted clusters with `portAllocation: Auto` have it."
+                    format: int32
+                    type: integer
                   childUID:
                     description: UID of the namespace `kube-system` of the cluster in which it was applied.
                     type: string

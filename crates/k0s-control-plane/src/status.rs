@@ -123,10 +123,11 @@ impl Report<'_> {
             available_replicas: count(&|machine| self.is_available(machine)),
             up_to_date_replicas: i32::try_from(self.compared.iter().filter(|it| it.is_up_to_date()).count())
                 .ok(),
-            dynamic_config: push
-                .applied
-                .clone()
-                .map(|digest| DynamicConfigStatus { digest, workload_uid: None }),
+            dynamic_config: push.applied.clone().map(|digest| DynamicConfigStatus {
+                digest,
+                workload_uid: None,
+                agent_port: None,
+            }),
             last_remediation: self.last_remediation(),
             restore: self.observed.cluster.as_ref().and_then(|_| {
                 crate::messages::restoring::status(

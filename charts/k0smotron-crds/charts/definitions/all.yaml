@@ -3275,6 +3275,10 @@ spec:
               dynamicConfig:
                 description: The part of the k0s configuration that was applied in the running cluster.
                 properties:
+                  agentPort:
+                    description: "The node port that the konnectivity agents were given. Only hosted clusters with `portAllocation: Auto` have it."
+                    format: int32
+                    type: integer
                   childUID:
                     description: UID of the namespace `kube-system` of the cluster in which it was applied.
                     type: string
@@ -4276,6 +4280,10 @@ spec:
               dynamicConfig:
                 description: The part of the k0s configuration that was applied in the running cluster.
                 properties:
+                  agentPort:
+                    description: "The node port that the konnectivity agents were given. Only hosted clusters with `portAllocation: Auto` have it."
+                    format: int32
+                    type: integer
                   childUID:
                     description: UID of the namespace `kube-system` of the cluster in which it was applied.
                     type: string
@@ -46186,6 +46194,10 @@ spec:
               dynamicConfig:
                 description: The part of the k0s configuration that was applied in the running cluster.
                 properties:
+                  agentPort:
+                    description: "The node port that the konnectivity agents were given. Only hosted clusters with `portAllocation: Auto` have it."
+                    format: int32
+                    type: integer
                   childUID:
                     description: UID of the namespace `kube-system` of the cluster in which it was applied.
                     type: string
@@ -49592,6 +49604,10 @@ spec:
               dynamicConfig:
                 description: The part of the k0s configuration that was applied in the running cluster.
                 properties:
+                  agentPort:
+                    description: "The node port that the konnectivity agents were given. Only hosted clusters with `portAllocation: Auto` have it."
+                    format: int32
+                    type: integer
                   childUID:
                     description: UID of the namespace `kube-system` of the cluster in which it was applied.
                     type: string

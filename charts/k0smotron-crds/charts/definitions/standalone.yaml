@@ -4085,6 +4085,10 @@ spec:
               dynamicConfig:
                 description: The part of the k0s configuration that was applied in the running cluster.
                 properties:
+                  agentPort:
+                    description: "The node port that the konnectivity agents were given. Only hosted clusters with `portAllocation: Auto` have it."
+                    format: int32
+                    type: integer
                   childUID:
                     description: UID of the namespace `kube-system` of the cluster in which it was applied.
                     type: string
@@ -7491,6 +7495,10 @@ spec:
               dynamicConfig:
                 description: The part of the k0s configuration that was applied in the running cluster.
                 properties:
+                  agentPort:
+                    description: "The node port that the konnectivity agents were given. Only hosted clusters with `portAllocation: Auto` have it."
+                    format: int32
+                    type: integer
                   childUID:
                     description: UID of the namespace `kube-system` of the cluster in which it was applied.
                     type: string

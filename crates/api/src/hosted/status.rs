@@ -178,6 +178,9 @@ pub struct DynamicConfigStatus {
     /// UID of the namespace `kube-system` of the cluster in which it was applied.
     #[serde(rename = "childUID", default, skip_serializing_if = "Option::is_none")]
     pub workload_uid: Option<String>,
+    /// The node port that the konnectivity agents were given. Only hosted clusters with `portAllocation: Auto` have it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub agent_port: Option<i32>,
 }
 
 /// A change of the size of volumes that is in progress.

@@ -51,7 +51,7 @@ use workload::keys::KubeconfigState;
 use super::model::facts::{Seen, SetFact, pod_problem};
 use super::model::observed::{Observed, count};
 use super::objects::config::dynamic_part;
-use super::rules::address::exposure::Exposure;
+use super::rules::address::exposure::{Exposure, chosen_agent_port};
 use super::rules::address::routing;
 use super::rules::adoption::restore;
 use super::rules::etcd::defragment::{self, Defragment};
@@ -365,8 +365,9 @@ fn changed_config(situation: &Situation<'_>) -> Option<DynamicConfigStatus> {
         return None;
     }
     let (_, digest) = dynamic_part(&situation.wanted);
-    let wanted = DynamicConfigStatus { digest, workload_uid: Some(workload.uid.clone()) };
-    if seen.push_waits(&wanted.digest) {
+    let agent_port = chosen_agent_port(seen, &situation.wanted);
+    let wanted = DynamicConfigStatus { digest, workload_uid: Some(workload.uid.clone()), agent_port };
+    if seen.push_waits(&wanted.digest) || (situation.wanted.node_ports_are_chosen() && agent_port.is_none()) {
         return None;
     }
     let known = seen.known_config();

@@ -175,7 +175,11 @@ fn dynamic_config(situation: &Situation<'_>) -> Option<DynamicConfigStatus> {
     }
     // Without dynamic configuration the field tells only which workload cluster it is.
     let workload = situation.seen.workload.as_ref()?.yes()?;
-    Some(DynamicConfigStatus { digest: String::new(), workload_uid: Some(workload.uid.clone()) })
+    Some(DynamicConfigStatus {
+        digest: String::new(),
+        workload_uid: Some(workload.uid.clone()),
+        agent_port: None,
+    })
 }
 
 fn deprecated(seen: &Observed, conditions: &[Condition]) -> HostedDeprecated {

@@ -259,7 +259,11 @@ fn k39_managed_infrastructure_is_marked_when_the_api_has_answered() {
     assert_eq!(waiting.next, reconcile::Next::In(left));
     assert!(waiting.conditions[0].message.contains("first answer"), "{:?}", waiting.conditions[0]);
 
-    let answered = api::hosted::DynamicConfigStatus { digest: "d".into(), workload_uid: Some("u".into()) };
+    let answered = api::hosted::DynamicConfigStatus {
+        digest: "d".into(),
+        workload_uid: Some("u".into()),
+        agent_port: None,
+    };
     observed.hosted.as_mut().unwrap().status.dynamic_config = Some(answered);
     assert!(marks(&observed));
 }
@@ -346,8 +350,11 @@ fn the_cluster_gets_the_identity_of_its_workload_cluster() {
         applied(observed)[1]["metadata"]["annotations"]["k0sproject.io/cluster-id"].clone()
     };
     assert!(identity(&observed).is_null());
-    let known =
-        api::hosted::DynamicConfigStatus { digest: "d".into(), workload_uid: Some("u-workload".into()) };
+    let known = api::hosted::DynamicConfigStatus {
+        digest: "d".into(),
+        workload_uid: Some("u-workload".into()),
+        agent_port: None,
+    };
     observed.hosted.as_mut().unwrap().status.dynamic_config = Some(known);
     assert_eq!(identity(&observed), "kube-system:u-workload");
 }

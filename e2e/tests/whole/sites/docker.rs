@@ -2,13 +2,16 @@
 
 use anyhow::{Context, Result, ensure};
 use e2e::topology;
+use testbed::tools::{self, Tool};
 
 use super::{OnSite, name};
-use crate::support::{CAPI_CLUSTER, TestRun};
+use crate::support::{CAPI_CLUSTER, TestRun, answer, kubectl};
 
 pub async fn the_docker_class_makes_a_cluster_and_workers_join_at_their_first_boot(
     run: &TestRun,
 ) -> Result<()> {
+    // Its first build takes longer than a Machine may.
+    tokio::task::spawn_blocking(|| tools::path(Tool::Ignition)).await??;
     let this = OnSite::start(run, "laptop").await?;
     let demo = &this.site.demo;
     let objects = topology::generate(&run.bed, demo, "docker", &[("WORKER_MACHINE_COUNT", "1".into())])?;
@@ -21,6 +24,9 @@ pub async fn the_docker_class_makes_a_cluster_and_workers_join_at_their_first_bo
         let worker = name(machines.first().context("no worker")?);
         this.site.host(worker)?.wait_for_cloud_init().await?;
         this.survives_a_reboot(worker, &kubeconfig).await?;
+        // The class lets Kubernetes choose the port that the konnectivity agents dial.
+        let kubelet = ["get", "--raw", &format!("/api/v1/nodes/{worker}/proxy/healthz")];
+        answer("the API server reaches the kubelet", || kubectl(&kubeconfig, &kubelet)).await?;
 
         let mut workers = Vec::new();
         for (variant, version, specification) in [("flatcar", "1.1.0", "3.4.0"), ("fcos", "1.6.0", "3.5.0")] {

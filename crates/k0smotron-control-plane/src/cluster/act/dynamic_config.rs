@@ -20,6 +20,9 @@ impl Hosted {
         config: &DynamicConfigStatus,
     ) -> anyhow::Result<bool> {
         let (mut part, _) = dynamic_part(wanted);
+        if let Some(port) = config.agent_port {
+            part["konnectivity"]["agentPort"] = port.into();
+        }
         // If the cluster was created behind an ingress, k0s has written this field too, so an apply cannot remove it.
         let runs = reconcile.object.status.as_ref().and_then(|status| status.version.as_ref()?.parse().ok());
         if part["konnectivity"].get("externalAddress").is_none()

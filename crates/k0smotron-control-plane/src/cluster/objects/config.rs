@@ -207,7 +207,9 @@ fn static_part(config: &Value) -> Map<String, Value> {
 /// The part that is kept in the workload cluster, and its digest (H-16). It depends on the spec alone.
 ///
 /// It contains the port of konnectivity, although the server of konnectivity reads that from the file: the agents take
-/// it from the object in the workload cluster, whether k0s or this controller has created that.
+/// it from the object in the workload cluster, whether k0s or this controller has created that. A node port that
+/// Kubernetes has chosen replaces it when it is applied, and stays out of the digest: with another digest, an older
+/// manager would apply the spec's port after a rollback.
 pub fn dynamic_part(wanted: &Wanted<'_>) -> (Value, String) {
     let mut part = wanted.config.dynamic_part();
     part["konnectivity"]["agentPort"] = wanted.spec.konnectivity_port().into();

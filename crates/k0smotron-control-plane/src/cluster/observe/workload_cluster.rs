@@ -9,6 +9,7 @@ use crate::cluster::model::names::Names;
 use crate::cluster::model::observed::{Observed, WorkloadFacts};
 use crate::cluster::model::wanted::{Running, Wanted};
 use crate::cluster::objects::config::dynamic_part;
+use crate::cluster::rules::address::exposure::chosen_agent_port;
 use crate::cluster::rules::pods::upgrade::needs_kubelets;
 
 /// How often a workload cluster that does not answer is asked for its identity if nothing depends on the answer. There
@@ -39,8 +40,10 @@ impl Hosted {
             memory.returned
         });
         let digest = dynamic_part(&wanted).1;
+        let agent_port = chosen_agent_port(seen, &wanted);
         let differs =
-            known.as_ref().is_none_or(|known| known.digest != digest) || seen.push_failure(&digest).is_some();
+            known.as_ref().is_none_or(|known| known.digest != digest || known.agent_port != agent_port)
+                || seen.push_failure(&digest).is_some();
         let differs = dynamic && differs && !seen.push_waits(&digest);
         let kubelets = needs_kubelets(seen, &wanted);
         if !kubelets {

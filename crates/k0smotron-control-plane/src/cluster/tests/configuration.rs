@@ -54,6 +54,28 @@ fn a_dynamic_change_is_applied_in_the_workload_cluster_and_restarts_nothing() {
 }
 
 #[test]
+fn h16_konnectivity_agents_get_the_chosen_node_port_and_lose_it_with_fixed_ports() {
+    for (allocation, before, port) in
+        [("Auto", None, Some(32529)), ("Auto", Some(31000), Some(32529)), ("Fixed", Some(32529), None)]
+    {
+        let mut seen = settled(&format!(
+            "storage: {{type: kine}}\nexternalAddress: a.test\nservice: {{type: NodePort, portAllocation: {allocation}}}"
+        ));
+        seen.workload = Some(Reach::Yes(WorkloadFacts { uid: "workload".into(), kubelets: Vec::new() }));
+        seen.pushed.as_mut().unwrap().agent_port = before;
+        let next = plan(&seen);
+        let Some(Effect::Act(Action::PushConfig(config))) = next.effects.last() else {
+            panic!("{:?}", effects(&next));
+        };
+        assert_eq!(config.agent_port, port);
+        // An older manager compares only the digest.
+        assert_eq!(config.digest, settled(SQLITE).pushed.unwrap().digest);
+        seen.pushed = Some(config.clone());
+        assert!(!effects(&plan(&seen)).iter().any(|effect| effect.starts_with("PushConfig")));
+    }
+}
+
+#[test]
 fn a_refused_dynamic_configuration_is_tried_again_later_and_forgotten_when_it_is_reverted() {
     let mut seen = settled(SQLITE);
     let applied = seen.spec.k0s_config.clone();

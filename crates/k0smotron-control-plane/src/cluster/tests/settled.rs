@@ -22,7 +22,11 @@ pub fn settled(spec: &str) -> Observed {
     let mut seen = serving(spec);
     let wanted = Wanted::of(seen.origin.clone(), &seen.spec, &Running::default(), &seen.operator).unwrap();
     let (_, digest) = dynamic_part(&wanted);
-    seen.pushed = Some(api::hosted::DynamicConfigStatus { digest, workload_uid: Some("workload".into()) });
+    seen.pushed = Some(api::hosted::DynamicConfigStatus {
+        digest,
+        workload_uid: Some("workload".into()),
+        agent_port: None,
+    });
     seen.status.ready_replicas = Some(1);
     if seen.etcd.is_some() {
         seen.members = Some(Reach::Yes(three_members()));

@@ -84,7 +84,10 @@ pub fn named<F: Default>(seen: &Observed, name: &str, fact: F) -> Seen<F> {
 /// Its Service has an address.
 pub fn exposed(mut seen: Observed) -> Observed {
     let name = wanted(&seen).service_name();
-    let fact = ServiceFact { cluster_ips: vec!["10.96.0.10".to_owned()], ..ServiceFact::default() };
+    let mut fact = ServiceFact { cluster_ips: vec!["10.96.0.10".to_owned()], ..ServiceFact::default() };
+    if wanted(&seen).node_ports_are_chosen() {
+        fact.node_ports = [("api".into(), seen.spec.api_port()), ("konnectivity".into(), 32529)].into();
+    }
     seen.services.push(named(&seen, &name, fact));
     seen
 }

@@ -6,6 +6,7 @@ use cluster_api::Reason;
 use jiff::{SignedDuration, Timestamp};
 
 use crate::cluster::model::facts::{NodeFact, Seen, ServiceFact};
+use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
 
 pub use crate::cluster::model::endpoint::{Endpoint, host_and_port};
@@ -143,6 +144,12 @@ pub fn kubeconfig_server(wanted: &Wanted<'_>, endpoint: &Endpoint) -> String {
     } else {
         format!("https://{}", endpoint.host_and_port())
     }
+}
+
+/// The node port for konnectivity, if Kubernetes has chosen it.
+pub(in crate::cluster) fn chosen_agent_port(seen: &Observed, wanted: &Wanted<'_>) -> Option<i32> {
+    let service = seen.service(&wanted.service_name()).filter(|_| wanted.node_ports_are_chosen())?;
+    service.fact.node_ports.get("konnectivity").copied().map(i32::from)
 }
 
 #[cfg(test)]
