@@ -103,9 +103,9 @@ async fn scenario(run: &mut Run, with_etcd: bool, is_long: bool) -> Result<()> {
 }
 
 async fn create(world: &World, spec: &Value) -> Result<()> {
-    let [_, infrastructure, mut cluster, mut control_plane] = objects(world.namespace());
-    // No API runs here. Without its answer, each run would be provisioned after two minutes, at another checkpoint (K-39).
-    cluster["metadata"]["annotations"] = json!({api::records::CLUSTER_ID: "kube-system:answered"});
+    let [_, mut infrastructure, cluster, mut control_plane] = objects(world.namespace());
+    // No API answers here, so a managed one would be provisioned after two minutes, at any checkpoint (K-39).
+    infrastructure["metadata"]["annotations"] = json!({});
     control_plane["spec"] = spec.clone();
     apply(&world.admin, &[infrastructure, cluster, control_plane]).await?;
     own(world).await
