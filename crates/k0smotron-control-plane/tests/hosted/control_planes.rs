@@ -19,8 +19,7 @@ const CONTROL_PLANE: &str = "controlplane.cluster.x-k8s.io";
 async fn a_k0smotron_control_plane_reports_the_same_to_cluster_api_whenever_the_manager_is_killed()
 -> Result<()> {
     let outcomes =
-        with_each_failure(&World::with_cluster_api().await?, in_the_long_run(failures(false)), scenario)
-            .await?;
+        with_each_failure(&World::with_cluster_api().await?, in_the_long_run(failures()), scenario).await?;
     // The first pod restarts for the address and for the version. The second one is created between the two.
     for outcome in outcomes {
         outcome.wrote("delete pods kmc-one-0", 2)?;

@@ -74,8 +74,7 @@ fn sizes(world: &World) -> Result<[String; 2]> {
 #[ignore = "needs root; run sudo hack/test"]
 async fn h35_three_members_and_a_data_volume_grow_whenever_the_manager_is_killed() -> Result<()> {
     let world = World::new().await?;
-    let outcomes =
-        with_volumes(&world, Box::pin(with_each_failure(&world, failures(false), grow_all))).await?;
+    let outcomes = with_volumes(&world, Box::pin(with_each_failure(&world, failures(), grow_all))).await?;
     for outcome in outcomes {
         for pod in ["kmc-one-etcd-0", "kmc-one-etcd-1", "kmc-one-etcd-2"] {
             outcome.wrote(&format!("delete pods {pod}"), 1)?;

@@ -28,7 +28,7 @@ fn serves(replicas: i32, version: &str) -> impl Fn(&HostedCluster) -> bool {
 async fn a_cluster_with_an_sql_database_has_the_same_objects_whenever_the_manager_is_killed() -> Result<()> {
     const FIRST: &str = "v1.36.3+k0s.2";
     const THEN: &str = "v1.36.4+k0s.0";
-    let failures = in_the_long_run(failures(false));
+    let failures = in_the_long_run(failures());
     let outcomes = with_each_failure(&World::new().await?, failures, async |run| {
         let db: Secret = serde_json::from_value(json!({
             "metadata": {"name": "db"}, "stringData": {"K0SMOTRON_KINE_DATASOURCE_URL": "postgres://a:b@c/d"},
@@ -62,7 +62,7 @@ async fn a_cluster_with_an_sql_database_has_the_same_objects_whenever_the_manage
 async fn a_cluster_with_a_pvc_keeps_it_until_its_deletion_whenever_the_manager_is_killed() -> Result<()> {
     const FIRST: &str = "v1.36.3+k0s.2";
     const THEN: &str = "v1.36.4+k0s.0";
-    let outcomes = with_each_failure(&World::new().await?, failures(false), async |run| {
+    let outcomes = with_each_failure(&World::new().await?, failures(), async |run| {
         let pvc = json!({
             "metadata": {"name": "data"},
             "spec": {"accessModes": ["ReadWriteOnce"], "resources": {"requests": {"storage": "1Gi"}}},
@@ -90,7 +90,8 @@ async fn a_cluster_with_a_pvc_keeps_it_until_its_deletion_whenever_the_manager_i
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs root; run sudo hack/test"]
 async fn an_etcd_keeps_its_quorum_and_its_data_whenever_the_manager_is_killed() -> Result<()> {
-    with_each_failure(&World::new().await?, failures(true), etcd).await?;
+    // In CI, the whole-system test kills the manager of an etcd that grows and shrinks.
+    with_each_failure(&World::new().await?, in_the_long_run(failures()), etcd).await?;
     Ok(())
 }
 

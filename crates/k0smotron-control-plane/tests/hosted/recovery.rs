@@ -25,7 +25,7 @@ async fn a_restore_and_a_move_end_the_same_whenever_the_manager_is_killed() -> R
     for with_etcd in [true, false].into_iter().filter(|with_etcd| is_long || !with_etcd) {
         let world = World::with_cluster_api().await?;
         world.server.apply_our_crds(&["snapshots"]).await?;
-        let outcomes = with_each_failure(&world, &failures(false)[..=usize::from(with_etcd)], async |run| {
+        let outcomes = with_each_failure(&world, &failures()[..=usize::from(with_etcd)], async |run| {
             scenario(run, with_etcd, is_long).await
         })
         .await?;

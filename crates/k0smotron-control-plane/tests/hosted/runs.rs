@@ -41,8 +41,8 @@ const FAILURES: [Killed; 6] = [
 ];
 
 /// The failures of long scenarios. Only with etcd does the manager act between two writes, which the second one is for.
-pub fn failures(with_etcd: bool) -> &'static [Killed] {
-    if testbed::is_long_run() { &FAILURES } else { std::slice::from_ref(&FAILURES[usize::from(with_etcd)]) }
+pub fn failures() -> &'static [Killed] {
+    if testbed::is_long_run() { &FAILURES } else { &FAILURES[..1] }
 }
 
 /// Leaves these failures to the long run, because each new manager lists all objects and generates the missing keys again.

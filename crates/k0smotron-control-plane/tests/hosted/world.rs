@@ -29,6 +29,9 @@ const PATIENCE: Duration = Duration::from_mins(2);
 /// The kubelet ignores the pods on this node.
 pub const DEAD_NODE: &str = "dead";
 
+/// The API server of [`World::new`], and how many namespaces have been handed out.
+static SHARED: Mutex<(Weak<ControlPlaneOnly>, usize)> = Mutex::const_new((Weak::new(), 0));
+
 /// A namespace with its managers and its kubelet.
 pub struct World {
     pub server: Arc<ControlPlaneOnly>,
@@ -36,44 +39,52 @@ pub struct World {
     pub managers: Managers,
     ready: Arc<AtomicBool>,
     kubelet: tokio::task::JoinHandle<()>,
+    /// A test with its own API server keeps the shared one for the tests that follow.
+    _shared: Option<Arc<ControlPlaneOnly>>,
 }
 
 impl World {
-    /// A new namespace. Tests share an API server for as long as one of them uses it, because its start costs more than
+    /// A new namespace. Tests share an API server for as long as one of them runs, because its start costs more than
     /// most of them do.
     pub async fn new() -> Result<Self> {
-        static SHARED: Mutex<(Weak<ControlPlaneOnly>, usize)> = Mutex::const_new((Weak::new(), 0));
         let mut shared = SHARED.lock().await;
         let running = match shared.0.upgrade() {
             Some(running) => running,
             None => Arc::new(server().await?),
         };
         *shared = (Arc::downgrade(&running), shared.1 + 1);
-        Self::on(running, &format!("story-{}", shared.1), false).await
+        Self::on(running, &format!("story-{}", shared.1), false, None).await
     }
 
     /// With an API server of its own, for tests that take fixed node ports.
     pub async fn alone() -> Result<Self> {
-        Self::on(Arc::new(server().await?), "story", false).await
+        let shared = SHARED.lock().await.0.upgrade();
+        Self::on(Arc::new(server().await?), "story", false, shared).await
     }
 
     /// With the CRDs of Cluster API, and with the controller of K0smotronControlPlanes.
     pub async fn with_cluster_api() -> Result<Self> {
+        let shared = SHARED.lock().await.0.upgrade();
         let server = server().await?;
         server.apply_crds(&testbed::cluster_api::crds()?).await?;
         server.apply_our_crds(&["k0smotroncontrolplanes", "remoteclusters"]).await?;
-        Self::on(Arc::new(server), "story", true).await
+        Self::on(Arc::new(server), "story", true, shared).await
     }
 
     /// The same in another namespace of the same API server.
     pub async fn in_namespace(&self, suffix: &str) -> Result<Self> {
-        Self::on(self.server.clone(), &format!("{}-{suffix}", self.namespace()), self.managers.cluster_api)
-            .await
+        Self::on(
+            self.server.clone(),
+            &format!("{}-{suffix}", self.namespace()),
+            self.managers.cluster_api,
+            None,
+        )
+        .await
     }
 
     /// The namespace of the same name in a new API server.
     pub async fn in_another_cluster(&self) -> Result<Self> {
-        Self::on(Arc::new(server().await?), self.namespace(), false).await
+        Self::on(Arc::new(server().await?), self.namespace(), false, None).await
     }
 
     /// Starts a manager that watches this namespace too.
@@ -81,14 +92,19 @@ impl World {
         self.managers.start_in(&[self.namespace(), other.namespace()], faults)
     }
 
-    async fn on(server: Arc<ControlPlaneOnly>, namespace: &str, cluster_api: bool) -> Result<Self> {
+    async fn on(
+        server: Arc<ControlPlaneOnly>,
+        namespace: &str,
+        cluster_api: bool,
+        shared: Option<Arc<ControlPlaneOnly>>,
+    ) -> Result<Self> {
         let admin = server.client().await?;
         let object: Namespace = serde_json::from_value(json!({"metadata": {"name": namespace}}))?;
         Api::<Namespace>::all(admin.clone()).create(&PostParams::default(), &object).await?;
         let ready = Arc::new(AtomicBool::new(true));
         let kubelet = tokio::spawn(kubelet(Api::namespaced(admin.clone(), namespace), ready.clone()));
         let managers = Managers::of(&server, namespace, cluster_api).await?;
-        Ok(Self { server, admin, managers, ready, kubelet })
+        Ok(Self { server, admin, managers, ready, kubelet, _shared: shared })
     }
 
     pub fn namespace(&self) -> &str {

@@ -136,9 +136,11 @@ impl ControlPlaneOnly {
         self.apply_crds(&crds).await
     }
 
-    /// Applies CRDs and waits until they are served.
+    /// Applies CRDs without their descriptions, and waits until they are served.
     pub async fn apply_crds(&self, crds: &[Value]) -> Result<()> {
-        apply_crds(&self.client().await?, crds).await
+        let mut crds = crds.to_vec();
+        crds.iter_mut().for_each(objects::remove_descriptions);
+        apply_crds(&self.client().await?, &crds).await
     }
 
     /// All requests so far, in order: those that the API server has answered, and watches that have begun.

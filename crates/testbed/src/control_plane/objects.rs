@@ -52,6 +52,18 @@ pub async fn apply_crds(client: &Client, objects: &[Value]) -> Result<()> {
     apply_whole_crds(client, &objects.iter().map(without_webhook).collect::<Vec<_>>()).await
 }
 
+/// Descriptions are most of a CRD, which the API server encodes again for each change and each OpenAPI document.
+pub(super) fn remove_descriptions(crd: &mut Value) {
+    match crd {
+        Value::Object(fields) => {
+            fields.retain(|name, value| name != "description" || !value.is_string());
+            fields.values_mut().for_each(remove_descriptions);
+        }
+        Value::Array(items) => items.iter_mut().for_each(remove_descriptions),
+        _ => {}
+    }
+}
+
 /// A CRD that serves and stores only the version that is chosen.
 pub fn with_one_version(crd: &Value, chosen: impl Fn(&Value) -> bool) -> Value {
     let mut crd = crd.clone();
