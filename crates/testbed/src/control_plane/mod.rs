@@ -119,7 +119,7 @@ impl ControlPlaneOnly {
 
     /// Applies the CRDs in the YAML files of a directory and waits until they are served.
     pub async fn apply_crds_dir(&self, dir: &Path) -> Result<()> {
-        self.apply_crds(&yaml::read_dir(dir)?).await
+        apply_crds(&self.client().await?, &yaml::read_dir(dir)?).await
     }
 
     /// Applies those CRDs of this project that have one of these plurals. A large CRD costs the API server about as much
