@@ -16,6 +16,7 @@ use super::model::endpoint::Endpoint;
 use super::model::facts::{PodFact, Seen, ServiceFact};
 use super::model::observed::{Observed, count};
 use super::model::record::Record;
+use super::model::routes::Port;
 use super::model::wanted::Wanted;
 use super::objects::config::Discovered;
 use super::objects::template::{INPUTS, TRUSTED_CAS, Template};
@@ -186,8 +187,7 @@ impl<'a> Situation<'a> {
         let (endpoint, service) = (self.endpoint()?, self.service?);
         let spec = self.wanted.spec;
         let ports = if self.wanted.node_ports_are_chosen() {
-            let port = |name: &str| service.fact.node_ports.get(name).copied();
-            (port("api")?, port("konnectivity")?)
+            (service.fact.node_port(Port::Api)?, service.fact.node_port(Port::Konnectivity)?)
         } else {
             (spec.api_port(), spec.konnectivity_port())
         };

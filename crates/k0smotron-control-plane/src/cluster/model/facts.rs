@@ -17,6 +17,7 @@ use takeover::hosted::{LAYOUT, Set, TAKEN_OVER};
 use super::data_record::DataRecord;
 use super::labels::{CLUSTER_UID, OURS};
 use super::names::{of_root_owner, ordinal};
+use super::routes::Port;
 
 pub use pods::{PodFact, config_secret, main_container, pod, pod_problem};
 pub use workload::{SecretFact, data_digest};
@@ -120,6 +121,10 @@ pub struct ServiceFact {
 }
 
 impl ServiceFact {
+    pub(in crate::cluster) fn node_port(&self, port: Port) -> Option<u16> {
+        self.node_ports.get(port.name()).copied()
+    }
+
     /// Whether its load balancer has addresses in both IP families; `None` if it has no address, or the Service has one
     /// family.
     pub fn has_both_families(&self) -> Option<bool> {

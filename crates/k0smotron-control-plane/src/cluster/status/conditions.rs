@@ -20,7 +20,7 @@ use crate::cluster::model::routes::Obstacle;
 use crate::cluster::model::unpacked;
 use crate::cluster::objects::config::dynamic_part;
 use crate::cluster::objects::script;
-use crate::cluster::rules::address::exposure::Exposure;
+use crate::cluster::rules::address::exposure::{Exposure, chosen_agent_port};
 use crate::cluster::rules::address::{published, routing};
 use crate::cluster::rules::from_go::{conversion, keys};
 use crate::cluster::rules::nodes::dead;
@@ -253,7 +253,9 @@ fn config_applied(situation: &Situation<'_>) -> Option<Condition> {
         return Some(Condition::new(config_applied::TYPE, false, reason, failure.message.clone()));
     }
     let known = seen.known_config();
-    if known.as_ref().is_some_and(|known| known.digest == digest) {
+    // Older managers recorded no port, and an upgrade must not make their clusters look stalled.
+    let is_chosen = |port: i32| chosen_agent_port(seen, &situation.wanted) == Some(port);
+    if known.as_ref().is_some_and(|known| known.digest == digest && known.agent_port.is_none_or(is_chosen)) {
         return Some(Condition::new(config_applied::TYPE, true, config_applied::APPLIED, ""));
     }
     known?;

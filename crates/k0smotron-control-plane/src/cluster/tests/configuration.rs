@@ -68,10 +68,12 @@ fn h16_konnectivity_agents_get_the_chosen_node_port_and_lose_it_with_fixed_ports
             panic!("{:?}", effects(&next));
         };
         assert_eq!(config.agent_port, port);
+        assert_eq!(condition(&next, "ConfigApplied").reason == "Applied", before.is_none());
         // An older manager compares only the digest.
         assert_eq!(config.digest, settled(SQLITE).pushed.unwrap().digest);
         seen.pushed = Some(config.clone());
         assert!(!effects(&plan(&seen)).iter().any(|effect| effect.starts_with("PushConfig")));
+        assert_eq!(condition(&plan(&seen), "ConfigApplied").reason, "Applied");
     }
 }
 

@@ -7,6 +7,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use crate::cluster::model::facts::{NodeFact, Seen, ServiceFact};
 use crate::cluster::model::observed::Observed;
+use crate::cluster::model::routes::Port;
 use crate::cluster::model::wanted::Wanted;
 
 pub use crate::cluster::model::endpoint::{Endpoint, host_and_port};
@@ -46,8 +47,7 @@ pub fn exposure(
         let endpoint = Endpoint { host: routing.api_host.to_owned(), port: routing.port, node: None };
         return (Exposure::Known(endpoint), None);
     }
-    let chosen =
-        wanted.node_ports_are_chosen().then(|| service.fact.node_ports.get("api").copied()).flatten();
+    let chosen = wanted.node_ports_are_chosen().then(|| service.fact.node_port(Port::Api)).flatten();
     let port = chosen.unwrap_or(wanted.spec.api_port());
     let at = |host: String, node: Option<String>| Exposure::Known(Endpoint { host, port, node });
     if let Some(pinned) = wanted.spec.pinned_address() {
@@ -149,7 +149,7 @@ pub fn kubeconfig_server(wanted: &Wanted<'_>, endpoint: &Endpoint) -> String {
 /// The node port for konnectivity, if Kubernetes has chosen it.
 pub(in crate::cluster) fn chosen_agent_port(seen: &Observed, wanted: &Wanted<'_>) -> Option<i32> {
     let service = seen.service(&wanted.service_name()).filter(|_| wanted.node_ports_are_chosen())?;
-    service.fact.node_ports.get("konnectivity").copied().map(i32::from)
+    service.fact.node_port(Port::Konnectivity).map(i32::from)
 }
 
 #[cfg(test)]
