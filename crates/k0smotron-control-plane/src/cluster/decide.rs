@@ -208,8 +208,12 @@ pub fn decide(situation: &Situation<'_>) -> Step {
     // Pods that the StatefulSet is about to remove need no restart, and those that it would not create again get none.
     let end = dead::blocked_from(seen).unwrap_or(i32::MAX).min(situation.replicas);
     pods.retain(|pod| pod.deleting || pod.ordinal() < Some(end));
-    let etcd = situation.etcd_rollout(&etcd_pods).filter(|_| may_restart);
-    let control_plane = situation.control_plane_rollout(&pods).filter(|_| may_restart);
+    // A deleted PVC lasts only as long as its pod.
+    let keeps_data = loss::impending(seen, &situation.wanted).is_none();
+    let etcd = situation.etcd_rollout(&etcd_pods).filter(|_| may_restart && keeps_data);
+    let control_plane = situation
+        .control_plane_rollout(&pods)
+        .filter(|_| may_restart && (keeps_data || situation.wanted.runs_etcd()));
     let etcd_next = etcd.as_ref().map_or(Restart::Nothing, Rollout::next);
     let next = control_plane.as_ref().map_or(Restart::Nothing, Rollout::next);
     if let Restart::Pod { name, uid, why, repair: true } = &etcd_next {

@@ -28,7 +28,7 @@ use crate::cluster::rules::pods::rollout::{Restart, Rollout};
 use crate::cluster::rules::pods::{fallback, hibernation};
 use crate::cluster::rules::rotation;
 use crate::cluster::rules::spec::{accepted, preview, validation};
-use crate::cluster::rules::storage::{database_in_pod, volumes};
+use crate::cluster::rules::storage::{database_in_pod, loss, volumes};
 use crate::cluster::situation::Situation;
 
 /// The conditions of a cluster with a valid spec.
@@ -313,6 +313,8 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
     let etcd_is_outdated = etcd.as_ref().is_some_and(|rollout| rollout.next() != Restart::Nothing);
     let held = if situation.certificates.unusable {
         "; no pod is restarted until the problem in condition CertificatesAvailable is solved"
+    } else if loss::impending(seen, &situation.wanted).is_some() {
+        "; pods with the database are not restarted, because their PVCs have been deleted"
     } else {
         ""
     };

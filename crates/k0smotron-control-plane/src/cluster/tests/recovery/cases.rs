@@ -102,6 +102,22 @@ fn h98_deleted_volumes_are_reported_while_their_data_can_be_saved() {
 }
 
 #[test]
+fn h98_a_rollout_spares_the_pods_that_keep_deleted_volumes_alive() {
+    for spec in [ETCD, ON_CLAIM] {
+        for is_deleted in [false, true] {
+            let mut world = World::new(spec);
+            for claim in &mut world.seen.claims {
+                claim.deleting = is_deleted;
+            }
+            let pods = if spec == ETCD { &mut world.seen.etcd_pods } else { &mut world.seen.pods };
+            pods[0].fact.revision = "outdated".into();
+            let next = effects(&plan(&world.observed()));
+            assert_eq!(next.iter().any(|it| it.starts_with("delete Pod")), !is_deleted, "{next:?}");
+        }
+    }
+}
+
+#[test]
 fn h91_a_cluster_that_has_never_served_here_waits_for_no_final_snapshot_and_keeps_its_pvc() {
     let mut world = World::new(ON_CLAIM);
     world.seen.status.version = None;
