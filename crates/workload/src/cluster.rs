@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
 use k8s_openapi::api::core::v1::{Namespace, Node};
-use kube::api::{ApiResource, DynamicObject, GroupVersionKind, ListParams, Patch, PatchParams};
+use kube::api::{ListParams, Patch, PatchParams};
 use kube::{Api, Client};
 use reconcile::{FieldManager, Key, clock, without_permit};
 use serde_json::{Value, json};
@@ -15,7 +15,6 @@ use crate::messages::{chain, refusal};
 use crate::node_set::NodeSet;
 use crate::nodes::NodeFact;
 use crate::reach::Reach;
-use crate::rejection;
 use crate::tokens::KUBE_SYSTEM;
 
 /// Time limit for a request if it is not known whether the workload cluster answers. Other reconciles go on meanwhile,
@@ -285,40 +284,6 @@ impl WorkloadCluster {
             Api::<Node>::all(client).patch(&node.name, &parameters, &Patch::Merge(patch)).await
         });
         done.await.map(|_| ())
-    }
-
-    /// Server-side apply of ClusterConfig `kube-system/k0s`. `spec` contains all fields that we own there, so a field
-    /// that was applied before and is missing now is removed (H-16).
-    pub async fn apply_cluster_config(&self, spec: Value) -> Reach<Applied> {
-        self.offer_cluster_config(spec)
-            .await
-            .map(|answer| answer.map_or(Applied::Refused, |()| Applied::Done))
-    }
-
-    /// The same, with the cause of a rejection.
-    pub async fn offer_cluster_config(&self, spec: Value) -> Reach<Result<(), String>> {
-        let kind = GroupVersionKind::gvk("k0s.k0sproject.io", "v1beta1", "ClusterConfig");
-        let resource = ApiResource::from_gvk_with_plural(&kind, "clusterconfigs");
-        let object = DynamicObject::new("k0s", &resource).within(KUBE_SYSTEM).data(json!({ "spec": spec }));
-        let done = self.ask("apply the k0s configuration", |client| async move {
-            let api: Api<DynamicObject> = Api::namespaced_with(client, KUBE_SYSTEM, &resource);
-            Box::pin(crate::initial_config::release(&api)).await?;
-            match api
-                .patch(
-                    "k0s",
-                    &PatchParams::apply(FieldManager::OPERATOR.name()).force(),
-                    &Patch::Apply(&object),
-                )
-                .await
-            {
-                Ok(live) => Box::pin(crate::from_go::take_fields(&api, live, &object)).await.map(Ok),
-                Err(kube::Error::Api(status)) if let Some(why) = rejection::of(&status, &object.data) => {
-                    Ok(Err(why))
-                }
-                Err(error) => Err(error),
-            }
-        });
-        done.await
     }
 
     fn state(&self) -> std::sync::MutexGuard<'_, State> {

@@ -9,6 +9,7 @@
 
 mod answers;
 mod cluster;
+mod cluster_config;
 mod clusters;
 mod connect;
 mod content;

@@ -89,7 +89,7 @@ pub(super) async fn act(
             reconcile.in_cluster(&hosted.management.context).apply(&accepted::record(&situation.wanted)).await
         }
         Action::WriteKubeconfig => hosted.write_kubeconfig(reconcile, &situation).await,
-        Action::PushConfig(config) => hosted.push_config(reconcile, &situation.wanted, config).await,
+        Action::PushConfig(config) => hosted.push_config(reconcile, &situation, config).await,
         Action::AddLearner(pod) => {
             let url = format!("https://{pod}.{}:2380", peers(&situation.wanted));
             hosted.leader(&situation).await?.add_learner(&url).await.map(|()| true)

@@ -4,21 +4,23 @@ use api::HostedCluster;
 use api::hosted::DynamicConfigStatus;
 use k0s::Feature;
 use reconcile::Reconcile;
+use serde_json::json;
 use workload::{PushFailure, Reach};
 
 use crate::cluster::clients::hosted::Hosted;
-use crate::cluster::model::data_record::RESTORES;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::config::dynamic_part;
+use crate::cluster::rules::spec::dynamic_config::{Extent, extent};
+use crate::cluster::situation::Situation;
 
 impl Hosted {
     /// Applies the configuration. A failure is reported in a condition and tried again later. It holds up nothing else.
     pub(super) async fn push_config(
         &self,
         reconcile: &Reconcile<HostedCluster>,
-        wanted: &Wanted<'_>,
+        situation: &Situation<'_>,
         config: &DynamicConfigStatus,
     ) -> anyhow::Result<bool> {
+        let wanted = &situation.wanted;
         let (mut part, _) = dynamic_part(wanted);
         if let Some(port) = config.agent_port {
             part["konnectivity"]["agentPort"] = port.into();
@@ -30,23 +32,20 @@ impl Hosted {
         {
             part["konnectivity"]["externalAddress"] = "".into();
         }
-        let empty = wanted.config.cut(&k0s::NODE_LOCAL).rest.is_empty() && wanted.spec.routing().is_none();
-        // k0s creates the object in the workload cluster from its own file. So if the spec has nothing to add, it is
-        // right already, unless something was applied before that must be removed now.
-        let first = self.remember(&reconcile.key, |memory| memory.pushed.is_none())
-            && !wanted.origin.annotations.contains_key(RESTORES)
-            && reconcile.object.status.as_ref().is_none_or(|status| status.dynamic_config.is_none());
-        let outcome = if empty && first {
+        let extent = extent(situation.seen, wanted, config);
+        let outcome = if extent == Extent::Nothing {
             Ok(())
         } else {
-            match self.management.workloads.of(&reconcile.key, true).await? {
+            let answer = match self.management.workloads.of(&reconcile.key, true).await? {
+                Reach::No(why) => Reach::No(why),
+                Reach::Yes(workload) if extent == Extent::All => workload.offer_cluster_config(part).await,
+                Reach::Yes(workload) => {
+                    workload.amend_cluster_config(json!({"konnectivity": part["konnectivity"]})).await
+                }
+            };
+            match answer {
+                Reach::Yes(answer) => answer.map_err(|why| (true, format!("{why}; correct spec.k0sConfig"))),
                 Reach::No(why) => Err((false, why)),
-                Reach::Yes(workload) => match workload.offer_cluster_config(part).await {
-                    Reach::Yes(answer) => {
-                        answer.map_err(|why| (true, format!("{why}; correct spec.k0sConfig")))
-                    }
-                    Reach::No(why) => Err((false, why)),
-                },
             }
         };
         self.remember(&reconcile.key, |memory| match outcome {

@@ -68,6 +68,7 @@ pub mod recovery {
 /// Whether a spec is valid, and which one is followed.
 pub mod spec {
     pub mod accepted;
+    pub mod dynamic_config;
     pub mod followed;
     pub mod preview;
     pub mod validation;

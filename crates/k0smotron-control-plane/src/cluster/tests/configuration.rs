@@ -8,12 +8,13 @@ use reconcile::{Effect, Next};
 use workload::{PushFailure, Reach};
 
 use super::settled::{SQLITE, condition, settled};
-use super::world::{after, effects, exposed, with_keys, with_spec};
+use super::world::{after, effects, exposed, wanted, with_keys, with_spec};
 use crate::cluster::model::observed::{Observed, WorkloadFacts};
 use crate::cluster::model::storage::Source;
 use crate::cluster::objects::template::NETWORK;
 use crate::cluster::plan::action::Action;
 use crate::cluster::plan::plan;
+use crate::cluster::rules::spec::dynamic_config::{Extent, extent};
 
 #[test]
 fn a_version_may_be_written_without_v() {
@@ -68,12 +69,35 @@ fn h16_konnectivity_agents_get_the_chosen_node_port_and_lose_it_with_fixed_ports
             panic!("{:?}", effects(&next));
         };
         assert_eq!(config.agent_port, port);
+        assert_eq!(extent(&seen, &wanted(&seen), config), Extent::Konnectivity);
         assert_eq!(condition(&next, "ConfigApplied").reason == "Applied", before.is_none());
         // An older manager compares only the digest.
         assert_eq!(config.digest, settled(SQLITE).pushed.unwrap().digest);
         seen.pushed = Some(config.clone());
         assert!(!effects(&plan(&seen)).iter().any(|effect| effect.starts_with("PushConfig")));
         assert_eq!(condition(&plan(&seen), "ConfigApplied").reason, "Applied");
+    }
+}
+
+#[test]
+fn h16_a_copy_without_settings_keeps_those_of_its_snapshot() {
+    let settings = "k0sConfig: {spec: {scheduler: {extraArgs: {v: '2'}}}}";
+    for (config, is_new, is_restored, expected) in [
+        ("", true, false, Extent::Nothing),
+        ("", true, true, Extent::Konnectivity),
+        ("", false, true, Extent::All),
+        (settings, true, true, Extent::All),
+    ] {
+        let mut seen = settled(&format!("{SQLITE}\n{config}"));
+        let mut next = seen.pushed.clone().unwrap();
+        if is_new {
+            (seen.pushed, seen.status.dynamic_config) = (None, None);
+        }
+        if is_restored {
+            seen.origin.annotations.insert(crate::cluster::RESTORES.into(), "1".into());
+            next.digest = "restored".into();
+        }
+        assert_eq!(extent(&seen, &wanted(&seen), &next), expected);
     }
 }
 

@@ -60,7 +60,7 @@ pub fn with_spec(spec: &str) -> Observed {
     ))
 }
 
-fn wanted(seen: &Observed) -> Wanted<'_> {
+pub fn wanted(seen: &Observed) -> Wanted<'_> {
     Wanted::of(seen.origin.clone(), &seen.spec, &Running::default(), &seen.operator).unwrap()
 }
 

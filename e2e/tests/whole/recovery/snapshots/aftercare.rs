@@ -15,9 +15,9 @@ pub async fn configuration_and_tokens_are_current(run: &TestRun, store: &Store) 
     let config = |profile: &str| json!({"spec": {"workerProfiles": [{"name": profile, "values": {"failCgroupV1": false}}]}});
     let (mut old, mut new) = (config("old"), config("new"));
     let image = json!({"pushgateway": {"image": "testbed.local/unused", "version": "1"}});
-    for (key, value) in [("scheduler", json!({"extraArgs": {"v": "2"}})), ("images", image)] {
-        (old["spec"][key], new["spec"][key]) = (value, json!(null));
-    }
+    (old["spec"]["images"], new["spec"]["images"]) = (image, json!(null));
+    old["spec"]["scheduler"] = json!({"extraArgs": {"v": "2"}});
+    new["spec"]["scheduler"] = json!({"extraArgs": {"v": null}});
     let request = async |name: &str| {
         let object = json!({"apiVersion": "k0smotron.io/v1beta2", "kind": "JoinTokenRequest",
             "metadata": {"name": name, "namespace": run.namespace}, "spec": {"clusterName": NAME}});
@@ -50,5 +50,26 @@ pub async fn configuration_and_tokens_are_current(run: &TestRun, store: &Store) 
     answer("the changes have arrived", are_current).await?;
     shown(run, &PlugIn::of_administrator(run), &["restore", NAME, "--from", &snapshot, "--yes"]).await?;
     answer("the changes are back", are_current).await?;
-    run.delete(CLUSTER, NAME).await
+    run.delete(CLUSTER, NAME).await?;
+    a_copy_keeps_the_settings(run, &snapshot).await
+}
+
+async fn a_copy_keeps_the_settings(run: &TestRun, snapshot: &str) -> Result<()> {
+    const COPY: &str = "wiki-copy";
+    let service = json!({"type": "NodePort", "portAllocation": "Auto"});
+    apply_standalone(run, COPY, json!({"service": service, "restore": {"snapshot": snapshot}})).await?;
+    run.until_condition(CLUSTER, COPY, "Restoring", "ConfirmationNeeded", &[]).await?;
+    shown(run, &PlugIn::of_administrator(run), &["restore", COPY, "--from", snapshot, "--yes"]).await?;
+    hosted_ready(run, COPY, 1, 1).await?;
+    run.until_true(CLUSTER, COPY, "ConfigApplied").await?;
+    let port = "-o=jsonpath={.status.dynamicConfig.agentPort}";
+    let port = ask(run, &["get", "clusters.k0smotron.io", COPY, port]).await?;
+    let fields = "-o=jsonpath={.spec.workerProfiles[*].name} {.spec.konnectivity.agentPort}";
+    let found =
+        Witness::of(run, COPY)?.ask(&["-nkube-system", "get", "clusterconfig", "k0s", fields]).await?;
+    ensure!(
+        found.trim() == format!("old {}", port.trim()),
+        "the copy has port {port}, and its configuration: {found}"
+    );
+    run.delete(CLUSTER, COPY).await
 }

@@ -1,0 +1,31 @@
+//! How much of the k0s configuration is written to the workload cluster (H-16).
+
+use api::hosted::DynamicConfigStatus;
+
+use crate::cluster::model::data_record::RESTORES;
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::wanted::Wanted;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(in crate::cluster) enum Extent {
+    /// k0s has created the object from its own file.
+    Nothing,
+    /// Only where the agents connect.
+    Konnectivity,
+    /// This removes what the spec lacks, and k0s uninstalls such Helm releases.
+    All,
+}
+
+pub(in crate::cluster) fn extent(seen: &Observed, wanted: &Wanted<'_>, next: &DynamicConfigStatus) -> Extent {
+    let is_empty = wanted.config.cut(&k0s::NODE_LOCAL).rest.is_empty() && wanted.spec.routing().is_none();
+    let may_have_moved = next.agent_port.is_some() || wanted.origin.annotations.contains_key(RESTORES);
+    match seen.known_config() {
+        Some(known) if known.digest == next.digest && known.workload_uid == next.workload_uid => {
+            Extent::Konnectivity
+        }
+        // A new object on old data keeps the settings that it finds.
+        None if is_empty && may_have_moved => Extent::Konnectivity,
+        None if is_empty => Extent::Nothing,
+        _ => Extent::All,
+    }
+}

@@ -1,0 +1,88 @@
+//! Writes the ClusterConfig `kube-system/k0s` (H-16).
+
+use kube::Api;
+use kube::api::{ApiResource, DynamicObject, GroupVersionKind, Patch, PatchParams};
+use reconcile::FieldManager;
+use serde_json::{Value, json};
+
+use crate::tokens::KUBE_SYSTEM;
+use crate::{Applied, Reach, WorkloadCluster, from_go, initial_config, rejection};
+
+impl WorkloadCluster {
+    /// Server-side apply of the ClusterConfig. `spec` contains all fields that we own there, so a field that was applied
+    /// before and is missing now is removed.
+    pub async fn apply_cluster_config(&self, spec: Value) -> Reach<Applied> {
+        self.offer_cluster_config(spec)
+            .await
+            .map(|answer| answer.map_or(Applied::Refused, |()| Applied::Done))
+    }
+
+    /// The same, with the cause of a rejection.
+    pub async fn offer_cluster_config(&self, spec: Value) -> Reach<Result<(), String>> {
+        let mut object =
+            DynamicObject::new("k0s", &resource()).within(KUBE_SYSTEM).data(json!({"spec": spec}));
+        remove_empty_maps(&mut object.data);
+        let done = self.ask("apply the k0s configuration", |client| async move {
+            let api: Api<DynamicObject> = Api::namespaced_with(client, KUBE_SYSTEM, &resource());
+            let applied = Box::pin(async {
+                initial_config::release(&api).await?;
+                let forced = PatchParams::apply(FieldManager::OPERATOR.name()).force();
+                let live = api.patch("k0s", &forced, &Patch::Apply(&object)).await?;
+                from_go::take_fields(&api, live, &object).await
+            });
+            verdict(applied.await, &object.data)
+        });
+        done.await
+    }
+
+    /// Sets these fields and leaves all others alone. A missing object is no error: k0s will create it from its file.
+    pub async fn amend_cluster_config(&self, spec: Value) -> Reach<Result<(), String>> {
+        let patch = json!({"spec": spec});
+        let done = self.ask("amend the k0s configuration", |client| async move {
+            let api: Api<DynamicObject> = Api::namespaced_with(client, KUBE_SYSTEM, &resource());
+            match api
+                .patch("k0s", &PatchParams::apply(FieldManager::OPERATOR.name()), &Patch::Merge(&patch))
+                .await
+            {
+                Err(kube::Error::Api(status)) if status.code == 404 => Ok(Ok(())),
+                result => verdict(result.map(drop), &patch),
+            }
+        });
+        done.await
+    }
+}
+
+fn resource() -> ApiResource {
+    let kind = GroupVersionKind::gvk("k0s.k0sproject.io", "v1beta1", "ClusterConfig");
+    ApiResource::from_gvk_with_plural(&kind, "clusterconfigs")
+}
+
+fn verdict(result: kube::Result<()>, config: &Value) -> kube::Result<Result<(), String>> {
+    match result {
+        Err(kube::Error::Api(status)) if let Some(why) = rejection::of(&status, config) => Ok(Err(why)),
+        result => result.map(Ok),
+    }
+}
+
+/// When an applied map loses its last key, the API server turns it into `null` and rejects that. Lists stay as they are,
+/// because a worker profile requires `values`.
+fn remove_empty_maps(value: &mut Value) {
+    if let Value::Object(map) = value {
+        map.values_mut().for_each(remove_empty_maps);
+        map.retain(|_, below| below.as_object().is_none_or(|below| !below.is_empty()));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn h16_empty_maps_are_applied_only_within_lists() {
+        let kept = json!({"workerProfiles": [{"name": "a", "values": {}}], "featureGates": []});
+        let mut spec = kept.clone();
+        spec["scheduler"] = json!({"extraArgs": {}});
+        remove_empty_maps(&mut spec);
+        assert_eq!(spec, kept);
+    }
+}
