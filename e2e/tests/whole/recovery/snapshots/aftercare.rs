@@ -58,8 +58,6 @@ async fn a_copy_keeps_the_settings(run: &TestRun, snapshot: &str) -> Result<()> 
     const COPY: &str = "wiki-copy";
     let service = json!({"type": "NodePort", "portAllocation": "Auto"});
     apply_standalone(run, COPY, json!({"service": service, "restore": {"snapshot": snapshot}})).await?;
-    run.until_condition(CLUSTER, COPY, "Restoring", "ConfirmationNeeded", &[]).await?;
-    shown(run, &PlugIn::of_administrator(run), &["restore", COPY, "--from", snapshot, "--yes"]).await?;
     hosted_ready(run, COPY, 1, 1).await?;
     run.until_true(CLUSTER, COPY, "ConfigApplied").await?;
     let port = "-o=jsonpath={.status.dynamicConfig.agentPort}";
