@@ -91,7 +91,7 @@ groups:
   - alert: K0smotronVolumesDeleted
     expr: |
       max by (namespace, cluster) (k0smotron_object_condition{reason="VolumesDeleted"})
-      unless on (namespace, cluster) cluster:k0smotron_resting:max
+      unless on (namespace, cluster) k0smotron_object_condition{type="Deleting", status="True"}
     for: 3m
     labels: {severity: critical}
     annotations:

@@ -209,7 +209,7 @@ pub fn decide(situation: &Situation<'_>) -> Step {
     let end = dead::blocked_from(seen).unwrap_or(i32::MAX).min(situation.replicas);
     pods.retain(|pod| pod.deleting || pod.ordinal() < Some(end));
     // A deleted PVC lasts only as long as its pod.
-    let keeps_data = loss::impending(seen, &situation.wanted).is_none();
+    let keeps_data = loss::impending(seen).is_none();
     let etcd = situation.etcd_rollout(&etcd_pods).filter(|_| may_restart && keeps_data);
     let control_plane = situation
         .control_plane_rollout(&pods)

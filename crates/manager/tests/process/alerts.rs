@@ -48,6 +48,7 @@ fn cases() -> Vec<(&'static str, Vec<Series>)> {
     let (lease, ours) = ("leader_election_master_status name='b'", "k0smotron_build_info");
     let expiring = cluster("certificate_expiry_timestamp_seconds", "9e7x10 1e6x90 9e7x40");
     let overdue = cluster("backup_due_timestamp_seconds", "600x101 9e7x40");
+    let doomed = || condition("Resilient", "False", "VolumesDeleted");
     let asleep = cluster("object_condition type='Available',status='False',reason='Hibernated'", ALWAYS);
     vec![
         ("NoLeader", vec![second(ours, ALWAYS), second(lease, "1x10 0x90 1x40")]),
@@ -73,7 +74,9 @@ fn cases() -> Vec<(&'static str, Vec<Series>)> {
         ("", etcd("5x140", "4x140")),
         ("", etcd("2x140", "2x140")),
         ("", etcd(ALWAYS, ALWAYS)),
-        ("VolumesDeleted", vec![condition("Resilient", "False", "VolumesDeleted")]),
+        ("VolumesDeleted", vec![doomed()]),
+        ("VolumesDeleted", vec![doomed(), condition("Paused", "True", "Paused")]),
+        ("", vec![doomed(), condition("Deleting", "True", "Deleting")]),
         ("", vec![condition("Resilient", "False", "NodeAddress")]),
         (
             "DatabaseAlmostFull",

@@ -187,7 +187,7 @@ impl<'a> Wanted<'a> {
         let config = config(spec).map_err(|error| errors.push(error)).ok();
         let data = data(spec);
         let source = if running.source_in_pod { Source::InPod(String::new()) } else { Source::None };
-        let data_name = claim_name(spec).unwrap_or_else(|| names.data_volume());
+        let data_name = data_name(spec, &names);
         let volumes = volumes(spec);
         let Some(config) = config.filter(|_| errors.is_empty()) else { return Err(errors) };
         let own_proxy = routing.and_then(|routing| routing.proxy?.image.clone()).filter(|it| !it.is_empty());
@@ -333,9 +333,10 @@ fn config(spec: &HostedControlPlaneSpec) -> Result<k0s::ClusterConfig, Validatio
     k0s::ClusterConfig::from_user(given.as_ref()).map_err(config_error)
 }
 
-fn claim_name(spec: &HostedControlPlaneSpec) -> Option<String> {
-    let claim = spec.persistence.as_ref()?.persistent_volume_claim.as_ref()?;
-    claim.metadata.name.clone().filter(|name| !name.is_empty())
+pub(in crate::cluster) fn data_name(spec: &HostedControlPlaneSpec, names: &Names) -> String {
+    let claim = spec.persistence.as_ref().and_then(|it| it.persistent_volume_claim.as_ref());
+    let given = claim.and_then(|it| it.metadata.name.clone()).filter(|name| !name.is_empty());
+    given.unwrap_or_else(|| names.data_volume())
 }
 
 /// The data volume. In a valid spec the type is known, a path is absolute, and type pvc has the spec of a PVC.

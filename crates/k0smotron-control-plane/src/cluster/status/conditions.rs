@@ -313,7 +313,7 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
     let etcd_is_outdated = etcd.as_ref().is_some_and(|rollout| rollout.next() != Restart::Nothing);
     let held = if situation.certificates.unusable {
         "; no pod is restarted until the problem in condition CertificatesAvailable is solved"
-    } else if loss::impending(seen, &situation.wanted).is_some() {
+    } else if loss::impending(seen).is_some() {
         "; pods with the database are not restarted, because their PVCs have been deleted"
     } else {
         ""

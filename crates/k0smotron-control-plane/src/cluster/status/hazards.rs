@@ -9,7 +9,7 @@ use crate::cluster::situation::Situation;
 
 pub(super) fn of(situation: &Situation<'_>) -> impl Iterator<Item = Condition> {
     let seen = situation.seen;
-    let doomed = loss::impending(seen, &situation.wanted).map(|it| (resilient::VOLUMES_DELETED, it));
+    let doomed = loss::impending(seen).map(|it| (resilient::VOLUMES_DELETED, it));
     let all = [
         (nodes_available::TYPE, dead::problem(seen)),
         (storage_available::TYPE, space::problem(seen)),

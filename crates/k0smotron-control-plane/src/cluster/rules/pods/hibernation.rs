@@ -12,6 +12,7 @@ use crate::cluster::model::observed::{FollowedSpec, Observed};
 use crate::cluster::objects::template::{DATA_SOURCE, Template};
 use crate::cluster::rules::etcd::membership::Membership;
 use crate::cluster::rules::recovery::{new_cas, request};
+use crate::cluster::rules::storage::loss;
 
 /// Why the cluster stays awake although its spec asks for hibernation.
 pub fn obstacle(seen: &Observed) -> Option<&'static str> {
@@ -22,6 +23,9 @@ pub fn obstacle(seen: &Observed) -> Option<&'static str> {
         }
         _ if seen.source.missing().is_some() && !is_stopped(seen) => {
             Some("waits until it is known where the data is")
+        }
+        _ if !is_stopped(seen) && loss::impending(seen).is_some() => {
+            Some("would delete the data, because the database's PVCs have been deleted")
         }
         _ => seen.spec.loss_by_hibernation(),
     }

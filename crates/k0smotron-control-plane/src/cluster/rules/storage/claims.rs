@@ -2,9 +2,10 @@
 
 use crate::cluster::model::facts::{ClaimFact, Seen, SetFact};
 use crate::cluster::model::labels::CLUSTER_UID;
-use crate::cluster::model::names::ordinal;
+use crate::cluster::model::names::{Names, ordinal};
 use crate::cluster::model::observed::{Observed, count};
-use crate::cluster::model::wanted::Wanted;
+use crate::cluster::model::storage::Storage;
+use crate::cluster::model::wanted::{Wanted, data_name};
 use crate::cluster::objects::nats;
 use crate::cluster::rules::adoption::restore;
 use crate::cluster::rules::recovery::copies;
@@ -148,12 +149,12 @@ pub fn is_unused(claim: &Seen<ClaimFact>) -> bool {
 }
 
 /// The claim template and the StatefulSet of the PVCs with the database.
-fn of_database(wanted: &Wanted<'_>) -> (String, String) {
-    if wanted.runs_etcd() {
-        return ("etcd-data".to_owned(), wanted.names.etcd());
+fn of_database(storage: Storage<'_>, names: &Names, data_name: &str) -> (String, String) {
+    if storage.runs_etcd() {
+        return ("etcd-data".to_owned(), names.etcd());
     }
-    let template = if wanted.runs_nats() { nats::CLAIM } else { &wanted.data_name };
-    (template.to_owned(), wanted.names.control_plane())
+    let template = if storage.runs_nats() { nats::CLAIM } else { data_name };
+    (template.to_owned(), names.control_plane())
 }
 
 /// Those PVCs.
@@ -161,12 +162,19 @@ pub fn with_data<'a>(
     seen: &'a Observed,
     wanted: &Wanted<'_>,
 ) -> impl Iterator<Item = &'a Seen<ClaimFact>> + use<'a> {
-    let (template, set) = of_database(wanted);
+    let (template, set) = of_database(wanted.storage, &wanted.names, &wanted.data_name);
     claims_of(seen, &template, &set)
 }
 
 /// The name of the first one.
 pub fn first_with_data(wanted: &Wanted<'_>) -> String {
-    let (template, set) = of_database(wanted);
+    let (template, set) = of_database(wanted.storage, &wanted.names, &wanted.data_name);
     format!("{template}-{set}-0")
+}
+
+/// The same as [`with_data`], for rules that apply before the spec has been checked.
+pub(super) fn of_running_database(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
+    let names = seen.names();
+    let (template, set) = of_database(seen.storage(), &names, &data_name(&seen.spec, &names));
+    claims_of(seen, &template, &set)
 }

@@ -140,12 +140,13 @@ pub fn new_mark<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Option<&'a str> 
 
 /// A warning, if deleted PVCs wait for the end of pods that the database cannot spare (H-98). Deleting fewer is a way to
 /// replace members.
-pub(in crate::cluster) fn impending(seen: &Observed, wanted: &Wanted<'_>) -> Option<String> {
+pub(in crate::cluster) fn impending(seen: &Observed) -> Option<String> {
     if seen.storage().location() != Location::Claims {
         return None;
     }
-    let pods = if wanted.runs_etcd() { &seen.etcd_pods } else { &seen.pods };
-    let (deleted, affected): (Vec<_>, Vec<_>) = claims::with_data(seen, wanted)
+    let runs_etcd = seen.storage().runs_etcd();
+    let pods = if runs_etcd { &seen.etcd_pods } else { &seen.pods };
+    let (deleted, affected): (Vec<_>, Vec<_>) = claims::of_running_database(seen)
         .filter(|claim| claim.deleting)
         .filter_map(|claim| Some((&*claim.name, pods.iter().find(|pod| claim.name.ends_with(&pod.name))?)))
         .unzip();
@@ -153,7 +154,7 @@ pub(in crate::cluster) fn impending(seen: &Observed, wanted: &Wanted<'_>) -> Opt
     let is_in_use =
         affected.iter().any(|pod| !pod.deleting && pod.fact.ready_since.or(pod.fact.unready_since).is_some());
     // The Job that saves sqlite would have to mount the deleted PVC, which the scheduler refuses.
-    let backup = if wanted.runs_etcd() && seen.spec.backup.is_some() { ", and take a Snapshot" } else { "" };
+    let backup = if runs_etcd && seen.spec.backup.is_some() { ", and take a Snapshot" } else { "" };
     (is_in_use && pods.len() < k0s::quorum(pods.len()) + deleted.len()).then(|| {
         format!(
             "PVCs {} have been deleted; before any pod restarts, set persistentVolumeReclaimPolicy to Retain on their \

@@ -118,6 +118,20 @@ fn h98_a_rollout_spares_the_pods_that_keep_deleted_volumes_alive() {
 }
 
 #[test]
+fn h98_a_cluster_on_deleted_volumes_stays_awake() {
+    for spec in [ETCD, ON_CLAIM] {
+        let mut world = World::new(spec);
+        for claim in &mut world.seen.claims {
+            claim.deleting = true;
+        }
+        let awake = effects(&plan(&world.observed()));
+        world.seen.spec.hibernate = Some(true);
+        assert_eq!(effects(&plan(&world.observed())), awake);
+        world.says("Reconciled", "InvalidSpec", "PVCs have been deleted");
+    }
+}
+
+#[test]
 fn h91_a_cluster_that_has_never_served_here_waits_for_no_final_snapshot_and_keeps_its_pvc() {
     let mut world = World::new(ON_CLAIM);
     world.seen.status.version = None;
