@@ -114,7 +114,7 @@ impl Environment {
 
     /// Serves the kinds of Cluster API, whose controllers do not run.
     pub async fn serve_cluster_api(&self) -> Result<()> {
-        testbed::control_plane::apply_crds(&self.server.client().await?, &testbed::cluster_api::crds()?).await
+        self.server.apply_cluster_api_crds().await
     }
 
     /// Its directory.

@@ -48,7 +48,7 @@ pub async fn run(args: Args) -> Result<()> {
     let program = manager::program(args.manager.as_deref())?;
     let server = ControlPlaneOnly::start().await?;
     server.apply_crds_dir(&e2e::repo::root().join("crds")).await?;
-    testbed::control_plane::apply_crds(&server.client().await?, &testbed::cluster_api::crds()?).await?;
+    server.apply_cluster_api_crds().await?;
     let (client, dir) = (server.client().await?, server.dir().to_owned());
     let kubeconfig = dir.join("manager.kubeconfig");
     server.access("bench-manager", &["system:masters"])?.write(&kubeconfig)?;

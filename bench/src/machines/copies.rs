@@ -27,7 +27,7 @@ pub async fn memory(bed: &Bed, program: PathBuf, copies: usize) -> Result<f64> {
     let objects = list["items"].as_array().context("no list")?;
     let server = ControlPlaneOnly::start_with(ControlPlaneOptions::default()).await?;
     server.apply_crds_dir(&e2e::repo::root().join("crds")).await?;
-    testbed::control_plane::apply_crds(&server.client().await?, &testbed::cluster_api::crds()?).await?;
+    server.apply_cluster_api_crds().await?;
     let client = server.client().await?;
     let kubeconfig = server.dir().join("manager.kubeconfig");
     server.access("bench-manager", &["system:masters"])?.write(&kubeconfig)?;

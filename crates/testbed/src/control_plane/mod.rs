@@ -122,6 +122,11 @@ impl ControlPlaneOnly {
         apply_crds(&self.client().await?, &yaml::read_dir(dir)?).await
     }
 
+    /// Applies Cluster API's CRDs with their descriptions, as a real management cluster has them.
+    pub async fn apply_cluster_api_crds(&self) -> Result<()> {
+        apply_crds(&self.client().await?, &crate::cluster_api::crds()?).await
+    }
+
     /// Applies those CRDs of this project that have one of these plurals. A large CRD costs the API server about as much
     /// as its own start, so tests name what they need.
     pub async fn apply_our_crds(&self, plurals: &[&str]) -> Result<()> {
