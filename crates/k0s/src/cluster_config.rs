@@ -61,7 +61,7 @@ pub struct Parts {
 
 impl ClusterConfig {
     /// From the configuration of a user, if there is one. A missing or empty `apiVersion` or `kind` is added; another
-    /// one is refused. Known fields get their usual letter case.
+    /// one is refused. Known fields get their usual letter case, and each worker profile gets `values`.
     pub fn from_user(given: Option<&Value>) -> Result<Self, ConfigError> {
         let mut object = match given {
             None | Some(Value::Null) => Map::new(),
@@ -84,6 +84,11 @@ impl ClusterConfig {
             if object.get(section).is_some_and(|value| !value.is_object() && !value.is_null()) {
                 return Err(error(section, "must be an object".to_owned()));
             }
+        }
+        // k0s accepts a profile without `values`, and then every controller panics.
+        let profiles = object.get_mut("spec").and_then(|spec| spec.get_mut("workerProfiles")?.as_array_mut());
+        for profile in profiles.into_iter().flatten().filter(|it| it.is_object() && it["values"].is_null()) {
+            profile["values"] = Map::new().into();
         }
         Ok(Self(object))
     }

@@ -88,6 +88,15 @@ fn an_unknown_name_in_api_is_an_error_only_where_k0s_refuses_it() {
 }
 
 #[test]
+fn a_worker_profile_always_has_values() {
+    let profiles =
+        json!([{"name": "a"}, {"name": "b", "values": null}, {"name": "c", "Values": {"maxPods": 9}}, 3]);
+    let config = ClusterConfig::from_user(Some(&json!({"spec": {"workerProfiles": profiles}}))).unwrap();
+    let whole = json!([{"name": "a", "values": {}}, {"name": "b", "values": {}}, {"name": "c", "values": {"maxPods": 9}}, 3]);
+    assert_eq!(config.get("workerProfiles"), Some(&whole));
+}
+
+#[test]
 fn what_k0s_could_not_read_is_left_out_unless_it_is_a_placeholder() {
     for (sans, may_be_edited, left) in [
         (json!("a.test"), true, json!(null)),

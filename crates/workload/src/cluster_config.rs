@@ -21,7 +21,7 @@ impl WorkloadCluster {
     pub async fn offer_cluster_config(&self, spec: Value) -> Reach<Result<(), String>> {
         let mut object =
             DynamicObject::new("k0s", &resource()).within(KUBE_SYSTEM).data(json!({"spec": spec}));
-        remove_empty_maps(&mut object.data);
+        avoid_empty_maps(&mut object.data);
         let done = self.ask("apply the k0s configuration", |client| async move {
             let api: Api<DynamicObject> = Api::namespaced_with(client, KUBE_SYSTEM, &resource());
             let applied = Box::pin(async {
@@ -64,8 +64,16 @@ fn verdict(result: kube::Result<()>, config: &Value) -> kube::Result<Result<(), 
     }
 }
 
-/// When an applied map loses its last key, the API server turns it into `null` and rejects that. Lists stay as they are,
-/// because a worker profile requires `values`.
+/// When an applied map loses its last key, the API server turns it into `null` and rejects that.
+fn avoid_empty_maps(config: &mut Value) {
+    remove_empty_maps(config);
+    // k0s needs a worker profile's `values`, so they get a setting without effect.
+    let profiles = config.pointer_mut("/spec/workerProfiles").and_then(Value::as_array_mut);
+    for profile in profiles.into_iter().flatten().filter(|it| it["values"] == json!({})) {
+        profile["values"] = json!({"systemReserved": {}});
+    }
+}
+
 fn remove_empty_maps(value: &mut Value) {
     if let Value::Object(map) = value {
         map.values_mut().for_each(remove_empty_maps);
@@ -78,11 +86,11 @@ mod tests {
     use super::*;
 
     #[test]
-    fn h16_empty_maps_are_applied_only_within_lists() {
-        let kept = json!({"workerProfiles": [{"name": "a", "values": {}}], "featureGates": []});
-        let mut spec = kept.clone();
-        spec["scheduler"] = json!({"extraArgs": {}});
-        remove_empty_maps(&mut spec);
-        assert_eq!(spec, kept);
+    fn h16_no_map_that_the_schema_knows_is_applied_empty() {
+        let with = |values| json!({"spec": {"workerProfiles": [{"name": "a", "values": values}], "featureGates": []}});
+        let mut config = with(json!({}));
+        config["spec"]["scheduler"] = json!({"extraArgs": {}});
+        avoid_empty_maps(&mut config);
+        assert_eq!(config, with(json!({"systemReserved": {}})));
     }
 }

@@ -50,8 +50,21 @@ pub async fn configuration_and_tokens_are_current(run: &TestRun, store: &Store) 
     answer("the changes have arrived", are_current).await?;
     shown(run, &PlugIn::of_administrator(run), &["restore", NAME, "--from", &snapshot, "--yes"]).await?;
     answer("the changes are back", are_current).await?;
+    profiles_need_no_values(run, &witness).await?;
     run.delete(CLUSTER, NAME).await?;
     a_copy_keeps_the_settings(run, &snapshot).await
+}
+
+async fn profiles_need_no_values(run: &TestRun, witness: &Witness) -> Result<()> {
+    let config = json!({"spec": {"workerProfiles": [{"name": "new"}, {"name": "bare"}]}});
+    run.patch(CLUSTER, NAME, json!({"spec": {"k0sConfig": config}})).await?;
+    answer("k0s publishes both profiles", || async {
+        let selector = "-lk0s.k0sproject.io/worker-profile in (new, bare)";
+        let found = witness.ask(&["-nkube-system", "get", "configmaps", selector, "-oyaml"]).await?;
+        ensure!(found.contains("worker-config-bare") && !found.contains("failCgroupV1"), "{found}");
+        Ok(())
+    })
+    .await
 }
 
 async fn a_copy_keeps_the_settings(run: &TestRun, snapshot: &str) -> Result<()> {
