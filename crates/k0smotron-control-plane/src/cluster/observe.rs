@@ -266,7 +266,7 @@ fn read_budgets(cache: &Cache<BudgetFact>, seen: &Observed) -> Vec<Seen<BudgetFa
 async fn read_unwatched_claim(hosted: &Hosted, seen: &mut Observed) -> anyhow::Result<()> {
     let Ok(wanted) = validation::wanted(seen) else { return Ok(()) };
     let name = claims::first_with_data(&wanted);
-    let matters = loss::of(seen, &wanted) == Some(Loss::Claims) || request::target(seen, &wanted).is_some();
+    let matters = loss::of(seen, &wanted) == Some(Loss::Claims) || request::target(seen).is_some();
     if matters && seen.claims.iter().all(|claim| claim.name != name) {
         // Our roles allow no get of PVCs.
         let api: Api<DynamicObject> = Api::namespaced_with(

@@ -67,7 +67,7 @@ impl Hosted {
             });
         self.read_jobs(reconcile, seen).await?;
         self.read_move(reconcile, seen).await?;
-        let target = validation::wanted(seen).ok().and_then(|wanted| request::target(seen, &wanted));
+        let target = request::target(seen).filter(|_| validation::wanted(seen).is_ok());
         if let Some(name) = target.filter(|name| seen.stored(name).is_some()) {
             let opened = snapshots.image().await?.and(snapshots.open(&key.namespace, name).await?);
             seen.recovery.keyring =

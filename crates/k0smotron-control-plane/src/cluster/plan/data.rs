@@ -61,7 +61,7 @@ pub(super) fn start_empty(plan: &mut ClusterPlan, Situation { seen, wanted, .. }
     } else {
         manifests::telemetry(wanted)
     }));
-    let without_volume = claims::with_data(seen, wanted).filter(|claim| claim.fact.phase == "Lost");
+    let without_volume = claims::with_data(seen).filter(|claim| claim.fact.phase == "Lost");
     plan.effects.extend(without_volume.map(|it| remove::<PersistentVolumeClaim>(seen, &it.name, &it.uid)));
     // With another id, retention leaves the Snapshots of the lost data alone.
     let id = k0s::digest(&json!([seen.origin.uid, seen.origin.annotations.get(SERVED_AS)]));

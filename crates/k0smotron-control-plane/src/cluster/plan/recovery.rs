@@ -65,7 +65,7 @@ pub(super) fn step(plan: &mut ClusterPlan, Situation { seen, wanted, .. }: &Situ
             plan.effects.push(Effect::create(request));
         }
         DataStep::DeleteClaims => {
-            let released = claims::with_data(seen, wanted)
+            let released = claims::with_data(seen)
                 .filter(|claim| !claim.deleting && record.is_some_and(|it| it.released.contains(&claim.uid)));
             plan.effects.extend(released.map(|it| remove::<PersistentVolumeClaim>(seen, &it.name, &it.uid)));
         }

@@ -53,7 +53,7 @@ pub fn next(seen: &Observed, wanted: &Wanted<'_>) -> Next {
     if !applies(seen) {
         return Next::Off;
     }
-    let restores = request::target(seen, wanted).is_some() || request::is_for_new_cluster(seen);
+    let restores = request::target(seen).is_some() || request::is_for_new_cluster(seen);
     let is_fixed = wanted.loses_data_with_its_pod();
     let busy = [
         (restores || seen.data_phase() == DataPhase::Starting, "the end of the restore"),

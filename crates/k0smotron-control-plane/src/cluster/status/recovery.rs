@@ -58,7 +58,7 @@ pub(super) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) ->
 
 /// `offered` gets the confirmation that the message offers.
 fn restoring(situation: &Situation<'_>, offered: &mut Option<String>) -> Option<Condition> {
-    let Situation { seen, wanted, recovery, .. } = situation;
+    let Situation { seen, recovery, .. } = situation;
     let (phase, asked) = (seen.data_phase(), seen.spec.snapshot_to_restore());
     let restored = seen.data_record().and_then(|record| record.restored.as_deref());
     let moved_with =
@@ -82,7 +82,7 @@ fn restoring(situation: &Situation<'_>, offered: &mut Option<String>) -> Option<
     if let (Some(snapshot), Err(why)) = (asked, request::database(seen)) {
         return condition(false, reasons::REFUSED, format!("Snapshot {snapshot} cannot be restored: {why}"));
     }
-    let target = request::target(seen, wanted);
+    let target = request::target(seen);
     let progress = match (target, phase) {
         (Some(_), _) | (_, DataPhase::Replacing) => recovery
             .progress

@@ -48,8 +48,7 @@ pub fn quiet_at(seen: &Observed) -> Option<Timestamp> {
 
 /// What has not arrived yet. A restore skips an object whose name is taken, so none may be generated in its place.
 pub fn awaited(seen: &Observed, wanted: &Wanted<'_>, record: Option<&Record>) -> Option<String> {
-    let labelled: Vec<_> =
-        claims::with_data(seen, wanted).filter(|it| it.labels.contains_key(CLUSTER_UID)).collect();
+    let labelled: Vec<_> = claims::with_data(seen).filter(|it| it.labels.contains_key(CLUSTER_UID)).collect();
     let replicas = record.map_or(wanted.spec.effective_replicas(), |record| count(record.members.len()));
     let is_back =
         labelled.iter().any(|it| is_restored(seen, it))
@@ -89,7 +88,7 @@ pub fn patches<Action>(seen: &Observed, wanted: &Wanted<'_>) -> Vec<Effect<Actio
         patch: json!({"metadata": metadata}),
     };
     let mut effects = Vec::new();
-    let are_outdated = copies::are_in_bucket(seen, wanted);
+    let are_outdated = copies::are_in_bucket(seen);
     for claim in
         seen.claims.iter().filter(|claim| !are_outdated && !claim.deleting && is_restored(seen, claim))
     {

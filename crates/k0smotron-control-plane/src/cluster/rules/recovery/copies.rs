@@ -4,7 +4,6 @@ use crate::cluster::model::data_record::DataPhase;
 use crate::cluster::model::facts::{ClaimFact, Seen};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::wanted::Wanted;
 use crate::cluster::rules::storage::claims;
 
 /// Whether a PVC has the data with which the cluster runs, or has stopped.
@@ -15,15 +14,15 @@ fn is_current(seen: &Observed, claim: &Seen<ClaimFact>) -> bool {
 }
 
 /// Whether any has.
-pub fn are_here(seen: &Observed, wanted: &Wanted<'_>) -> bool {
-    claims::with_data(seen, wanted).any(|claim| is_current(seen, claim))
+pub fn are_here(seen: &Observed) -> bool {
+    claims::with_data(seen).any(|claim| is_current(seen, claim))
 }
 
 /// Whether the data that counts is in a Snapshot. Then PVCs are neither missed nor adopted.
-pub fn are_in_bucket(seen: &Observed, wanted: &Wanted<'_>) -> bool {
+pub fn are_in_bucket(seen: &Observed) -> bool {
     seen.data_record().is_some_and(|record| match record.phase {
         DataPhase::Replacing => true,
-        DataPhase::Stopped => record.final_snapshot.is_some() && !are_here(seen, wanted),
+        DataPhase::Stopped => record.final_snapshot.is_some() && !are_here(seen),
         DataPhase::Serving | DataPhase::Stopping | DataPhase::Starting => false,
     })
 }

@@ -82,7 +82,7 @@ pub fn digests_due(seen: &Observed, wanted: &Wanted<'_>, certificates: &Certific
 /// Why the CAs cannot be replaced now.
 fn obstacle(seen: &Observed, wanted: &Wanted<'_>, certificates: &Certificates) -> Option<String> {
     let is_down = hibernation::is_stopped(seen) && seen.pods.is_empty() && seen.etcd_pods.is_empty();
-    if copies::are_in_bucket(seen, wanted) || seen.control_plane.is_none() {
+    if copies::are_in_bucket(seen) || seen.control_plane.is_none() {
         return Some("wake the cluster and hibernate it again".to_owned());
     }
     if !is_down || seen.data_phase() == DataPhase::Stopping {
@@ -106,7 +106,7 @@ pub fn next(seen: &Observed, wanted: &Wanted<'_>, certificates: &Certificates) -
     }
     // The final Snapshot has the old CAs. Another one is taken afterwards.
     if let Some(record) =
-        seen.data_record().filter(|it| it.phase == DataPhase::Stopped && copies::are_here(seen, wanted))
+        seen.data_record().filter(|it| it.phase == DataPhase::Stopped && copies::are_here(seen))
     {
         return Some(Recovery::record(record.serving()));
     }

@@ -85,7 +85,7 @@ impl Recovery {
     /// Derives it.
     pub fn of(seen: &Observed, wanted: &Wanted<'_>) -> Self {
         let Some(record) = seen.data_record() else { return Self::default() };
-        let rules = Rules { seen, wanted, record, target: request::target(seen, wanted) };
+        let rules = Rules { seen, wanted, record, target: request::target(seen) };
         let is_repeated =
             |(key, value): &(&str, Option<String>)| seen.origin.annotations.get(*key) == value.as_ref();
         let is_cancelled = record.snapshot.is_some() && record.snapshot.as_deref() != rules.target;
@@ -128,15 +128,15 @@ pub(super) struct Rules<'a> {
 
 impl Rules<'_> {
     fn serving(self) -> Recovery {
-        let Self { seen, wanted, record, target } = self;
+        let Self { seen, record, target, .. } = self;
         // A volume that is lost before the first start needs another restore.
-        let is_lost = || !copies::are_here(seen, wanted) || seen.pods.iter().any(script::found_no_data);
+        let is_lost = || !copies::are_here(seen) || seen.pods.iter().any(script::found_no_data);
         if record.phase == DataPhase::Starting && (seen.ready() > 0 || is_lost()) {
             return Recovery::record(record.serving());
         }
         // A Snapshot needs the version that has run. A Cluster that Velero has restored on empty volumes never reports one.
         let is_futile = target.is_some() && seen.status.version.is_none() && seen.ready() == 0;
-        let saves = seen.spec.backup.is_some() && copies::are_here(seen, wanted) && !is_futile;
+        let saves = seen.spec.backup.is_some() && copies::are_here(seen) && !is_futile;
         let stop = || {
             Recovery::record(DataRecord {
                 phase: if saves { DataPhase::Stopping } else { DataPhase::Stopped },
@@ -204,15 +204,14 @@ impl Rules<'_> {
     }
 
     fn stopped(self) -> Recovery {
-        let Self { seen, wanted, record, target } = self;
-        let is_outdated =
-            record.final_snapshot.is_some() && !seen.pods.is_empty() && copies::are_here(seen, wanted);
+        let Self { seen, record, target, .. } = self;
+        let is_outdated = record.final_snapshot.is_some() && !seen.pods.is_empty() && copies::are_here(seen);
         match target {
             _ if is_outdated => Recovery::record(record.serving()),
             Some(snapshot) => self.before_replacing(snapshot),
             None if hibernation::is_wanted(seen) => self.unless_down().unwrap_or_default(),
             // Only the record shows whose they are, until they have been taken back.
-            None if claims::with_data(seen, wanted).any(|it| !it.deleting && is_restored(seen, it)) => {
+            None if claims::with_data(seen).any(|it| !it.deleting && is_restored(seen, it)) => {
                 Recovery::default()
             }
             None => Recovery::record(record.serving()),

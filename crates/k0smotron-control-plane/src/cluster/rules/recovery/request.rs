@@ -45,12 +45,12 @@ fn confirmed(seen: &Observed) -> Option<&str> {
 }
 
 /// The Snapshot to restore now.
-pub fn target<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Option<&'a str> {
+pub fn target(seen: &Observed) -> Option<&str> {
     let record = seen.data_record();
     if seen.data_phase() == DataPhase::Replacing {
         return confirmed(seen).or(record?.snapshot.as_deref());
     }
-    let after_move = || record?.final_snapshot.as_deref().filter(|_| copies::are_in_bucket(seen, wanted));
+    let after_move = || record?.final_snapshot.as_deref().filter(|_| copies::are_in_bucket(seen));
     confirmed(seen).or_else(after_move).filter(|_| !hibernation::is_wanted(seen))
 }
 
@@ -71,7 +71,7 @@ pub fn database(seen: &Observed) -> Result<Database, &'static str> {
 pub fn versions(seen: &Observed, wanted: &Wanted<'_>) -> (k0s::Version, String) {
     let image = |set: &Option<Seen<SetFact>>| set.as_ref().and_then(|set| set.fact.image());
     let (k0s, etcd) = (image(&seen.control_plane), image(&seen.etcd));
-    let goes_back = target(seen, wanted).is_some_and(|name| upgrade::is_way_back(seen, wanted, name));
+    let goes_back = target(seen).is_some_and(|name| upgrade::is_way_back(seen, wanted, name));
     let stay = !goes_back && upgrade::blocked(seen, wanted, k0s.as_deref(), etcd.as_deref()).is_some();
     let version = k0s.filter(|_| stay).and_then(|image| Image::of(&image).k0s_version());
     (

@@ -126,7 +126,7 @@ impl Rules<'_> {
 
     fn unless_deleted_by_user(self, claims: &[&Seen<ClaimFact>]) -> Option<Recovery> {
         claims.first()?;
-        let why = if copies::are_in_bucket(self.seen, self.wanted) {
+        let why = if copies::are_in_bucket(self.seen) {
             "PVCs from an earlier time are in the way, and cannot be reused;".to_owned()
         } else {
             format!(

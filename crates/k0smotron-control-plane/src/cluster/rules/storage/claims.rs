@@ -61,7 +61,7 @@ pub fn replaced_by_restore<'a>(
     wanted: &Wanted<'_>,
 ) -> impl Iterator<Item = &'a Seen<ClaimFact>> + use<'a> {
     let replicas = if wanted.runs_etcd() { wanted.spec.etcd_replicas() } else { 1 };
-    with_data(seen, wanted).filter(move |it| {
+    with_data(seen).filter(move |it| {
         ordinal(&it.name) < Some(replicas) || seen.origin.has_labelled(it) || restore::is_restored(seen, it)
     })
 }
@@ -90,7 +90,7 @@ pub fn stranger_in_the_way(seen: &Observed, pod: &str) -> Option<String> {
 /// PVCs that a deleted cluster of this name left behind (H-36). One that never had a volume has no data. It may belong
 /// to this cluster, if its StatefulSet was deleted before the PVC got its label.
 pub fn former_claims<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a str> {
-    if are_reused(seen) || copies::are_in_bucket(seen, wanted) {
+    if are_reused(seen) || copies::are_in_bucket(seen) {
         return Vec::new();
     }
     let former = |claim: &&Seen<ClaimFact>| {
@@ -124,7 +124,7 @@ pub fn other_size_of_nats(seen: &Observed, wanted: &Wanted<'_>) -> Option<i32> {
 /// seconds.
 pub fn unlabelled<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Vec<&'a Seen<ClaimFact>> {
     let mut claims: Vec<&Seen<ClaimFact>> = Vec::new();
-    if copies::are_in_bucket(seen, wanted) {
+    if copies::are_in_bucket(seen) {
         return claims;
     }
     if let Some(set) = &seen.control_plane {
@@ -158,11 +158,9 @@ fn of_database(storage: Storage<'_>, names: &Names, data_name: &str) -> (String,
 }
 
 /// Those PVCs.
-pub fn with_data<'a>(
-    seen: &'a Observed,
-    wanted: &Wanted<'_>,
-) -> impl Iterator<Item = &'a Seen<ClaimFact>> + use<'a> {
-    let (template, set) = of_database(wanted.storage, &wanted.names, &wanted.data_name);
+pub fn with_data(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
+    let names = seen.names();
+    let (template, set) = of_database(seen.storage(), &names, &data_name(&seen.spec, &names));
     claims_of(seen, &template, &set)
 }
 
@@ -170,11 +168,4 @@ pub fn with_data<'a>(
 pub fn first_with_data(wanted: &Wanted<'_>) -> String {
     let (template, set) = of_database(wanted.storage, &wanted.names, &wanted.data_name);
     format!("{template}-{set}-0")
-}
-
-/// The same as [`with_data`], for rules that apply before the spec has been checked.
-pub(super) fn of_running_database(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
-    let names = seen.names();
-    let (template, set) = of_database(seen.storage(), &names, &data_name(&seen.spec, &names));
-    claims_of(seen, &template, &set)
 }

@@ -37,7 +37,7 @@ pub fn of(seen: &Observed, wanted: &Wanted<'_>) -> Option<Loss> {
     let has_run =
         origin.served().is_some() || seen.status.version.is_some() || seen.witnesses().next().is_some();
     if !has_run
-        || copies::are_in_bucket(seen, wanted)
+        || copies::are_in_bucket(seen)
         || origin.starts_empty()
         || seen.etcd_pods.iter().any(|pod| pod.fact.ready_since.is_some())
     {
@@ -54,13 +54,13 @@ pub fn of(seen: &Observed, wanted: &Wanted<'_>) -> Option<Loss> {
     let has_served = |pod: &Seen<PodFact>| origin.served().is_some_and(|served| served.pod == pod.uid);
     let is_mounted = seen.ready() > 0
         && !wanted.runs_etcd()
-        && (seen.pods.iter().any(has_served) || claims::with_data(seen, wanted).next().is_none());
+        && (seen.pods.iter().any(has_served) || claims::with_data(seen).next().is_none());
     // An empty majority of NATS would delete the streams that it does not know.
     let needed =
         if wanted.runs_nats() && seen.ready() == 0 { wanted.spec.effective_replicas() / 2 + 1 } else { 1 };
     if seen.storage().location() == Location::Claims
         && !is_mounted
-        && count(claims::with_data(seen, wanted).filter(|it| has_data(it)).count()) < needed
+        && count(claims::with_data(seen).filter(|it| has_data(it)).count()) < needed
     {
         return Some(Loss::Claims);
     }
@@ -126,8 +126,8 @@ pub fn new_mark<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> Option<&'a str> 
         .min_by_key(|pod| pod.ordinal())
         .filter(|pod| pod.fact.ready_since.is_some() && !pod.deleting)?;
     let location = seen.storage().location();
-    let is_labelled = location != Location::Claims
-        || claims::with_data(seen, wanted).any(|it| seen.origin.has_labelled(it));
+    let is_labelled =
+        location != Location::Claims || claims::with_data(seen).any(|it| seen.origin.has_labelled(it));
     let follows_pod = location == Location::Pod || (location == Location::Claims && !wanted.runs_etcd());
     let is_marked = seen
         .origin
@@ -146,7 +146,7 @@ pub(in crate::cluster) fn impending(seen: &Observed) -> Option<String> {
     }
     let runs_etcd = seen.storage().runs_etcd();
     let pods = if runs_etcd { &seen.etcd_pods } else { &seen.pods };
-    let (deleted, affected): (Vec<_>, Vec<_>) = claims::of_running_database(seen)
+    let (deleted, affected): (Vec<_>, Vec<_>) = claims::with_data(seen)
         .filter(|claim| claim.deleting)
         .filter_map(|claim| Some((&*claim.name, pods.iter().find(|pod| claim.name.ends_with(&pod.name))?)))
         .unzip();
