@@ -52,7 +52,8 @@ impl OnDocker<'_> {
         let spec = &mut spec_of(&mut objects, "K0sControlPlane")["k0sConfigSpec"];
         spec["args"] = json!(["--enable-worker", "--no-taints"]);
         spec["tunneling"] = json!({"enabled": true});
-        // This also drops `anonymous-auth`, so the load balancer depends on the health paths that we open.
+        // Without `anonymous-auth`, the load balancer depends on the health paths that we open.
+        spec["k0s"]["spec"] = json!({});
         objects.iter_mut().try_for_each(|object| adapt_to_test_bed(object, &bed.k0s))?;
         self.downloads.instead_of_installed(&mut spec_of(&mut objects, "K0sControlPlane")["k0sConfigSpec"]);
         self.apply(&objects)?;
