@@ -87,8 +87,9 @@ async fn job(user: &PlugIn<'_>, kill: Option<Duration>) -> Result<()> {
 
 /// The namespace's objects except events, the PVs, and the node's pod folders, mounts, cgroups and interfaces.
 pub async fn traces(run: &TestRun) -> Result<BTreeSet<String>> {
-    const ON_THE_NODE: &str =
-        r#"ls "$0/kubelet/pods" /sys/class/net; cut -d' ' -f2 /proc/mounts; find /sys/fs/cgroup -type d"#;
+    // On cgroup v1, the first BestEffort pod creates the QoS class's own `devices` cgroup, which stays. Its children count.
+    const ON_THE_NODE: &str = r#"ls "$0/kubelet/pods" /sys/class/net; cut -d' ' -f2 /proc/mounts
+        find /sys/fs/cgroup -type d ! -path '*/devices/k0smotron-testbed/kubepods/besteffort'"#;
     let kinds =
         kubectl(&run.kubeconfig(), &["api-resources", "--namespaced", "--verbs=list,delete", "-o", "name"])
             .await?;
