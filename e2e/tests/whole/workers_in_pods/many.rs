@@ -26,6 +26,10 @@ pub async fn killed_jobs_leave_nothing(run: &TestRun, user: &PlugIn<'_>) -> Resu
     while kills.len() < KILLED {
         kills.insert(dice.roll(JOBS), Duration::from_millis(dice.roll(LATEST_KILL)));
     }
+    // On cgroup v1, a node's first BestEffort pod creates a cgroup for its QoS class, which stays.
+    let first =
+        ["run", "first", "--image", BUSYBOX, "--restart=Never", "--attach", "--rm", "--", "-c", "true"];
+    kubectl(&run.kubeconfig(), &first).await?;
     let before = traces(run).await?;
     let each = stream::iter(0..JOBS).map(async |number| {
         let kill = kills.get(&number).copied();
@@ -87,9 +91,8 @@ async fn job(user: &PlugIn<'_>, kill: Option<Duration>) -> Result<()> {
 
 /// The namespace's objects except events, the PVs, and the node's pod folders, mounts, cgroups and interfaces.
 pub async fn traces(run: &TestRun) -> Result<BTreeSet<String>> {
-    // On cgroup v1, the first BestEffort pod creates the QoS class's own `devices` cgroup, which stays. Its children count.
-    const ON_THE_NODE: &str = r#"ls "$0/kubelet/pods" /sys/class/net; cut -d' ' -f2 /proc/mounts
-        find /sys/fs/cgroup -type d ! -path '*/devices/k0smotron-testbed/kubepods/besteffort'"#;
+    const ON_THE_NODE: &str =
+        r#"ls "$0/kubelet/pods" /sys/class/net; cut -d' ' -f2 /proc/mounts; find /sys/fs/cgroup -type d"#;
     let kinds =
         kubectl(&run.kubeconfig(), &["api-resources", "--namespaced", "--verbs=list,delete", "-o", "name"])
             .await?;
