@@ -44,7 +44,8 @@ pub fn of_tests() -> Result<Vec<PathBuf>> {
             "nautilus" => {
                 with_folder(agnhost(name)?, &data.join("nautilus/html"), "")?.command(["test-webserver"])
             }
-            "busybox" => with_bash(with_busybox(name)?).command(["sh"]),
+            // One test compares an error message from `/bin/sh` with busybox's, so only the `sh` on PATH is bash.
+            "busybox" => with_bash(with_busybox(name)?, "/usr/local/bin/sh").command(["sh"]),
             "nonewprivs" => ImageBuilder::new(name)
                 .file(&tools::path(Tool::Agnhost)?, "/agnhost", 0o4755)
                 .command(["/agnhost", "nonewprivs"]),
@@ -115,16 +116,14 @@ fn cni_installer(name: &str) -> Result<ImageBuilder> {
 fn with_clients(name: &str) -> Result<ImageBuilder> {
     let clients =
         ["/usr/bin/curl", "/usr/bin/dig", "/usr/bin/nslookup", "/usr/bin/getent", "/bin/ss", "/bin/ip"];
-    Ok(with_bash(with_programs(name, &clients)?).program(Path::new("/bin/nc.openbsd"), "/bin/nc").text(
-        "/etc/nsswitch.conf",
-        "hosts: files dns\n",
-        0o644,
-    ))
+    Ok(with_bash(with_programs(name, &clients)?, "/bin/sh")
+        .program(Path::new("/bin/nc.openbsd"), "/bin/nc")
+        .text("/etc/nsswitch.conf", "hosts: files dns\n", 0o644))
 }
 
 /// The shell of Debian's busybox ignores `PATH` for its applets, and drops variables with names such as `data-1`.
-fn with_bash(image: ImageBuilder) -> ImageBuilder {
-    image.program(Path::new("/bin/bash"), "/bin/bash").symlink("bash", "/bin/sh")
+fn with_bash(image: ImageBuilder, link: &str) -> ImageBuilder {
+    image.program(Path::new("/bin/bash"), "/bin/bash").symlink("/bin/bash", link)
 }
 
 fn agnhost(name: &str) -> Result<ImageBuilder> {
