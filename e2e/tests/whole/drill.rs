@@ -13,7 +13,7 @@ use crate::recovery::store::BUCKET;
 use crate::support::manual::{blocks, shell};
 use crate::support::{TIMEOUT, TestRun, WITHOUT_NODES, hosted_ready};
 
-const STEPS: &str = "create,lose,restore,bucket,new-cas,delete";
+const STEPS: &str = "create,lose,restore,undo,bucket,new-cas,delete";
 const PRODUCTION: &str = "docs/production.md";
 const NEW_NAMESPACE: &str =
     "kubectl delete namespace drill --ignore-not-found; kubectl create namespace drill";
@@ -31,6 +31,7 @@ pub async fn run(shared: &TestRun) -> Result<()> {
             reader.follows(PRODUCTION, "Get it back").await?;
             reader.finds_the_cluster_whole().await
         }
+        "undo" => reader.undoes_a_restore_over_deleted_volumes().await,
         "bucket" => reader.restores_from_the_bucket().await,
         "new-cas" => {
             reader.follows("docs/certificates.md", "New CAs").await?;
@@ -67,6 +68,25 @@ impl Reader<'_> {
         fs::write(self.home.join("shop.yaml"), cluster.to_string())?;
         self.types(&blocks(PRODUCTION, "Create it", "sh run")?).await?;
         self.types("kubectl k0smotron kubeconfig shop >known.kubeconfig").await
+    }
+
+    async fn undoes_a_restore_over_deleted_volumes(&self) -> Result<()> {
+        self.types(
+            r#"kubectl k0smotron connect shop -- kubectl create configmap unsaved
+kubectl delete pvc -l cluster=shop,component=etcd --wait=false
+kubectl wait kmc/shop --for 'jsonpath={.status.conditions[?(@.type=="Resilient")].reason}=VolumesDeleted'
+kubectl k0smotron restore shop --from drill --yes
+found=$(kubectl k0smotron connect shop -- kubectl get configmap unsaved --ignore-not-found)
+test -z "$found""#,
+        )
+        .await?;
+        self.finds_the_cluster_whole().await?;
+        self.types(
+            "final=$(kubectl get snapshots.k0smotron.io -o name | grep -o 'shop-final-.*')
+kubectl k0smotron restore shop --from $final --yes
+kubectl k0smotron connect shop -- kubectl get configmap unsaved",
+        )
+        .await
     }
 
     async fn restores_from_the_bucket(&self) -> Result<()> {

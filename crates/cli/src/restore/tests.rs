@@ -155,6 +155,18 @@ fn every_restore_warns_of_revoked_tokens_and_one_with_the_users_own_keys_also_of
 }
 
 #[test]
+fn deleted_volumes_get_a_warning_before_their_pods_are_stopped() {
+    let warns = |reason: &str| {
+        let condition =
+            json!({"type": "Resilient", "status": "False", "reason": reason, "message": "set Retain"});
+        warnings::of(&json!({"status": {"conditions": [condition]}}), &Value::Null, "")
+            .concat()
+            .contains("set Retain")
+    };
+    assert_eq!(["VolumesDeleted", "NodeAddress"].map(warns), [true, false]);
+}
+
+#[test]
 fn a_snapshot_without_keys_gets_a_warning_in_a_cluster_that_has_ours() {
     let warns = |(encryption, format): (Value, i32)| {
         let snapshot = json!({"spec": {"stored": {"format": format}}});

@@ -1,15 +1,25 @@
 //! What users must know before they agree to a restore.
 
+use api::reasons::cluster::resilient;
 use api::security::ENCRYPTION_FLAG;
 use api::{HostedControlPlaneSpec, K0sControlPlaneSpec};
 use serde::Deserialize as _;
 use serde_json::Value;
+
+use crate::object::{condition, text};
 
 /// `access` is the command that lists personal kubeconfigs.
 pub fn of(control_plane: &Value, snapshot: &Value, access: &str) -> Vec<String> {
     let mut all = vec![format!(
         "Tokens that were revoked after the Snapshot will work again until they expire. Afterwards, check `{access}`."
     )];
+    let hazard = condition(control_plane, resilient::TYPE);
+    if hazard["reason"] == resilient::VOLUMES_DELETED.name {
+        all.push(format!(
+            "Warning: {}. The restore stops these pods even without a final Snapshot, and cannot take one of sqlite.",
+            text(hazard, "/message")
+        ));
+    }
     if has_own_keys(control_plane) {
         all.push(format!(
             "Warning: this cluster sets its own {ENCRYPTION_FLAG}. That file must have every key that was in use when \

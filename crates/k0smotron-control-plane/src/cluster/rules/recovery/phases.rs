@@ -25,7 +25,7 @@ use crate::cluster::objects::script;
 use crate::cluster::rules::adoption::restore::is_restored;
 use crate::cluster::rules::etcd::membership::Membership;
 use crate::cluster::rules::pods::hibernation;
-use crate::cluster::rules::storage::claims;
+use crate::cluster::rules::storage::{claims, loss};
 
 /// For so long a hibernation asks for a final Snapshot. One that is being taken by then is waited for.
 const FINAL_PATIENCE: SignedDuration = SignedDuration::from_mins(10);
@@ -136,7 +136,10 @@ impl Rules<'_> {
         }
         // A Snapshot needs the version that has run. A Cluster that Velero has restored on empty volumes never reports one.
         let is_futile = target.is_some() && seen.status.version.is_none() && seen.ready() == 0;
-        let saves = seen.spec.backup.is_some() && copies::are_here(seen) && !is_futile;
+        // etcd is saved over the network, so its deleted PVCs are readable for as long as it runs.
+        let is_readable =
+            copies::are_here(seen) || (self.wanted.runs_etcd() && loss::impending(seen).is_some());
+        let saves = seen.spec.backup.is_some() && is_readable && !is_futile;
         let stop = || {
             Recovery::record(DataRecord {
                 phase: if saves { DataPhase::Stopping } else { DataPhase::Stopped },

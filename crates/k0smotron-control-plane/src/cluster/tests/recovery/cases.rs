@@ -132,6 +132,31 @@ fn h98_a_cluster_on_deleted_volumes_stays_awake() {
 }
 
 #[test]
+fn h98_a_restore_first_saves_the_etcd_that_runs_on_deleted_volumes() {
+    for is_cancelled in [false, true] {
+        let mut world = World::new(ETCD);
+        let present = world.acknowledged.clone();
+        for claim in &mut world.seen.claims {
+            claim.deleting = true;
+        }
+        world.restore("old");
+        for _ in 0..20 {
+            world.rounds(usize::from(!world.seen.etcd_pods.is_empty()));
+        }
+        assert!(world.seen.etcd_pods.is_empty());
+        assert!(world.bucket.values().any(|saved| *saved == present), "{:?}", world.bucket);
+
+        world.lose_volumes();
+        if is_cancelled {
+            world.seen.origin.annotations.remove(REINITIALIZE);
+        }
+        world.rounds(20);
+        assert!(world.seen.ready() > 0);
+        assert_eq!((world.acknowledged == present, world.violation), (is_cancelled, None));
+    }
+}
+
+#[test]
 fn h91_a_cluster_that_has_never_served_here_waits_for_no_final_snapshot_and_keeps_its_pvc() {
     let mut world = World::new(ON_CLAIM);
     world.seen.status.version = None;
