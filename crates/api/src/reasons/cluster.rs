@@ -177,8 +177,8 @@ reasons! {
         tells: "Whether the workload cluster has the part of spec.k0sConfig that k0s reads while it runs.",
 
         APPLIED "Applied" {
-            meaning: "The workload cluster has the current configuration.",
-            next: "There is nothing to do.",
+            meaning: "The workload cluster has stored the current configuration.",
+            next: "k0s applies it, or reports FailedReconciling in an event in kube-system.",
             remedy: "",
         }
         REJECTED "Rejected" {

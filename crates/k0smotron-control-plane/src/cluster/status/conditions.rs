@@ -259,8 +259,11 @@ fn config_applied(situation: &Situation<'_>) -> Option<Condition> {
         return Some(Condition::new(config_applied::TYPE, true, config_applied::APPLIED, ""));
     }
     known?;
-    let message =
-        seen.workload.as_ref().and_then(|workload| workload.why_not()).unwrap_or("it is about to be applied");
+    let message = seen
+        .workload
+        .as_ref()
+        .and_then(|workload| workload.why_not())
+        .unwrap_or("spec.k0sConfig is about to be applied");
     Some(Condition::new(config_applied::TYPE, false, config_applied::WORKLOAD_CLUSTER_UNREACHABLE, message))
 }
 
