@@ -178,7 +178,7 @@ reasons! {
 
         APPLIED "Applied" {
             meaning: "The workload cluster has stored the current configuration.",
-            next: "k0s applies it, or reports FailedReconciling in an event in kube-system.",
+            next: "Then k0s applies it, or reports FailedReconciling in an event in kube-system.",
             remedy: "",
         }
         REJECTED "Rejected" {
