@@ -17,13 +17,6 @@ use crate::cluster::rules::spec::validation;
 use crate::cluster::rules::storage::retention;
 
 impl World {
-    #[track_caller]
-    fn says(&self, type_: &str, reason: &str, text: &str) {
-        let found = self.condition(type_).unwrap();
-        assert!(found.reason == reason && found.message.contains(text), "{found:?}");
-        assert_eq!(self.violation, None);
-    }
-
     fn hibernate(&mut self, yes: bool) {
         self.seen.spec.hibernate = Some(yes);
         self.rounds(14);
@@ -78,81 +71,6 @@ fn lost_volumes_name_the_newest_snapshot_and_only_the_user_gives_up_their_substi
         world.delete_named_claims();
         world.rounds(12);
         world.says("Restoring", "Restored", "");
-    }
-}
-
-#[test]
-fn h98_deleted_volumes_are_reported_while_their_data_can_be_saved() {
-    for spec in [ETCD, ON_CLAIM] {
-        let mut world = World::new(spec);
-        for index in 0..=world.seen.claims.len() / 2 {
-            assert!(world.condition("Resilient").is_none());
-            world.seen.claims[index].deleting = true;
-        }
-        world.says("Resilient", "VolumesDeleted", &world.seen.claims[0].name);
-        let event =
-            plan(&world.observed()).events.into_iter().find(|it| it.message.contains("Retain")).unwrap();
-        assert!(event.warning);
-        assert_eq!(event.message.contains("Snapshot"), spec == ETCD);
-        for pod in world.seen.pods.iter_mut().chain(&mut world.seen.etcd_pods) {
-            pod.fact.unready_since = pod.fact.ready_since.take();
-        }
-        world.says("Resilient", "VolumesDeleted", &world.seen.claims[0].name);
-    }
-}
-
-#[test]
-fn h98_a_rollout_spares_the_pods_that_keep_deleted_volumes_alive() {
-    for spec in [ETCD, ON_CLAIM] {
-        for is_deleted in [false, true] {
-            let mut world = World::new(spec);
-            for claim in &mut world.seen.claims {
-                claim.deleting = is_deleted;
-            }
-            let pods = if spec == ETCD { &mut world.seen.etcd_pods } else { &mut world.seen.pods };
-            pods[0].fact.revision = "outdated".into();
-            let next = effects(&plan(&world.observed()));
-            assert_eq!(next.iter().any(|it| it.starts_with("delete Pod")), !is_deleted, "{next:?}");
-        }
-    }
-}
-
-#[test]
-fn h98_a_cluster_on_deleted_volumes_stays_awake() {
-    for spec in [ETCD, ON_CLAIM] {
-        let mut world = World::new(spec);
-        for claim in &mut world.seen.claims {
-            claim.deleting = true;
-        }
-        let awake = effects(&plan(&world.observed()));
-        world.seen.spec.hibernate = Some(true);
-        assert_eq!(effects(&plan(&world.observed())), awake);
-        world.says("Reconciled", "InvalidSpec", "PVCs have been deleted");
-    }
-}
-
-#[test]
-fn h98_a_restore_first_saves_the_etcd_that_runs_on_deleted_volumes() {
-    for is_cancelled in [false, true] {
-        let mut world = World::new(ETCD);
-        let present = world.acknowledged.clone();
-        for claim in &mut world.seen.claims {
-            claim.deleting = true;
-        }
-        world.restore("old");
-        for _ in 0..20 {
-            world.rounds(usize::from(!world.seen.etcd_pods.is_empty()));
-        }
-        assert!(world.seen.etcd_pods.is_empty());
-        assert!(world.bucket.values().any(|saved| *saved == present), "{:?}", world.bucket);
-
-        world.lose_volumes();
-        if is_cancelled {
-            world.seen.origin.annotations.remove(REINITIALIZE);
-        }
-        world.rounds(20);
-        assert!(world.seen.ready() > 0);
-        assert_eq!((world.acknowledged == present, world.violation), (is_cancelled, None));
     }
 }
 

@@ -63,6 +63,13 @@ impl World {
         plan(&self.observed()).conditions.into_iter().find(|it| it.type_ == type_)
     }
 
+    #[track_caller]
+    pub fn says(&self, type_: &str, reason: &str, text: &str) {
+        let found = self.condition(type_).unwrap();
+        assert!(found.reason == reason && found.message.contains(text), "{found:?}");
+        assert_eq!(self.violation, None);
+    }
+
     /// What `kubectl k0smotron restore` does.
     pub fn restore(&mut self, snapshot: &str) {
         self.seen.spec.restore = Some(Restore { snapshot: Some(snapshot.to_owned()) });

@@ -1,6 +1,7 @@
 //! Restores, moves and new CAs (H-90 to H-94).
 
 mod cases;
+mod deleted_volumes;
 mod key_cases;
 mod key_model;
 mod key_world;

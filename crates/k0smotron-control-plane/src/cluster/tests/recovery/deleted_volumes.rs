@@ -1,0 +1,83 @@
+//! Clusters that still run on deleted PVCs (H-98).
+
+use api::backup::REINITIALIZE;
+
+use super::super::settled::ETCD;
+use super::super::world::effects;
+use super::world::{ON_CLAIM, World};
+use crate::cluster::plan::plan;
+
+#[test]
+fn h98_deleted_volumes_are_reported_while_their_data_can_be_saved() {
+    for spec in [ETCD, ON_CLAIM] {
+        let mut world = World::new(spec);
+        for index in 0..=world.seen.claims.len() / 2 {
+            assert!(world.condition("Resilient").is_none());
+            world.seen.claims[index].deleting = true;
+        }
+        world.says("Resilient", "VolumesDeleted", &world.seen.claims[0].name);
+        let event =
+            plan(&world.observed()).events.into_iter().find(|it| it.message.contains("Retain")).unwrap();
+        assert!(event.warning);
+        assert_eq!(event.message.contains("Snapshot"), spec == ETCD);
+        for pod in world.seen.pods.iter_mut().chain(&mut world.seen.etcd_pods) {
+            pod.fact.unready_since = pod.fact.ready_since.take();
+        }
+        world.says("Resilient", "VolumesDeleted", &world.seen.claims[0].name);
+    }
+}
+
+#[test]
+fn h98_a_rollout_spares_the_pods_that_keep_deleted_volumes_alive() {
+    for spec in [ETCD, ON_CLAIM] {
+        for is_deleted in [false, true] {
+            let mut world = World::new(spec);
+            for claim in &mut world.seen.claims {
+                claim.deleting = is_deleted;
+            }
+            let pods = if spec == ETCD { &mut world.seen.etcd_pods } else { &mut world.seen.pods };
+            pods[0].fact.revision = "outdated".into();
+            let next = effects(&plan(&world.observed()));
+            assert_eq!(next.iter().any(|it| it.starts_with("delete Pod")), !is_deleted, "{next:?}");
+        }
+    }
+}
+
+#[test]
+fn h98_a_cluster_on_deleted_volumes_stays_awake() {
+    for spec in [ETCD, ON_CLAIM] {
+        let mut world = World::new(spec);
+        for claim in &mut world.seen.claims {
+            claim.deleting = true;
+        }
+        let awake = effects(&plan(&world.observed()));
+        world.seen.spec.hibernate = Some(true);
+        assert_eq!(effects(&plan(&world.observed())), awake);
+        world.says("Reconciled", "InvalidSpec", "PVCs have been deleted");
+    }
+}
+
+#[test]
+fn h98_a_restore_first_saves_the_etcd_that_runs_on_deleted_volumes() {
+    for is_cancelled in [false, true] {
+        let mut world = World::new(ETCD);
+        let present = world.acknowledged.clone();
+        for claim in &mut world.seen.claims {
+            claim.deleting = true;
+        }
+        world.restore("old");
+        for _ in 0..20 {
+            world.rounds(usize::from(!world.seen.etcd_pods.is_empty()));
+        }
+        assert!(world.seen.etcd_pods.is_empty());
+        assert!(world.bucket.values().any(|saved| *saved == present), "{:?}", world.bucket);
+
+        world.lose_volumes();
+        if is_cancelled {
+            world.seen.origin.annotations.remove(REINITIALIZE);
+        }
+        world.rounds(20);
+        assert!(world.seen.ready() > 0);
+        assert_eq!((world.acknowledged == present, world.violation), (is_cancelled, None));
+    }
+}
