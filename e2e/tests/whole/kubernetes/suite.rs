@@ -11,8 +11,7 @@ use tools::Tool;
 
 use crate::support::TestRun;
 
-/// Tests mostly wait, so two cores manage this many.
-const AT_ONCE: &str = "8";
+const MOST_AT_ONCE: usize = 8;
 
 /// It looks for Alpine Linux in the image `kitten`, which cannot be built from Debian's packages.
 const LACKS_ITS_IMAGE: &str = "ImageVolume should succeed with pod and pull policy of Always";
@@ -35,6 +34,8 @@ pub async fn passes(run: &TestRun, kubeconfig: &Path, focus: &str, hosts: &str) 
     fs::create_dir_all(&attempt)?;
     fs::write(attempt.join("hosts"), format!("127.0.0.1 localhost\n{hosts}\n"))?;
     let passed = results(&folder)?.into_iter().filter(|(_, outcomes)| last(outcomes) == "passed");
+    // All Nodes share these cores, and the webhook tests do not wait for a kube-proxy that has fallen behind.
+    let at_once = std::thread::available_parallelism()?.get().min(MOST_AT_ONCE).to_string();
     let log = File::create(attempt.join("log"))?;
     run.log(&format!("the tests write to {}/log", attempt.display()));
     let status = tokio::process::Command::new("unshare")
@@ -48,7 +49,7 @@ pub async fn passes(run: &TestRun, kubeconfig: &Path, focus: &str, hosts: &str) 
             "--json-report=report.json",
         ])
         .args(["--focus", setting("K0SMOTRON_FOCUS").as_deref().unwrap_or(focus)])
-        .args(["--procs", setting("K0SMOTRON_PROCS").as_deref().unwrap_or(AT_ONCE)])
+        .args(["--procs", &setting("K0SMOTRON_PROCS").unwrap_or(at_once)])
         .args(["--skip", LACKS_ITS_IMAGE])
         .args(passed.map(|(name, _)| format!(r"--skip=^Kubernetes e2e suite \Q{name}\E$")))
         .args((!resumes).then_some("--fail-on-empty"))
