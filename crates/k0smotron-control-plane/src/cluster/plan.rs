@@ -30,7 +30,7 @@ use super::model::members::Database;
 use super::model::observed::{FollowedSpec, Observed, Request};
 use super::objects::{customise, service};
 use super::rules::etcd::defragment::Defragment;
-use super::rules::etcd::membership::MemberStep;
+use super::rules::etcd::membership::{DATA_LOST, MemberStep};
 use super::rules::nodes::dead;
 use super::rules::permits::{self, Disruption, Permit};
 use super::rules::pods::rollback;
@@ -298,7 +298,7 @@ fn change_members(
         MemberStep::Remove(member, why) => {
             plan.effects.extend(permit.map(|permit| disrupt::remove_member(permit, &member.id)));
             plan.disruptive = true;
-            if step.removes_lost_member() {
+            if *why == DATA_LOST {
                 let message = format!(
                     "{} lost its data; it is removed from etcd and joins again with an empty volume",
                     member.name

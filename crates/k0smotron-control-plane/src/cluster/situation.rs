@@ -276,8 +276,14 @@ impl<'a> Situation<'a> {
         self.member_step = match membership.next() {
             MemberStep::AddLearner(pod) => claims::stranger_in_the_way(self.seen, &pod)
                 .map_or(MemberStep::AddLearner(pod), MemberStep::Wait),
-            step if membership.disruption(&step).is_some_and(|it| self.permit(it).is_err()) => {
-                MemberStep::Wait("no member is removed while another one runs on a deleted PVC".to_owned())
+            ref step @ MemberStep::Remove(ref member, _)
+                if membership.disruption(step).is_some_and(|it| self.permit(it).is_err()) =>
+            {
+                MemberStep::Wait(format!(
+                    "{} is not removed while another member runs on a deleted PVC; replace that member first, or if the data \
+                     of {0} is corrupt, delete its PVC",
+                    member.name
+                ))
             }
             step => step,
         };

@@ -60,7 +60,11 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
         return Condition::new(type_, false, etcd_healthy::QUORUM_LOST, message);
     }
     if !down.is_empty() {
-        let message = member_not_ready(situation, record, &down);
+        let is_asked_for = membership.asked_for(record).is_some_and(|name| down.contains(&name));
+        let message = match &situation.member_step {
+            MemberStep::Wait(why) if is_asked_for => format!("not Ready: {}; {why}", down.join(", ")),
+            _ => member_not_ready(situation, record, &down),
+        };
         return Condition::new(type_, false, etcd_healthy::MEMBER_NOT_READY, message);
     }
     if record.joining.is_some() || count(all) != membership.wanted {

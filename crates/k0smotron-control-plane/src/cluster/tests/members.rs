@@ -256,3 +256,20 @@ fn a_pvc_that_only_has_the_name_of_the_next_member_is_neither_adopted_nor_delete
         assert!(message.contains("PVC etcd-data-kmc-one-etcd-3"), "{message}");
     }
 }
+
+#[test]
+fn h98_beside_a_deleted_pvc_a_member_that_is_not_ready_is_replaced_only_once_its_own_pvc_is_deleted() {
+    let mut seen = settled(ETCD);
+    seen.members = Some(Reach::Yes(three_members()));
+    seen.origin.annotations.insert("k0smotron.io/replace-etcd-member".into(), "1".into());
+    seen.etcd_pods[1].fact.ready_since = None;
+    assert_eq!(effects(&plan(&seen)), [r#"Remove("1")"#]);
+
+    seen.claims[0].deleting = true;
+    let waits = plan(&seen);
+    let message = &condition(&waits, "EtcdHealthy").message;
+    assert!(!waits.disruptive && message.ends_with("kmc-one-etcd-1 is corrupt, delete its PVC"), "{message}");
+
+    seen.claims[1].deleting = true;
+    assert_eq!(effects(&plan(&seen)), [r#"Remove("1")"#]);
+}

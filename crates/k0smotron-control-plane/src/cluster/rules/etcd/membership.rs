@@ -137,13 +137,21 @@ impl Membership {
     /// Whether a member must be replaced: its PVC is gone or is another one than before, or a user asked for it. A pod
     /// that is merely not Ready is no reason, and a member that has never started has no data to lose.
     fn lost(&self, record: &Record, name: &str) -> bool {
-        let Some(member) = record.members.iter().find(|member| member.name == name) else { return false };
-        if !member.starts_with.is_empty() {
-            return self.asked_for(record) == Some(name);
-        }
-        let claim = self.claims.iter().find(|claim| claim.pod == name);
-        claim.is_none_or(|claim| claim.lost || (!member.claim.is_empty() && claim.uid != member.claim))
-            || self.asked_for(record) == Some(name)
+        let has_started = record.members.iter().any(|it| it.name == name && it.starts_with.is_empty());
+        (has_started && self.data_of(name).is_none()) || self.asked_for(record) == Some(name)
+    }
+
+    /// The PVC on which a voting member has its data.
+    fn data_of(&self, name: &str) -> Option<&Claim> {
+        let member =
+            self.record.as_ref()?.members.iter().find(|it| it.name == name && it.starts_with.is_empty())?;
+        let claim = self.claims.iter().find(|claim| claim.pod == name)?;
+        (!claim.lost && (member.claim.is_empty() || claim.uid == member.claim)).then_some(claim)
+    }
+
+    /// Whether a voting member has data that outlasts its pod. It may be one that is only restarting.
+    fn has_durable_data(&self, name: &str) -> bool {
+        self.data_of(name).is_some_and(|claim| !claim.deleting)
     }
 
     /// The member that a user wants to be replaced. The name of a pod is followed once, because the new member has the

@@ -46,12 +46,6 @@ pub enum MemberStep {
     Unknown(String),
 }
 
-impl MemberStep {
-    pub(in crate::cluster) fn removes_lost_member(&self) -> bool {
-        matches!(self, Self::Remove(_, DATA_LOST))
-    }
-}
-
 impl fmt::Display for MemberStep {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -125,11 +119,8 @@ impl Membership {
 
     /// What a step needs a permit for.
     pub(in crate::cluster) fn disruption(&self, step: &MemberStep) -> Option<Disruption> {
-        let has_data = |name: &str| self.claims.iter().any(|claim| claim.pod == name && !claim.deleting);
         match step {
-            MemberStep::Remove(member, _)
-                if !member.learner && has_data(&member.name) && !step.removes_lost_member() =>
-            {
+            MemberStep::Remove(member, _) if self.has_durable_data(&member.name) => {
                 Some(Disruption::RemoveMember)
             }
             MemberStep::Remove(..) | MemberStep::DeleteClaim(_) | MemberStep::DeletePod(_) => {
@@ -278,13 +269,13 @@ impl Membership {
         })
     }
 
-    /// Rule 7. Members that do not work are removed first, because nothing else can be done while they are missing.
-    /// Then pods without a member join again, one at a time, unless there are enough members. A member that works and
-    /// that a user wants to be replaced comes last.
+    /// Rule 7. Members that do not work are removed first, because nothing else can be done while they are missing; among
+    /// them, those without data need no permit. Then pods without a member join again, one at a time, unless there are
+    /// enough members. A member that works and that a user wants to be replaced comes last.
     fn replacement(&self, voters: &[&Member], lost: &[&Member], healthy: usize) -> Option<MemberStep> {
         let (working, down): (Vec<&Member>, Vec<&Member>) =
             lost.iter().copied().partition(|member| self.ready(&member.name));
-        if let Some(member) = down.first() {
+        if let Some(member) = down.iter().min_by_key(|member| self.has_durable_data(&member.name)) {
             if voters.len() == 1 || healthy < quorum(voters.len()) {
                 return Some(quorum_lost(healthy, voters.len()));
             }
