@@ -499,7 +499,7 @@ reasons! {
         }
         POD_REFUSED "PodRefused" {
             meaning: "Pod Security, a quota or a policy refuses a pod of the control plane or of etcd.",
-            next: "The StatefulSet tries again, at growing intervals.",
+            next: "The StatefulSet tries again, at growing intervals. A restart that is due waits.",
             remedy: "Remove the cause that the message names. The pods need the Pod Security level baseline; \
                      for a quota, set spec.resources and spec.storage.etcd.resources.",
         }

@@ -58,6 +58,7 @@ use super::rules::etcd::membership::MemberStep;
 use super::rules::mode;
 use super::rules::nodes::dead;
 use super::rules::permits::{Disruption, Set, Urgency};
+use super::rules::pods::missing::Missing;
 use super::rules::pods::rollout::Restart;
 use super::rules::pods::{hibernation, surge};
 use super::rules::recovery::phases::DataStep;
@@ -191,6 +192,17 @@ pub fn decide(situation: &Situation<'_>) -> Step {
     }
     let is_permitted = |step: &Step| step.disruption(situation).is_none_or(|it| situation.permit(it).is_ok());
     proposals(situation).find(is_permitted).unwrap_or_else(|| wait(situation))
+}
+
+/// The pod that would follow the one that restarts next, unless that is a repair.
+pub(super) fn successor(seen: &Observed) -> Option<Missing<'_>> {
+    let situation = Situation::of(seen).ok()?;
+    let step = decide(&situation);
+    let (Step::RestartControlPlane(pod) | Step::RestartEtcd(pod)) = &step else { return None };
+    let Disruption::Restart(set, Urgency::Routine | Urgency::Urgent) = step.disruption(&situation)? else {
+        return None;
+    };
+    Some(Missing { set: set.of(seen)?, name: pod.name.clone() })
 }
 
 /// Rules 6 to 12.

@@ -46,7 +46,8 @@ use super::rules::storage::claims;
 use super::rules::storage::loss::{self, Loss};
 
 pub use super::model::observed::{
-    FollowedSpec, ForeignObject, MissingPods, Observed, RefusedExpansion, Request, WorkloadFacts, count,
+    FollowedSpec, ForeignObject, MissingPods, Observed, RefusedExpansion, RefusedSuccessor, Request,
+    WorkloadFacts, count,
 };
 pub use super::model::storage::Source;
 pub(super) use members::targets;
@@ -129,6 +130,7 @@ async fn read_what_runs(
     hosted.find_forbidden_hosts(&reconcile.object, seen);
     // The type of the Service may be another one now.
     read_nodes(hosted, seen).await;
+    seen.refused_successor = hosted.try_successor(seen, reconcile).await;
     Ok(())
 }
 

@@ -119,3 +119,32 @@ async fn clusters_on_nats_and_on_an_external_etcd_come_to_rest() -> Result<()> {
     drop(manager);
     a_restarted_manager_writes_nothing(&world).await
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn h104_a_requested_restart_waits_while_the_next_pod_would_be_refused() -> Result<()> {
+    let world = World::new().await?;
+    let _manager = world.manager(&FaultHandle::new())?;
+    let mut spec = on_sql(1);
+    spec["rollout"] = json!({"surge": false});
+    world.create("one", spec).await?;
+    world.until("one", "available", available).await?;
+    let pod = async || anyhow::Ok(world.api::<Pod>().get_opt("kmc-one-0").await?.and_then(|pod| pod.uid()));
+    let label = |label| world.kubectl(&["label", "namespace", world.namespace(), label]);
+    let restart =
+        |at| world.patch("one", json!({"metadata": {"annotations": {"k0smotron.io/restart-at": at}}}));
+    let before = pod().await?;
+
+    label("pod-security.kubernetes.io/enforce=restricted")?;
+    restart("first").await?;
+    let refused = world
+        .until("one", "held back", has("Reconciled", "PodRefused", "kmc-one-0 is not restarted"))
+        .await?;
+    ensure!(available(&refused) && pod().await? == before);
+
+    // Another template is tried at once, and the same one only after a minute.
+    label("pod-security.kubernetes.io/enforce-")?;
+    restart("second").await?;
+    world
+        .eventually("the pod restarts", async || Ok(pod().await?.is_some_and(|uid| Some(uid) != before)))
+        .await
+}

@@ -18,7 +18,7 @@ use workload::{PushFailure, References, WorkloadCluster, WorkloadClusters};
 
 use super::model::attempt::Attempt;
 use super::model::facts::SecretFact;
-use super::model::observed::MissingPods;
+use super::model::observed::{MissingPods, RefusedSuccessor};
 use super::model::space::Space;
 use super::model::wanted::Operator;
 use super::rules::etcd::questions::Turns;
@@ -50,6 +50,8 @@ pub(super) struct Memory {
     pub trial: Option<Trial>,
     /// What it answered about pods that are missing.
     pub missing_pods: Option<MissingPods>,
+    /// What it answered about the successor of a pod that is due for a restart.
+    pub refused_successor: Option<RefusedSuccessor>,
     /// The last handshake through the routes.
     pub attempt: Option<Attempt>,
     /// How far the current defragmentation is.

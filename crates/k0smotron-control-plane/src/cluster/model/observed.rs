@@ -78,6 +78,8 @@ pub struct Observed {
     pub etcd_pods: Vec<Seen<PodFact>>,
     /// Pods of both that should exist.
     pub missing_pods: Option<MissingPods>,
+    /// The API server would refuse the successor of a pod that is due for a restart.
+    pub refused_successor: Option<RefusedSuccessor>,
     /// PVCs of both.
     pub claims: Vec<Seen<ClaimFact>>,
     /// Its PodDisruptionBudgets, and those of users in its namespace.
@@ -193,6 +195,23 @@ pub struct MissingPods {
     pub subject: (Vec<String>, usize),
     /// When the API server is asked next.
     pub again: Timestamp,
+}
+
+/// A restart that would cost the pod for good.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct RefusedSuccessor {
+    /// The revision that the successor would have.
+    pub revision: String,
+    /// Cause and remedy.
+    pub message: String,
+    /// When the restart is tried again.
+    pub again: Timestamp,
+}
+
+impl RefusedSuccessor {
+    pub(crate) fn still_counts(&self, seen: &Observed) -> bool {
+        self.again > seen.now && seen.sets().any(|set| set.fact.update_revision == self.revision)
+    }
 }
 
 /// Something keeps the volumes of a StatefulSet from growing.

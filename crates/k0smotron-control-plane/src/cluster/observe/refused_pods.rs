@@ -1,10 +1,12 @@
-//! Why a pod is missing. A StatefulSet tells that only in events, which expire, so the pod is tried in a dry run (H-78).
+//! Why a pod is missing, or would be after a restart. A StatefulSet tells that too late and only in events, which expire, so
+//! the pod is tried in a dry run (H-78).
 
 use api::HostedCluster;
-use reconcile::Reconcile;
+use reconcile::{Reads, Reconcile};
 
 use crate::cluster::clients::hosted::Hosted;
-use crate::cluster::model::observed::{MissingPods, Observed};
+use crate::cluster::decide;
+use crate::cluster::model::observed::{MissingPods, Observed, RefusedSuccessor};
 use crate::cluster::rules::pods::missing;
 
 impl Hosted {
@@ -29,5 +31,23 @@ impl Hosted {
         }
         self.remember(&reconcile.key, |memory| memory.missing_pods = Some(state.clone()));
         Some(state)
+    }
+
+    /// Tries the successor of a pod while live reads confirm its restart. A dry run without an answer holds up nothing.
+    pub(super) async fn try_successor(
+        &self,
+        seen: &Observed,
+        reconcile: &Reconcile<HostedCluster>,
+    ) -> Option<RefusedSuccessor> {
+        let known = self.remember(&reconcile.key, |memory| memory.refused_successor.clone());
+        let known = known.filter(|known| known.still_counts(seen));
+        if known.is_some() || reconcile.reads == Reads::Cached {
+            return known;
+        }
+        let pod = decide::successor(seen)?;
+        let status = reconcile.refusal_of_creation(&pod.object(seen)?).await.ok()??;
+        let refused = pod.lasting_refusal(seen, &status.message);
+        self.remember(&reconcile.key, |memory| memory.refused_successor.clone_from(&refused));
+        refused
     }
 }

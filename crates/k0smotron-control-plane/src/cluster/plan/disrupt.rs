@@ -61,10 +61,7 @@ pub fn declare_set(
     template: &Template,
 ) -> Option<Effect<Action>> {
     let Situation { seen, wanted, .. } = situation;
-    let (live, part) = match set {
-        Set::ControlPlane => (seen.control_plane.as_ref(), Part::ControlPlane),
-        Set::Etcd => (seen.etcd.as_ref(), Part::Etcd),
-    };
+    let (live, part) = (set.of(seen), if set == Set::Etcd { Part::Etcd } else { Part::ControlPlane });
     let disruption = if replicas == 0 { Disruption::ScaleToZero(set) } else { Disruption::ScaleDown };
     let least = live.filter(|_| situation.permit(disruption).is_err()).map_or(0, |live| live.fact.replicas);
     if go_template::stays(template) {

@@ -1,10 +1,19 @@
 //! The preflight of every disruption: one table says which state blocks it (H-103).
 
+use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::observed::Observed;
+
 /// One of the two StatefulSets.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Set {
     ControlPlane,
     Etcd,
+}
+
+impl Set {
+    pub fn of(self, seen: &Observed) -> Option<&Seen<SetFact>> {
+        if self == Self::Etcd { seen.etcd.as_ref() } else { seen.control_plane.as_ref() }
+    }
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,6 +63,8 @@ pub enum Blocker {
     TemplateHeldBack,
     /// The StatefulSet is about to get another template, perhaps because a mistake was taken back.
     TemplateChanging(Set),
+    /// The API server would refuse the pod that follows a restart.
+    SuccessorRefused(Set),
     MostNodesDown,
     QuorumLost,
     EtcdDegraded,
@@ -83,6 +94,8 @@ pub const BLOCKERS: &[Blocker] = &[
     Blocker::TemplateHeldBack,
     Blocker::TemplateChanging(Set::ControlPlane),
     Blocker::TemplateChanging(Set::Etcd),
+    Blocker::SuccessorRefused(Set::ControlPlane),
+    Blocker::SuccessorRefused(Set::Etcd),
     Blocker::MostNodesDown,
     Blocker::QuorumLost,
     Blocker::EtcdDegraded,
@@ -110,13 +123,19 @@ pub fn blocks(blocker: Blocker, disruption: Disruption) -> bool {
         // A new pod could not start, or would start with a CA that nobody trusts (H-9).
         Restart(set, Repair) => is(&[CertificatesUnusable, PvcsDeleted(set)]),
         Restart(Etcd, Urgent) => {
-            like(Restart(Etcd, Repair)) || is(&[TemplateChanging(Etcd), EtcdDegraded, MemberChanging])
+            like(Restart(Etcd, Repair))
+                || is(&[TemplateChanging(Etcd), SuccessorRefused(Etcd), EtcdDegraded, MemberChanging])
         }
         Restart(Etcd, Routine) => like(Restart(Etcd, Urgent)) || is(&[TwoMembers, WindowClosed]),
         // The second pod goes first, or it would take the room of the first one.
         Restart(ControlPlane, Urgent) => {
             like(Restart(ControlPlane, Repair))
-                || is(&[TemplateChanging(ControlPlane), QuorumLost, SurgeEnding])
+                || is(&[
+                    TemplateChanging(ControlPlane),
+                    SuccessorRefused(ControlPlane),
+                    QuorumLost,
+                    SurgeEnding,
+                ])
         }
         Restart(ControlPlane, Routine) => {
             like(Restart(ControlPlane, Urgent))

@@ -364,7 +364,9 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
         );
         return failed(reconciled::INVALID_SPEC, message);
     }
-    if let Some(message) = seen.pod_refusal() {
+    if let Some(message) =
+        seen.pod_refusal().or_else(|| Some(seen.refused_successor.as_ref()?.message.clone()))
+    {
         return failed(reconciled::POD_REFUSED, message);
     }
     if let Some(problem) = routing::why_not_move(seen) {

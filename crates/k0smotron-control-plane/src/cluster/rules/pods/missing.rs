@@ -1,11 +1,13 @@
-//! Pods that a StatefulSet should have created (H-78).
+//! Pods that a StatefulSet should have created (H-78), or must create after a restart (H-104).
 
 use jiff::SignedDuration;
 use kube::api::DynamicObject;
 use serde_json::json;
 
+use super::rollback;
 use crate::cluster::model::facts::{Seen, SetFact};
-use crate::cluster::model::observed::{MissingPods, Observed};
+use crate::cluster::model::observed::{MissingPods, Observed, RefusedSuccessor};
+use crate::cluster::model::quota::Shortage;
 use crate::cluster::objects::template::INPUTS;
 use crate::cluster::rules::spec::preview;
 
@@ -16,24 +18,20 @@ const RETRY: SignedDuration = SignedDuration::from_mins(1);
 
 /// The next pod of a StatefulSet.
 pub struct Missing<'a> {
-    set: &'a Seen<SetFact>,
+    pub set: &'a Seen<SetFact>,
     pub name: String,
-    /// The field with its resources.
-    resources: &'static str,
 }
 
 /// At most one for each StatefulSet. The control plane creates its next pod only when the others are Ready.
 pub fn pods(seen: &Observed) -> Vec<Missing<'_>> {
     let waits = !seen.storage().runs_nats() && seen.pods.iter().any(|pod| pod.fact.ready_since.is_none());
-    let sets = [
-        (seen.etcd.as_ref(), &seen.etcd_pods, "spec.storage.etcd.resources"),
-        (seen.control_plane.as_ref().filter(|_| !waits), &seen.pods, "spec.resources"),
-    ];
-    let missing = sets.into_iter().filter_map(|(set, pods, resources)| {
+    let sets =
+        [(seen.etcd.as_ref(), &seen.etcd_pods), (seen.control_plane.as_ref().filter(|_| !waits), &seen.pods)];
+    let missing = sets.into_iter().filter_map(|(set, pods)| {
         let set = set.filter(|set| !set.fact.recorded && !set.deleting)?;
         let mut names = (0..set.fact.replicas).map(|ordinal| format!("{}-{ordinal}", set.name));
         let name = names.find(|name| pods.iter().all(|pod| pod.name != *name))?;
-        Some(Missing { set, name, resources })
+        Some(Missing { set, name })
     });
     missing.collect()
 }
@@ -76,14 +74,38 @@ impl Missing<'_> {
         let Some(why) = of_pod(refusal) else {
             return self.without_claim(seen);
         };
-        let remedy = if why.contains("PodSecurity") {
-            "the pods need the Pod Security level baseline, or privileged for a hostPath".to_owned()
-        } else if why.contains("quota") || why.contains("usage per") || why.contains("ratio per") {
-            format!("set {}, or raise the limits of the namespace", self.resources)
-        } else {
-            "remove that cause".to_owned()
-        };
+        let remedy = self.remedy(seen, why).unwrap_or_else(|| "remove that cause".to_owned());
         Some(format!("pod {} is refused: {}; {remedy}", self.name, reconcile::redact(why, &[])))
+    }
+
+    /// The refusal of this pod as the successor of one that still runs, if it would outlast that one.
+    pub fn lasting_refusal(&self, seen: &Observed, why: &str) -> Option<RefusedSuccessor> {
+        let message = format!(
+            "pod {} is not restarted, because its successor would be refused: {}; {}",
+            self.name,
+            reconcile::redact(why, &[]),
+            self.remedy(seen, of_pod(Some(why))?)?
+        );
+        let revision = self.set.fact.update_revision.clone();
+        Shortage::parse(why)
+            .is_none_or(|shortage| !rollback::frees_enough(self.set, shortage))
+            .then_some(RefusedSuccessor { revision, message, again: seen.now + RETRY })
+    }
+
+    /// The remedy for Kubernetes' own checks. Other policies may treat a StatefulSet's pod differently from the manager's.
+    fn remedy(&self, seen: &Observed, why: &str) -> Option<String> {
+        if why.contains("PodSecurity") {
+            return Some(
+                "the pods need the Pod Security level baseline, or privileged for a hostPath".to_owned(),
+            );
+        }
+        let field = if self.set.name == seen.names().etcd() {
+            "spec.storage.etcd.resources"
+        } else {
+            "spec.resources"
+        };
+        let is_limit = why.contains("quota") || why.contains("usage per") || why.contains("ratio per");
+        is_limit.then(|| format!("set {field}, or raise the limits of the namespace"))
     }
 
     /// A StatefulSet creates the PVCs first. The manager may not create any, not even in a dry run.

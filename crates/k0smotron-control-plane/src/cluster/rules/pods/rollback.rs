@@ -72,7 +72,7 @@ pub struct Change<'a> {
 pub fn guard(change: Option<Change<'_>>, chosen: Template, held_back: bool) -> Template {
     let Some(change) = change.filter(|_| !go_template::stays(&chosen)) else { return chosen };
     let has_failed =
-        change.read::<Failed>(FAILED).is_some_and(|it| held_back || it.bars(&chosen, change.set));
+        read::<Failed>(change.set, FAILED).is_some_and(|it| held_back || it.bars(&chosen, change.set));
     // A restore has checked its Snapshot against the spec.
     if has_failed && !(change.seen.data_phase() == DataPhase::Starting && change.set.fact.replicas == 0) {
         return Template::of(change.set);
@@ -105,7 +105,7 @@ pub fn is_rolled_back(template: &Template) -> bool {
 
 /// The image that stays if the spec names none. One that has never run does not count, so that removing it heals.
 pub fn proven_image(seen: &Observed, set: &Seen<SetFact>) -> Option<String> {
-    let good = set.annotation(LAST_GOOD).and_then(|text| serde_json::from_str::<LastGood>(text).ok());
+    let good = read::<LastGood>(set, LAST_GOOD);
     let former = good.as_ref().and_then(|good| image(&good.body)).or(set.annotation(LAST_GOOD_IMAGE));
     let image = former.map(str::to_owned).or_else(|| set.fact.image())?;
     let is_missing =
@@ -115,25 +115,21 @@ pub fn proven_image(seen: &Observed, set: &Seen<SetFact>) -> Option<String> {
 
 /// Whether the spec still asks for a template that was rolled back.
 pub fn hides_a_mistake(seen: &Observed, wanted: &Wanted<'_>) -> bool {
-    Change::all(seen).any(|change| {
-        let Some(failed) = change.read::<Failed>(FAILED) else { return false };
-        let mut asked = Template::of(change.set);
-        [inputs::etcd(wanted), inputs::control_plane(wanted, seen.source.digest())].into_iter().any(
-            |inputs| {
-                asked.annotations.insert(INPUTS.to_owned(), inputs);
-                digest(&asked) == failed.digest
-            },
-        )
-    })
+    let of_control_plane = inputs::control_plane(wanted, seen.source.digest());
+    [(&seen.etcd, inputs::etcd(wanted)), (&seen.control_plane, of_control_plane)].into_iter().any(
+        |(set, inputs)| {
+            let Some(set) = set else { return false };
+            let mut asked = Template::of(set);
+            asked.annotations.insert(INPUTS.to_owned(), inputs);
+            read::<Failed>(set, FAILED).is_some_and(|failed| failed.digest == digest(&asked))
+        },
+    )
 }
 
-/// Whether an overdrawn quota would admit neither the control plane's next pod nor its rollback.
-pub fn is_ruled_out_by_quota(seen: &Observed) -> bool {
-    Change::of_control_plane(seen).is_some_and(|change| {
-        let known =
-            seen.refusal_in(change.set).and_then(Shortage::parse).zip(change.read::<LastGood>(LAST_GOOD));
-        known.is_some_and(|(shortage, good)| !shortage.admits_change(&good.body, &change.set.fact.template()))
-    })
+/// Whether a quota admits the present pods once one of them has the template of this StatefulSet.
+pub fn frees_enough(set: &Seen<SetFact>, shortage: Shortage<'_>) -> bool {
+    let next = set.fact.template();
+    shortage.admits_change(read::<LastGood>(set, LAST_GOOD).as_ref().map_or(&next, |good| &good.body), &next)
 }
 
 /// What to append to the problem of a pod that cannot start.
@@ -148,7 +144,7 @@ pub fn remedy(seen: &Observed) -> &'static str {
 
 /// Why a new template does not start, or did not.
 pub fn problem(seen: &Observed) -> Option<String> {
-    Change::all(seen).find_map(|change| match change.read::<Failed>(FAILED) {
+    Change::all(seen).find_map(|change| match read::<Failed>(change.set, FAILED) {
         Some(Failed { cause, .. }) => Some(format!(
             "{cause}; the last good pod template is back; correct the spec; a retry, or a change of the address, the CAs or the \
              data source, also needs a new value of the annotation k0smotron.io/restart-at, which for etcd begins with etcd/"
@@ -161,6 +157,10 @@ pub fn problem(seen: &Observed) -> Option<String> {
 pub fn timer(seen: &Observed) -> Option<Timestamp> {
     let pods = Change::all(seen).flat_map(Change::updated).filter(|pod| pod.fact.problem.is_some());
     pods.filter_map(|pod| pod.created?.checked_add(START_TIMEOUT).ok()).filter(|at| *at > seen.now).min()
+}
+
+fn read<T: DeserializeOwned>(set: &Seen<SetFact>, key: &str) -> Option<T> {
+    serde_json::from_str(set.annotation(key)?).ok()
 }
 
 fn digest(template: &Template) -> String {
@@ -198,10 +198,6 @@ impl<'a> Change<'a> {
         Self::of_etcd(seen).into_iter().chain(Self::of_control_plane(seen))
     }
 
-    fn read<T: DeserializeOwned>(self, key: &str) -> Option<T> {
-        serde_json::from_str(self.set.annotation(key)?).ok()
-    }
-
     fn updated(self) -> impl Iterator<Item = &'a Seen<PodFact>> {
         self.set.fact.updated(self.pods)
     }
@@ -212,7 +208,7 @@ impl<'a> Change<'a> {
             let live = is_replaced.then(|| without_records(Template::of(self.set)))?;
             return Some(LastGood { body: live.body, annotations: live.annotations });
         }
-        self.read(LAST_GOOD)
+        read(self.set, LAST_GOOD)
     }
 
     /// Whether the present template has served. Its pods may be restarting or hibernated just now.

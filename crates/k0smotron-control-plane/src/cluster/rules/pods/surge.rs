@@ -9,6 +9,7 @@ use super::rollback::{self, LAST_GOOD, START_TIMEOUT};
 use super::rollout::RESTART_AT_LATEST;
 use crate::cluster::model::facts::{PodFact, Seen, SetFact};
 use crate::cluster::model::observed::Observed;
+use crate::cluster::model::quota::Shortage;
 use crate::cluster::objects::template::{DATA_SOURCE, ENDPOINT, Template};
 
 /// Annotation of the StatefulSet: this rollout surges although the spec does not ask for it, so that a template that
@@ -34,14 +35,16 @@ pub fn check_ends(seen: &Observed, template: Option<&Template>) -> bool {
 /// Sets [`CHECK`] with a new template, and removes it when the first pod has that, or there is no room for a second.
 pub fn with_check(seen: &Observed, mut template: Template) -> Template {
     template.annotations.remove(CHECK);
-    let Some(set) = seen.control_plane.as_ref().map(|set| &set.fact) else { return template };
+    let Some(live @ Seen { fact: set, .. }) = &seen.control_plane else { return template };
     let is_open = if template.is_new {
         (template.annotations.contains_key(LAST_GOOD) || is_corrected(seen, &template)) && seen.ready() > 0
     } else {
         let is_done =
             set.updated(&seen.pods).any(|pod| pod.ordinal() == Some(0) && pod.fact.ready_since.is_some());
         let lacks_node = set.updated(&seen.pods).any(|pod| lacks_node(seen, pod));
-        let needs_its_room = seen.pod_refusal().is_some() && !rollback::is_ruled_out_by_quota(seen);
+        let shortage = seen.refusal_in(live).and_then(Shortage::parse);
+        let needs_its_room =
+            seen.pod_refusal().is_some() && shortage.is_none_or(|it| rollback::frees_enough(live, it));
         checks(seen) && !is_done && !lacks_node && !needs_its_room && set.replicas > 0
     };
     let is_exclusive =

@@ -1,11 +1,13 @@
 //! The invariants. They ask the world, and believe no condition.
 
 use cluster_api::conditions::find;
+use reconcile::Effect;
 use serde_json::Value;
 
-use super::kubernetes::{TYPO, mebibytes};
+use super::kubernetes::{TYPO, mebibytes, memory};
 use super::user::RESTART_AT;
 use super::world::{TICK, World};
+use crate::cluster::act::Action;
 use crate::cluster::model::data_record::DataPhase;
 use crate::cluster::model::facts::{PodFact, Seen};
 use crate::cluster::model::members::Member;
@@ -75,6 +77,16 @@ impl World {
             is_asked_to_stop || self.etcd.has_alarm || self.voters().count() == 1 || !before.is_running;
         self.require(after.is_running || may_stop, "the manager ends the quorum");
         after
+    }
+
+    /// Whether an effect deletes a Ready pod that the quota would admit neither as it is nor with its new template.
+    pub fn strands_a_pod(&self, effect: &Effect<Action>) -> bool {
+        let Effect::Delete { uid, .. } = effect else { return false };
+        self.pods().filter(|pod| pod.uid == *uid && pod.fact.ready_since.is_some()).any(|pod| {
+            let set = self.api.sets().find(|set| set.name == pod.stem()).unwrap();
+            let freed = self.processes[uid].memory.saturating_sub(memory(&set.fact.template()["spec"]));
+            self.is_overdrawn() && self.used_memory() - freed > self.memory_limit()
+        })
     }
 
     /// Each operation, and whether the world differs from what it asks for.
@@ -174,6 +186,7 @@ impl World {
     /// The faults end, and the user does only what the conditions say: invariants 2 to 5.
     pub fn settle(&mut self) {
         (self.bucket.outage_ends, self.manager.life) = (self.api.now, None);
+        self.lowered_quota = None;
         self.bring_back_ca();
         for _ in 0..12 {
             let is_fine = self

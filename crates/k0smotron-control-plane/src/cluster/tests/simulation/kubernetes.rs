@@ -70,13 +70,25 @@ impl World {
         self.processes[&pod.uid].node.is_some_and(|node| self.dead_nodes.contains_key(&node))
     }
 
+    pub fn used_memory(&self) -> u64 {
+        self.processes.values().map(|it| it.memory).sum()
+    }
+
+    pub fn memory_limit(&self) -> u64 {
+        self.lowered_quota.unwrap_or(BUDGET)
+    }
+
+    pub fn is_overdrawn(&self) -> bool {
+        self.budget == Budget::Quota && self.used_memory() > self.memory_limit()
+    }
+
     /// What the quota has against another pod with so much memory.
     pub fn refusal(&self, memory: u64) -> Option<String> {
-        let used: u64 = self.processes.values().map(|it| it.memory).sum();
-        (self.budget == Budget::Quota && used + memory > BUDGET).then(|| {
+        let (used, limit) = (self.used_memory(), self.memory_limit());
+        (self.budget == Budget::Quota && used + memory > limit).then(|| {
             format!(
                 "exceeded quota: memory, requested: requests.memory={memory}Mi, used: requests.memory={used}Mi, limited: \
-                 requests.memory={BUDGET}Mi"
+                 requests.memory={limit}Mi"
             )
         })
     }

@@ -10,9 +10,10 @@ use workload::Reach;
 
 use super::kubernetes::{NODES, memory};
 use super::world::World;
+use crate::cluster::decide;
 use crate::cluster::model::facts::{Seen, SetFact};
 use crate::cluster::model::names;
-use crate::cluster::model::observed::{MissingPods, Observed, WorkloadFacts};
+use crate::cluster::model::observed::{MissingPods, Observed, RefusedSuccessor, WorkloadFacts};
 use crate::cluster::model::placement::Host;
 use crate::cluster::model::space::Space;
 use crate::cluster::plan::{ClusterPlan, plan};
@@ -37,6 +38,7 @@ pub struct Manager {
     pub space: Space,
     pub turns: Turns,
     missing_pods: Option<MissingPods>,
+    refused_successor: Option<RefusedSuccessor>,
     /// The errors of the spec with this generation, and until when they count.
     trial: Option<(Option<i64>, Vec<ValidationError>, Timestamp)>,
 }
@@ -57,7 +59,7 @@ impl World {
     pub fn reconcile(&mut self) -> bool {
         let (seen, next) = self.plan(false);
         if next.disruptive
-            && self.manager.stale.is_some()
+            && (self.manager.stale.is_some() || self.is_overdrawn())
             && !self.plan(true).1.all_effects().eq(next.all_effects())
         {
             self.manager.due = Some(self.after(1));
@@ -70,11 +72,13 @@ impl World {
         };
         let (mut has_written, mut safety) = (false, self.safety());
         for effect in next.all_effects() {
+            let is_for_good = next.step.starts_with("Restart") && self.strands_a_pod(effect);
             if !self.carry_out(effect, &seen) {
                 continue;
             }
             has_written = true;
             safety = self.check_write(safety);
+            self.require(!is_for_good, "the manager restarts a pod whose successor is refused");
             self.manager.life = self.manager.life.map(|writes| writes - 1);
             if self.manager.life == Some(0) {
                 self.manager = Manager::default();
@@ -148,6 +152,13 @@ impl World {
         if Situation::holds_address(&seen) {
             followed::hold_address(&mut seen, self.accepted_spec.clone().unwrap());
         }
+        seen.refused_successor = self.manager.refused_successor.take().filter(|it| it.still_counts(&seen));
+        if is_live && seen.refused_successor.is_none() {
+            seen.refused_successor = decide::successor(&seen).and_then(|pod| {
+                pod.lasting_refusal(&seen, &self.refusal(memory(&pod.object(&seen)?.data["spec"]))?)
+            });
+        }
+        self.manager.refused_successor.clone_from(&seen.refused_successor);
         seen
     }
 

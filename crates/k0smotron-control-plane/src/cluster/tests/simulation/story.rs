@@ -72,6 +72,8 @@ pub enum Event {
     LoseCa,
     NodeDown(i32),
     NodesUp,
+    /// The quota falls below what the pods use, until the faults end.
+    LowerQuota,
     /// Jobs fail for so many seconds.
     BucketOutage(i64),
     /// The manager is killed after so many more writes.
@@ -124,7 +126,12 @@ impl Story {
             let theme = dice.pick(&themes);
             (dice.pick(theme), dice.pick(&[0, 5, 5, 10, 20, 35, 60, 150]))
         });
-        Self { seed, shape: Shape { replicas, members }, budget, events: events.collect() }
+        let mut events: Vec<_> = events.collect();
+        // It is drawn last, so that the stories of the other seeds stay as they are.
+        if budget == Budget::Quota && dice.pick(&[0, 1, 2, 3, 4, 5, 6, 7, 8, 9]) == 7 {
+            events.insert(dice.pick(&[0, 1, 2, 3]), (Event::LowerQuota, 0));
+        }
+        Self { seed, shape: Shape { replicas, members }, budget, events }
     }
 
     /// The story without the events that a failure does not need.

@@ -173,6 +173,7 @@ impl World {
                 self.run_database();
                 self.changed();
             }
+            Event::LowerQuota => self.lowered_quota = Some(self.used_memory().saturating_sub(1)),
             Event::BucketOutage(seconds) => self.bucket.outage_ends = self.after(seconds),
             Event::KillManager(writes) => self.manager.life = Some(writes),
             Event::StaleCaches => self.manager.stale = Some((Box::new(self.api.clone()), self.after(30))),

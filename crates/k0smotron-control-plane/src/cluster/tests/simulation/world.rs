@@ -26,6 +26,8 @@ pub const TICK: i64 = 5;
 pub struct World {
     pub seed: u64,
     pub budget: Budget,
+    /// The quota in MiB, while it is lower than usual.
+    pub lowered_quota: Option<u64>,
     pub bug: Option<Bug>,
     /// What the API server stores.
     pub api: Observed,
