@@ -26,7 +26,8 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
     if (is_first_start || hibernation::waits_for_etcd(seen, membership))
         && membership.pods.iter().all(is_starting)
     {
-        return Condition::new(type_, false, etcd_healthy::SCALING, "the members are waking up");
+        let state = if situation.loss.is_some() { "wait for their missing data" } else { "are waking up" };
+        return Condition::new(type_, false, etcd_healthy::SCALING, format!("the members {state}"));
     }
     if let MemberStep::Unknown(message) = membership.next() {
         return Condition::new(type_, ConditionStatus::Unknown, etcd_healthy::MEMBERSHIP_UNKNOWN, message);

@@ -62,6 +62,8 @@ fn pods_stop_on_pvcs_that_their_statefulset_has_created_again() {
     seen.etcd_pods.clear();
     let all = effects(&plan(&seen));
     assert!(is_missing(&seen) && all.len() == 2 && all.iter().all(|it| it.contains("Number(0)")), "{all:?}");
+    seen.control_plane.as_mut().unwrap().fact.replicas = 0;
+    assert_eq!(condition(&plan(&seen), "EtcdHealthy").message, "the members wait for their missing data");
     seen.claims[0].labels.insert(CLUSTER_UID.into(), seen.origin.uid.clone());
     assert!(!is_missing(&seen));
 }

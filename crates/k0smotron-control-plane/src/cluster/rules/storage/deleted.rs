@@ -74,9 +74,14 @@ impl Deleted<'_> {
         }
         // The Job that saves sqlite would have to mount the deleted PVC, which the scheduler refuses.
         let can_save = self.seen.storage().runs_etcd() && self.seen.spec.backup.is_some();
+        let next = if self.seen.etcd_pods.len() > 2 {
+            "delete one of their pods at a time, each when EtcdHealthy is True"
+        } else {
+            "delete their pods, and bind new PVCs to these volumes"
+        };
         format!(
             "PVCs {names} have been deleted; before any pod restarts, set persistentVolumeReclaimPolicy to Retain on their \
-             PersistentVolumes{}",
+             PersistentVolumes{}; then {next}",
             if can_save { ", and take a Snapshot" } else { "" }
         )
     }

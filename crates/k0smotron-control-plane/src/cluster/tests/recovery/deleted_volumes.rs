@@ -23,6 +23,7 @@ fn h98_deleted_volumes_are_reported_while_their_data_can_be_saved() {
             plan(&world.observed()).events.into_iter().find(|it| it.message.contains("Retain")).unwrap();
         assert!(event.warning);
         assert_eq!(event.message.contains("Snapshot"), spec == ETCD);
+        assert_eq!(event.message.contains("bind new PVCs"), spec == ON_CLAIM);
         for pod in world.seen.pods.iter_mut().chain(&mut world.seen.etcd_pods) {
             pod.fact.unready_since = pod.fact.ready_since.take();
         }
