@@ -276,7 +276,7 @@ impl<'a> Situation<'a> {
         self.member_step = match membership.next() {
             MemberStep::AddLearner(pod) => claims::stranger_in_the_way(self.seen, &pod)
                 .map_or(MemberStep::AddLearner(pod), MemberStep::Wait),
-            ref step @ MemberStep::Remove(ref member, _)
+            ref step @ (MemberStep::Remove(ref member, _) | MemberStep::MoveLeader(ref member))
                 if membership.disruption(step).is_some_and(|it| self.permit(it).is_err()) =>
             {
                 MemberStep::Wait(format!(

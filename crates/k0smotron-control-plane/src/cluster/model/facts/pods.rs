@@ -60,6 +60,11 @@ impl PodFact {
         self.node.is_none() && self.problem.is_some()
     }
 
+    /// Whether that is so, and the scheduler's message has this reason for some node.
+    pub(crate) fn is_unschedulable_for(&self, reason: &str) -> bool {
+        self.node.is_none() && self.problem.as_ref().is_some_and(|problem| problem.contains(reason))
+    }
+
     /// Whether a container has run and failed.
     pub fn has_exited(&self) -> bool {
         self.problem.as_ref().is_some_and(|problem| problem.contains("(exit code "))

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
+use k0s::quorum;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -34,6 +35,11 @@ const FINAL: [&str; 3] = [ENDPOINT, TRUSTED_CAS, DATA_SOURCE];
 const LARGEST: usize = 128 << 10;
 /// The kubelet has tried three times to pull an image by then, and the scheduler has found a node if one is free.
 pub const START_TIMEOUT: SignedDuration = SignedDuration::from_mins(1);
+/// The scheduler's words for a node that is full, and for one that is cordoned.
+pub const NO_ROOM: &str = "Insufficient";
+pub const CORDONED: &str = "unschedulable";
+/// The fields of a pod that rule out nodes.
+const PLACEMENT: [&str; 4] = ["nodeSelector", "affinity", "tolerations", "topologySpreadConstraints"];
 
 #[derive(Serialize, Deserialize)]
 struct LastGood {
@@ -81,13 +87,16 @@ pub fn guard(change: Option<Change<'_>>, chosen: Template, held_back: bool) -> T
     let Some(good) = change.last_good(next.is_new).filter(|good| change.can_return(&next, good)) else {
         let former =
             if change.has_worked() { change.set.fact.image() } else { proven_image(change.seen, change.set) };
-        let former = former.filter(|former| image(&next.body) != Some(former));
+        // The record also says that this template has not worked yet, which nothing else shows once its pods are gone.
+        let is_on_trial = change.seen.status.version.is_some()
+            && (next.is_new || change.has_record() && !change.has_worked());
+        let former = former.filter(|former| is_on_trial || image(&next.body) != Some(former));
         next.annotations.extend(former.map(|image| (LAST_GOOD_IMAGE.to_owned(), image)));
         return next;
     };
     let is_down = mode::is_down(change.seen)
         || change.pods.iter().all(|pod| pod.deleting || pod.fact.ready_since.is_none());
-    if let Some(cause) = change.failure().filter(|_| is_down && !next.is_new) {
+    if let Some(cause) = change.failure(&good).filter(|_| is_down && !next.is_new) {
         let LastGood { body, mut annotations } = good;
         let failed = Failed { digest: digest(&next), cause, restart: restart(&next).clone() };
         annotations.insert(FAILED.to_owned(), json!(failed).to_string());
@@ -149,7 +158,7 @@ pub fn problem(seen: &Observed) -> Option<String> {
             "{cause}; the last good pod template is back; correct the spec; a retry, or a change of the address, the CAs or the \
              data source, also needs a new value of the annotation k0smotron.io/restart-at, which for etcd begins with etcd/"
         )),
-        None => change.set.annotation(LAST_GOOD).and(change.failure()),
+        None => change.failure(&read(change.set, LAST_GOOD)?),
     })
 }
 
@@ -211,9 +220,13 @@ impl<'a> Change<'a> {
         read(self.set, LAST_GOOD)
     }
 
+    fn has_record(self) -> bool {
+        self.set.annotation(LAST_GOOD).or(self.set.annotation(LAST_GOOD_IMAGE)).is_some()
+    }
+
     /// Whether the present template has served. Its pods may be restarting or hibernated just now.
     fn has_worked(self) -> bool {
-        let is_on_trial = self.set.annotation(LAST_GOOD).or(self.set.annotation(LAST_GOOD_IMAGE)).is_some()
+        let is_on_trial = self.has_record()
             || self.seen.refusal_in(self.set).is_some()
             || self.pods.len() > self.newest().count()
             || self.newest().any(|pod| has_crashed(pod) || pod.fact.lacks_image());
@@ -241,30 +254,56 @@ impl<'a> Change<'a> {
             && started.all(|pod| version.is_some() && minor(&pod.fact.image) == version)
     }
 
-    /// A pod that fails because of its template, and how.
-    fn failure(self) -> Option<String> {
+    /// A pod that fails where one of the `good` template would not, and how.
+    fn failure(self, good: &LastGood) -> Option<String> {
         // A pod that is ending still counts against a quota.
         let is_down = self.pods.iter().all(|pod| !pod.deleting && pod.fact.ready_since.is_none());
         if let Some(why) = self.seen.refusal_in(self.set).filter(|_| is_down) {
             return Some(format!("the next pod of {} is refused: {why}", self.set.name));
         }
+        let (former, present) = (&good.body["spec"], &self.set.fact.template()["spec"]);
+        let is_placed_alike = PLACEMENT.iter().all(|field| former[field] == present[field]);
+        let is_held_up = |pod: &Seen<PodFact>| {
+            self.seen.placement.stranded_since(pod).is_some()
+                || (is_placed_alike && self.waits_for_node(&pod.fact))
+        };
+        let lacks_peers = self.set.name == self.seen.names().etcd()
+            && self.pods.iter().filter(|pod| !is_held_up(pod)).count() < quorum(self.pods.len());
+        let displaces_etcd = main_container(former)["resources"] != main_container(present)["resources"]
+            && self.etcd_lacks_room();
         let deadline = SignedDuration::from_secs(self.seen.spec.progress_deadline_seconds().into());
         let pod = self.updated().find(|pod| {
             let timeout = if pod.fact.lacks_image() { START_TIMEOUT } else { deadline };
-            let is_late = pod.created.is_some_and(|at| self.seen.now.duration_since(at) >= timeout);
+            let is_late = pod.created.is_some_and(|at| self.seen.now.duration_since(at) >= timeout)
+                && !(lacks_peers && pod.fact.running_since.is_some());
             let was_ready = |it: &Seen<PodFact>| {
                 it.fact.ready_since.is_some() && it.fact.ready_since <= pod.created.max(pod.fact.last_attempt)
             };
             (has_crashed(pod) || is_late)
                 && pod.fact.ready_since.is_none()
                 && !script::found_no_data(pod)
-                && self.seen.placement.stranded_since(pod).is_none()
+                && !is_held_up(pod)
                 && (self.needs.is_empty()
                     || pod.fact.lacks_image()
                     || pod.fact.is_unschedulable()
+                    || (displaces_etcd && is_late)
                     || self.needs.iter().any(was_ready))
         })?;
-        let why = pod.fact.last_failure.as_deref().or(pod.fact.cause()).unwrap_or("it is not Ready in time");
+        let otherwise =
+            if displaces_etcd { "its requests leave no room for etcd" } else { "it is not Ready in time" };
+        let why = pod.fact.last_failure.as_deref().or(pod.fact.cause()).unwrap_or(otherwise);
         Some(format!("{} cannot start: {why}", pod.name))
+    }
+
+    /// Whether a pod finds no node because some are down or cordoned, such as the one with its volume.
+    fn waits_for_node(self, pod: &PodFact) -> bool {
+        let is_down = self.seen.placement.down > 0 && pod.is_unschedulable_for("untolerated taint");
+        (is_down || pod.is_unschedulable_for(CORDONED)) && !pod.is_unschedulable_for(NO_ROOM)
+    }
+
+    fn etcd_lacks_room(self) -> bool {
+        let refusal = self.seen.etcd.as_ref().and_then(|etcd| self.seen.refusal_in(etcd));
+        refusal.and_then(Shortage::parse).is_some()
+            || self.needs.iter().any(|pod| pod.fact.is_unschedulable_for(NO_ROOM))
     }
 }

@@ -242,7 +242,11 @@ impl Rules<'_> {
             None if claims::with_data(seen).any(|it| !it.deleting && is_restored(seen, it)) => {
                 Recovery::default()
             }
-            None => Recovery::record(record.serving()),
+            // A cluster that returns to its volumes has no status, so only the Snapshot tells which version wrote them.
+            None => Recovery::record(DataRecord {
+                moved_with: record.last_move(&seen.origin).map(str::to_owned),
+                ..record.serving()
+            }),
         }
     }
 

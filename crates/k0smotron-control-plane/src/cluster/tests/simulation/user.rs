@@ -128,8 +128,7 @@ impl World {
                 self.annotate(REINITIALIZE, "");
                 self.edit(&json!({"restore": null}));
             }
-            // A cluster that returns without having served finds its old volumes, and no version to check the spec against.
-            Event::Move => self.user.moves = self.api.status.version.is_some(),
+            Event::Move => self.user.moves = true,
             Event::NewCas => self.user.former_ca = self.ca(),
             Event::RotateKeys => {
                 let generation = self.api.spec.key_generation().unwrap_or_default() + 1;

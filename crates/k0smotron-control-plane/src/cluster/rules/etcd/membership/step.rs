@@ -120,7 +120,9 @@ impl Membership {
     /// What a step needs a permit for.
     pub(in crate::cluster) fn disruption(&self, step: &MemberStep) -> Option<Disruption> {
         match step {
-            MemberStep::Remove(member, _) if self.has_durable_data(&member.name) => {
+            MemberStep::Remove(member, _) | MemberStep::MoveLeader(member)
+                if self.has_durable_data(&member.name) =>
+            {
                 Some(Disruption::RemoveMember)
             }
             MemberStep::Remove(..) | MemberStep::DeleteClaim(_) | MemberStep::DeletePod(_) => {

@@ -167,3 +167,31 @@ fn after_a_rollback_a_change_without_a_way_back_waits_for_the_annotation() {
     seen.origin.annotations.insert("k0smotron.io/restart-at".into(), "now".into());
     assert!(!returns(seen));
 }
+
+#[test]
+fn a_pod_that_waits_for_a_node_out_of_service_says_nothing_about_its_template() {
+    const DOWN: &str = "1 node(s) had untolerated taint(s)";
+    for (change, why, down, is_rolled_back) in [
+        (TYPO, DOWN, 1, false),
+        (TYPO, "1 node(s) were unschedulable", 0, false),
+        (TYPO, DOWN, 0, true),
+        (TYPO, "1 node(s) had untolerated taint(s), 2 Insufficient memory", 1, true),
+        ("\npodTemplate: {spec: {nodeSelector: {pool: mistyped}}}", DOWN, 1, true),
+    ] {
+        let mut seen = later(broken(&[IN_PLACE, change].concat(), why), 600);
+        (seen.pods[0].fact.node, seen.placement.down) = (None, down);
+        assert_eq!(returns(seen), is_rolled_back, "{change} {why}");
+    }
+}
+
+#[test]
+fn requests_that_leave_no_room_for_etcd_are_rolled_back() {
+    for (change, is_rolled_back) in [("\nresources: {requests: {memory: 9Gi}}", true), (TYPO, false)] {
+        let mut seen = later(broken(&[IN_PLACE, change].concat(), ""), 600);
+        seen.pods[0].fact.problem = None;
+        for PodFact { ready_since, node, problem, .. } in seen.etcd_pods.iter_mut().map(|pod| &mut pod.fact) {
+            (*ready_since, *node, *problem) = (None, None, Some("3 Insufficient memory".into()));
+        }
+        assert_eq!(returns(seen), is_rolled_back, "{change}");
+    }
+}
