@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::net::IpAddr;
 
 use jiff::Timestamp;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, OwnerReference};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, ObjectMeta, OwnerReference};
 use kube::ResourceExt as _;
 use kube::api::DynamicObject;
 use serde::{Deserialize, Serialize};
@@ -96,7 +96,7 @@ pub fn set(object: DynamicObject) -> anyhow::Result<SetFact> {
     template.shrink_to_fit();
     let is_ours = object.annotations().contains_key(LAYOUT) && !object.annotations().contains_key(TAKEN_OVER);
     Ok(SetFact {
-        replicas: number(&spec["replicas"]),
+        replicas: i32::deserialize(&spec["replicas"]).unwrap_or_default(),
         template,
         claims: spec["volumeClaimTemplates"].to_string(),
         current: status["observedGeneration"].as_i64() == object.metadata.generation,
@@ -138,20 +138,16 @@ impl ServiceFact {
 #[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
 pub fn service(object: DynamicObject) -> anyhow::Result<ServiceFact> {
     let (spec, status) = (&object.data["spec"], &object.data["status"]);
-    let ports = spec["ports"].as_array().into_iter().flatten();
+    let ports = list(&spec["ports"]);
     let node_port = |port: &Value| {
         let number = u16::try_from(port["nodePort"].as_u64()?).ok()?;
         Some((port["name"].as_str()?.to_owned(), number))
     };
-    let ips = spec["clusterIPs"].as_array().into_iter().flatten().filter_map(|ip| ip.as_str());
+    let ips = list(&spec["clusterIPs"]).filter_map(Value::as_str);
     let cluster_ips: Vec<_> =
         ips.filter(|ip| !ip.is_empty() && *ip != "None").map(ToOwned::to_owned).collect();
-    let ingress = status["loadBalancer"]["ingress"].as_array().map_or(&[][..], Vec::as_slice);
-    let mut balancers: Vec<_> = ingress
-        .iter()
-        .filter_map(|one| one["ip"].as_str().or_else(|| one["hostname"].as_str()))
-        .map(ToOwned::to_owned)
-        .collect();
+    let address = |one: &Value| one["ip"].as_str().or(one["hostname"].as_str()).map(ToOwned::to_owned);
+    let mut balancers: Vec<_> = list(&status["loadBalancer"]["ingress"]).filter_map(address).collect();
     // A dual-stack load balancer lists one address per family, in any order.
     balancers.sort_by_key(|address| {
         let is_address = address.parse::<IpAddr>().is_ok();
@@ -179,11 +175,7 @@ pub struct ConfigMapFact {
 pub fn config_map(object: DynamicObject) -> anyhow::Result<ConfigMapFact> {
     let Some(data) = object.data["data"].as_object() else { return Ok(ConfigMapFact::default()) };
     let members = data.get("members.json").map(text);
-    let keys = if members.is_some() {
-        data.keys().filter(|key| *key != "members.json").cloned().collect()
-    } else {
-        Vec::new()
-    };
+    let keys = data.keys().filter(|key| members.is_some() && *key != "members.json").cloned().collect();
     let blocks_move = object.annotations().contains_key(cluster_api::names::ANNOTATION_BLOCK_MOVE);
     Ok(ConfigMapFact {
         members,
@@ -219,9 +211,8 @@ pub struct ClaimFact {
 #[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
 pub fn claim(object: DynamicObject) -> anyhow::Result<ClaimFact> {
     let (spec, status) = (&object.data["spec"], &object.data["status"]);
-    let condition = |type_: &str| {
-        status["conditions"].as_array()?.iter().find(|one| one["type"] == type_ && one["status"] == "True")
-    };
+    let condition =
+        |type_: &str| list(&status["conditions"]).find(|one| one["type"] == type_ && one["status"] == "True");
     let error = condition("ControllerResizeError").or_else(|| condition("NodeResizeError"));
     // Provisioners name a volume after the uid of its PVC.
     let is_provisioned = |volume: &str| {
@@ -291,12 +282,10 @@ fn is_ipv6(address: &str) -> bool {
 #[allow(clippy::unnecessary_wraps, clippy::needless_pass_by_value)] // the signature that a cache needs
 pub fn node(object: DynamicObject) -> anyhow::Result<NodeFact> {
     let status = &object.data["status"];
-    let ready = status["conditions"].as_array().into_iter().flatten().find(|one| one["type"] == "Ready");
-    let addresses = status["addresses"].as_array().map_or(&[][..], Vec::as_slice);
+    let ready = list(&status["conditions"]).find(|one| one["type"] == "Ready");
     let of = |type_: &str, fits: fn(&str) -> bool| {
-        let all =
-            addresses.iter().filter(|one| one["type"] == type_).filter_map(|one| one["address"].as_str());
-        all.into_iter().find(|address| !address.is_empty() && fits(address)).map(ToOwned::to_owned)
+        let all = list(&status["addresses"]).filter(|one| one["type"] == type_);
+        all.map(|one| text(&one["address"])).find(|address| !address.is_empty() && fits(address))
     };
     let outside = |fits: fn(&str) -> bool| {
         of("ExternalIP", fits).or_else(|| of("ExternalDNS", |_| true)).or_else(|| of("InternalIP", fits))
@@ -344,22 +333,9 @@ pub struct Seen<F: ?Sized> {
 impl<F: Clone> Seen<F> {
     /// From an entry of a watch cache.
     pub fn of(entry: &reconcile::Entry<F>) -> Self {
-        let controller = entry.owners().iter().find(|owner| owner.controller == Some(true));
-        let annotations = entry.annotations().iter().filter(|(key, _)| key.starts_with(OURS));
-        Self {
-            name: entry.name().to_owned(),
-            uid: entry.uid().to_owned(),
-            version: entry.version().to_owned(),
-            created: entry.created(),
-            deleting: entry.deleting(),
-            labels: entry.labels().to_map(),
-            annotations: annotations.map(|(key, value)| (key.to_owned(), value.to_owned())).collect(),
-            owners: entry.owners().to_vec(),
-            controller: controller.map(|owner| owner.uid.clone()),
-            controller_name: controller.map(|owner| format!("{} {}", owner.kind, owner.name)),
-            cluster: controller.and_then(hosted_cluster),
-            fact: entry.fact.clone(),
-        }
+        let mut seen = Self::with_metadata(entry.meta(), entry.fact.clone());
+        seen.annotations.retain(|key, _| key.starts_with(OURS));
+        seen
     }
 }
 
@@ -375,19 +351,24 @@ pub fn hosted_cluster(owner: &OwnerReference) -> Option<String> {
 impl<F> Seen<F> {
     /// From an object that no cache has.
     pub fn uncached(object: &impl kube::Resource, fact: F) -> Self {
-        let controller = object.owner_references().iter().find(|owner| owner.controller == Some(true));
+        Self::with_metadata(object.meta().clone(), fact)
+    }
+
+    fn with_metadata(metadata: ObjectMeta, fact: F) -> Self {
+        let owners = metadata.owner_references.unwrap_or_default();
+        let controller = owners.iter().find(|owner| owner.controller == Some(true));
         Self {
-            name: object.name_any(),
-            uid: object.uid().unwrap_or_default(),
-            version: object.resource_version().unwrap_or_default(),
-            created: object.creation_timestamp().map(|time| time.0),
-            deleting: object.meta().deletion_timestamp.is_some(),
-            labels: object.labels().clone(),
-            annotations: object.annotations().clone(),
-            owners: object.owner_references().to_vec(),
+            name: metadata.name.unwrap_or_default(),
+            uid: metadata.uid.unwrap_or_default(),
+            version: metadata.resource_version.unwrap_or_default(),
+            created: metadata.creation_timestamp.map(|time| time.0),
+            deleting: metadata.deletion_timestamp.is_some(),
+            labels: metadata.labels.unwrap_or_default(),
+            annotations: metadata.annotations.unwrap_or_default(),
             controller: controller.map(|owner| owner.uid.clone()),
             controller_name: controller.map(|owner| format!("{} {}", owner.kind, owner.name)),
             cluster: controller.and_then(hosted_cluster),
+            owners,
             fact,
         }
     }
@@ -412,8 +393,9 @@ fn text(value: &Value) -> String {
     value.as_str().unwrap_or_default().to_owned()
 }
 
-fn number(value: &Value) -> i32 {
-    value.as_i64().and_then(|number| i32::try_from(number).ok()).unwrap_or_default()
+/// The items of a list; none if it is absent.
+pub(in crate::cluster) fn list(value: &Value) -> impl Iterator<Item = &Value> {
+    value.as_array().into_iter().flatten()
 }
 
 fn time(value: &Value) -> Option<Timestamp> {

@@ -6,7 +6,7 @@ use cluster_api::names::LABEL_CLUSTER_NAME;
 use cluster_api::tracking::is_tracking;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use kube::api::DynamicObject;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::names::Names;
 
@@ -62,11 +62,6 @@ impl Component {
             Self::Telemetry => "telemetry",
         }
     }
-
-    /// The value of the older label `component`.
-    fn side(self) -> &'static str {
-        if self == Self::Etcd { "etcd" } else { "cluster" }
-    }
 }
 
 /// The metadata of the cluster that its objects are built from.
@@ -106,13 +101,10 @@ pub struct FromGo {
 impl Origin {
     /// The labels of an object. Those of the user are copied first, so that they cannot replace ours.
     pub fn labels(&self, component: Component) -> BTreeMap<String, String> {
-        let mut labels: BTreeMap<_, _> = self
-            .labels
-            .iter()
-            .filter(|(key, _)| !key.starts_with(OURS) && !is_tracking(key))
-            .map(|(k, v)| (k.clone(), v.clone()))
-            .collect();
-        labels.extend(self.selector(component.side()));
+        let mut labels = self.labels.clone();
+        labels.retain(|key, _| !key.starts_with(OURS) && !is_tracking(key));
+        // The older label `component` has only these two values.
+        labels.extend(self.selector(if component == Component::Etcd { "etcd" } else { "cluster" }));
         labels.insert(COMPONENT.to_owned(), component.as_str().to_owned());
         labels.insert(CLUSTER_UID.to_owned(), self.uid.clone());
         labels
@@ -158,11 +150,9 @@ impl Origin {
     /// balancers (H-6).
     pub fn service_annotations(&self) -> BTreeMap<String, String> {
         const NOT_COPIED: [&str; 2] = [OURS, "cluster.x-k8s.io/"];
-        self.annotations
-            .iter()
-            .filter(|(key, _)| !NOT_COPIED.iter().any(|prefix| key.starts_with(prefix)) && !is_tracking(key))
-            .map(|(key, value)| (key.clone(), value.clone()))
-            .collect()
+        let mut copied = self.annotations.clone();
+        copied.retain(|key, _| !NOT_COPIED.iter().any(|prefix| key.starts_with(prefix)) && !is_tracking(key));
+        copied
     }
 
     /// Whether this is the uid of the cluster or of its root owner.
@@ -192,6 +182,11 @@ impl Origin {
     /// A generated object: metadata, and the members of `body` beside it.
     pub fn object(&self, kind: (&str, &str), name: &str, component: Component, body: Value) -> DynamicObject {
         self.object_with(kind, name, self.labels(component), BTreeMap::new(), body)
+    }
+
+    /// A generated ConfigMap.
+    pub(crate) fn config_map(&self, name: &str, component: Component, data: &Value) -> DynamicObject {
+        self.object(("v1", "ConfigMap"), name, component, json!({"data": data}))
     }
 
     /// A generated Secret, with the label that the watch selects.

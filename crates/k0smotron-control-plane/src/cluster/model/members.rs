@@ -75,10 +75,8 @@ impl Database {
 
 /// The error message of etcd in the body of an answer.
 pub(crate) fn error_message(body: &str) -> String {
-    let body_as_json = serde_json::from_str::<Value>(body).ok();
-    let message =
-        body_as_json.as_ref().and_then(|value| value["message"].as_str().or(value["error"].as_str()));
-    message.unwrap_or(body).to_owned()
+    let json: Value = serde_json::from_str(body).unwrap_or_default();
+    json["message"].as_str().or(json["error"].as_str()).unwrap_or(body).to_owned()
 }
 
 #[derive(Deserialize)]
@@ -94,18 +92,16 @@ struct Header {
     cluster_id: String,
 }
 
-#[derive(Deserialize)]
-#[serde(rename_all = "camelCase")]
+#[derive(Default, Deserialize)]
+#[serde(rename_all = "camelCase", default)]
 struct Listed {
-    #[serde(rename = "ID", default)]
+    #[serde(rename = "ID")]
     id: String,
-    #[serde(default)]
     name: String,
-    #[serde(rename = "peerURLs", default)]
+    #[serde(rename = "peerURLs")]
     peer_urls: Vec<String>,
-    #[serde(rename = "clientURLs", default)]
+    #[serde(rename = "clientURLs")]
     client_urls: Vec<String>,
-    #[serde(default)]
     is_learner: bool,
 }
 

@@ -205,11 +205,7 @@ pub fn mount_volume(path: &str) -> String {
     let cut: String = lower.trim_matches('-').chars().take(LABEL_LIMIT - HASH_DIGITS - 1).collect();
     let hash = hex::encode(sha2::Sha256::digest(path));
     let cut = cut.trim_matches('-');
-    if cut.is_empty() {
-        format!("mount-{}", &hash[..HASH_DIGITS])
-    } else {
-        format!("{cut}-{}", &hash[..HASH_DIGITS])
-    }
+    format!("{}-{}", if cut.is_empty() { "mount" } else { cut }, &hash[..HASH_DIGITS])
 }
 
 #[cfg(test)]

@@ -121,21 +121,19 @@ impl Record {
     /// Initial members may start as `new` also after the others. They cannot create a second cluster, because they are
     /// fewer than half, and because etcd refuses to start a member as `new` that the others have already met.
     pub fn files(&self, peers: &str) -> BTreeMap<String, String> {
-        let urls = |names: Vec<&String>| {
+        let file = |state: &str, names: Vec<&String>| {
             let url = |name: &&String| format!("{name}=https://{name}.{peers}:2380");
-            names.iter().map(url).collect::<Vec<_>>().join(",")
+            format!("{state}\n{}\n", names.iter().map(url).collect::<Vec<_>>().join(","))
         };
         let all = || self.members.iter().map(|member| &member.name);
         let initial = |member: &RecordedMember| match self.phase {
-            Phase::Bootstrapping => Some(format!("new\n{}\n", urls(all().collect()))),
+            Phase::Bootstrapping => Some(file("new", all().collect())),
             Phase::Running if member.starts_with.is_empty() => None,
-            Phase::Running => Some(format!("new\n{}\n", urls(member.starts_with.iter().collect()))),
+            Phase::Running => Some(file("new", member.starts_with.iter().collect())),
         };
         let initial = self.members.iter().filter_map(|member| Some((member.name.clone(), initial(member)?)));
-        let joining = self.joining.iter().map(|joining| {
-            let all = urls(all().chain([&joining.name]).collect());
-            (joining.name.clone(), format!("existing\n{all}\n"))
-        });
+        let learner = self.joining.iter().map(|learner| &learner.name);
+        let joining = learner.map(|name| (name.clone(), file("existing", all().chain([name]).collect())));
         initial.chain(joining).collect()
     }
 }

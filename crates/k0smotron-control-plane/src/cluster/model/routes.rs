@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::attempt::Attempt;
-use super::facts::Seen;
+use super::facts::{Seen, list};
 use super::names::Names;
 
 /// Users can edit routes, and each host name is compared with all others. Those in use come first.
@@ -148,10 +148,6 @@ pub fn route(object: DynamicObject) -> anyhow::Result<RouteFact> {
         }
     }
     Ok(fact)
-}
-
-fn list(value: &Value) -> impl Iterator<Item = &Value> {
-    value.as_array().into_iter().flatten()
 }
 
 #[cfg(test)]

@@ -120,11 +120,9 @@ impl<'a> Storage<'a> {
 
     /// The CAs, and the key pair for service accounts.
     pub fn cas(self) -> Vec<CertificateType> {
-        let of_etcd = self.runs_etcd().then_some(CertificateType::Etcd);
-        [CertificateType::Ca, CertificateType::Proxy, CertificateType::Sa]
-            .into_iter()
-            .chain(of_etcd)
-            .collect()
+        let mut all = vec![CertificateType::Ca, CertificateType::Proxy, CertificateType::Sa];
+        all.extend(self.runs_etcd().then_some(CertificateType::Etcd));
+        all
     }
 
     /// The part of it that cannot change. Other releases compare these texts.
@@ -182,12 +180,11 @@ impl Source {
     pub(in crate::cluster) fn of(credentials: Option<&Credentials>) -> Self {
         match credentials {
             None => Self::None,
-            Some(Credentials::DataSource(text))
-                if k0s::is_local_source(&pki::secret_text(text.as_bytes()).unwrap_or_default()) =>
-            {
-                Self::InPod(workload::digest(text.as_bytes()))
+            Some(Credentials::DataSource(text)) => {
+                let is_local = k0s::is_local_source(&pki::secret_text(text.as_bytes()).unwrap_or_default());
+                let digest = workload::digest(text.as_bytes());
+                if is_local { Self::InPod(digest) } else { Self::Known(digest) }
             }
-            Some(Credentials::DataSource(text)) => Self::Known(workload::digest(text.as_bytes())),
             Some(Credentials::Etcd(contents)) => Self::Known(data_digest(
                 ETCD_FILES.into_iter().zip(contents.iter().map(|content| &*content.0)),
             )),

@@ -160,14 +160,12 @@ impl<'a> Wanted<'a> {
         let (tag, version) = tag(spec, running, operator, &mut errors);
         let newly_chosen = unpacked::newly_chosen(&origin, spec, &version, running, operator);
         let runs = running.image.map(|image| Image::of(image).name);
-        let name = unpacked::repository(origin.unpacked_image().or(newly_chosen), runs, &version)
-            .map_or_else(|| operator.image(K0S_IMAGE), str::to_owned);
+        let or_default =
+            |own: Option<&str>, default: &str| own.map_or_else(|| operator.image(default), str::to_owned);
+        let repository = unpacked::repository(origin.unpacked_image().or(newly_chosen), runs, &version);
+        let name = or_default(repository, K0S_IMAGE);
         let mut image = spec.own_image().map_or(Image { name: &name, tag: None, digest: None }, Image::of);
         image.tag.get_or_insert(&tag);
-        let etcd_image = match (spec.own_etcd_image(), running.etcd_image) {
-            (Some(image), _) | (None, Some(image)) => image.to_owned(),
-            (None, None) => operator.image(ETCD_IMAGE),
-        };
         let routing = spec.routing();
         errors.extend(routing.and_then(|routing| routing.version_error(&version)));
         // It would point the Service `kubernetes` at the gateway instead of the proxy on each worker.
@@ -185,22 +183,14 @@ impl<'a> Wanted<'a> {
             .map_err(|error| errors.push(flag_error(spec, &error)))
             .unwrap_or_default();
         let config = config(spec).map_err(|error| errors.push(error)).ok();
-        let data = data(spec);
         let source = if running.source_in_pod { Source::InPod(String::new()) } else { Source::None };
         let data_name = data_name(spec, &names);
-        let volumes = volumes(spec);
         let Some(config) = config.filter(|_| errors.is_empty()) else { return Err(errors) };
         let own_proxy = routing.and_then(|routing| routing.proxy?.image.clone()).filter(|it| !it.is_empty());
         let proxy_image = own_proxy.unwrap_or_else(|| config.in_repository(&operator.image(PROXY_IMAGE)));
-        let domain = operator.cluster_domain.clone();
         let monitoring_images = spec.monitoring_images().map(|[prometheus, proxy]| {
-            [
-                prometheus.map_or_else(|| operator.image(PROMETHEUS_IMAGE), str::to_owned),
-                proxy.map_or_else(
-                    || operator.image(&format!("docker.io/library/{METRICS_PROXY_IMAGE}")),
-                    str::to_owned,
-                ),
-            ]
+            let default_proxy = format!("docker.io/library/{METRICS_PROXY_IMAGE}");
+            [or_default(prometheus, PROMETHEUS_IMAGE), or_default(proxy, &default_proxy)]
         });
         let (manager_namespace, api_client_namespaces) = match spec.hosting_kubeconfig() {
             None => (operator.namespace.clone(), operator.api_client_namespaces.clone()),
@@ -213,7 +203,7 @@ impl<'a> Wanted<'a> {
             version,
             image: image.to_string(),
             image_to_record: newly_chosen.map(str::to_owned),
-            etcd_image,
+            etcd_image: or_default(spec.own_etcd_image().or(running.etcd_image), ETCD_IMAGE),
             proxy_image,
             monitoring_images,
             flags,
@@ -222,9 +212,9 @@ impl<'a> Wanted<'a> {
             config,
             data_name,
             storage: Storage::of(spec, &source),
-            data,
-            volumes,
-            domain,
+            data: data(spec),
+            volumes: volumes(spec),
+            domain: operator.cluster_domain.clone(),
             manager_namespace,
             api_client_namespaces,
         })
@@ -273,12 +263,10 @@ impl<'a> Wanted<'a> {
     /// The value of the annotation that asks for a restart of the control plane pods, and the one for the etcd pods. A
     /// new value, whatever it is, restarts them.
     pub fn restart_at(&self) -> (Option<&str>, Option<&str>) {
-        match self.origin.annotations.get("k0smotron.io/restart-at").map(|value| value.trim()) {
-            None | Some("") => (None, None),
-            Some(value) => match value.strip_prefix("etcd/") {
-                Some(etcd) => (None, Some(etcd)),
-                None => (Some(value), None),
-            },
+        let value = self.origin.annotations.get("k0smotron.io/restart-at").map_or("", |value| value.trim());
+        match value.strip_prefix("etcd/") {
+            Some(etcd) => (None, Some(etcd)),
+            None => (Some(value).filter(|value| !value.is_empty()), None),
         }
     }
 }
@@ -345,10 +333,8 @@ fn data(spec: &HostedControlPlaneSpec) -> DataVolume {
         PersistenceType::EmptyDir | PersistenceType::Unknown(_) => DataVolume::EmptyDir,
         PersistenceType::HostPath(path) => DataVolume::HostPath(path.to_owned()),
         PersistenceType::Claim => {
-            let persistence = spec.persistence.as_ref();
-            let claim = persistence.and_then(|persistence| persistence.persistent_volume_claim.as_ref());
-            let claim = claim.and_then(|claim| claim.spec.clone()).unwrap_or_default();
-            DataVolume::Claim(canonical(serde_json::to_value(claim).unwrap_or_default()))
+            let claim = spec.persistence.as_ref().and_then(|it| it.persistent_volume_claim.as_ref());
+            DataVolume::Claim(canonical(json!(claim.and_then(|it| it.spec.clone()).unwrap_or_default())))
         }
     }
 }
@@ -356,13 +342,12 @@ fn data(spec: &HostedControlPlaneSpec) -> DataVolume {
 fn volumes(spec: &HostedControlPlaneSpec) -> Vec<UserVolume> {
     let mut all = Vec::new();
     for manifest in &spec.manifests {
-        let volume = canonical(serde_json::to_value(manifest).unwrap_or_default());
         let name = manifest.name.clone();
         let path = format!("/var/lib/k0s/manifests/{name}");
-        all.push(UserVolume { path, read_only: true, volume, name });
+        all.push(UserVolume { path, read_only: true, volume: canonical(json!(manifest)), name });
     }
     for mount in &spec.mounts {
-        let mut volume = canonical(serde_json::to_value(&mount.source).unwrap_or_default());
+        let mut volume = canonical(json!(mount.source));
         let name = mount_volume(&mount.path);
         volume["name"] = json!(name);
         let read_only = mount.read_only.unwrap_or_default()
