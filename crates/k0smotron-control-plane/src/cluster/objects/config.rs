@@ -8,8 +8,8 @@ use k0s::{Feature, digest, sorted};
 use k8s_openapi::ByteString;
 use kube::api::DynamicObject;
 use serde_json::{Map, Value, json};
-use sha2::{Digest, Sha256};
 
+use super::manifests::yaml;
 use super::{customise, nats};
 use crate::cluster::model::data_record::RESTORES;
 use crate::cluster::model::endpoint::Endpoint;
@@ -65,9 +65,8 @@ pub fn patched(
     discovered: &Discovered<'_>,
 ) -> Result<Option<(String, k0s::ClusterConfig)>, ValidationError> {
     let Some((path, _)) = customise::patches(wanted, customise::CONFIG).last() else { return Ok(None) };
-    let invalid = |why: String| {
-        ValidationError::new(&path, "", format!("leaves no valid k0s configuration in {KEY}: {why}"))
-    };
+    let error = |remedy: String| ValidationError::new(&path, "", remedy);
+    let invalid = |why: String| error(format!("leaves no valid k0s configuration in {KEY}: {why}"));
     let text = customise::text(wanted, config_map(wanted, discovered), KEY)?;
     let patched = api::read_yaml(&text).map_err(|why| invalid(format!("it {why}")))?;
     let mut patched =
@@ -75,11 +74,7 @@ pub fn patched(
     // k0s takes the rest from the workload cluster, where it follows `k0sConfig`.
     let (own, theirs) = (wanted.config.cut(&k0s::STATIC).rest, patched.cut(&k0s::STATIC).rest);
     if let Some((field, _)) = theirs.iter().find(|(field, value)| own.get(*field) != Some(value)) {
-        return Err(ValidationError::new(
-            path,
-            "",
-            format!("cannot change spec.{field} of k0s; use spec.k0sConfig"),
-        ));
+        return Err(error(format!("cannot change spec.{field} of k0s; use spec.k0sConfig")));
     }
     // The probes of the pod depend on these flags.
     if wanted.probes_anonymously()
@@ -87,11 +82,7 @@ pub fn patched(
             .flags_of("api")
             .find(|flag| flag.sets_authentication() && flag.value != Some(AUTHENTICATION_FILE))
     {
-        return Err(ValidationError::new(
-            path,
-            "",
-            format!("cannot set {flag} of the API server; use spec.k0sConfig"),
-        ));
+        return Err(error(format!("cannot set {flag} of the API server; use spec.k0sConfig")));
     }
     let names_our_file = |config: &k0s::ClusterConfig| {
         config.text("api.extraArgs.authentication-config") == Some(AUTHENTICATION_FILE)
@@ -99,7 +90,7 @@ pub fn patched(
     if !wanted.probes_anonymously() && names_our_file(&patched) && !names_our_file(&wanted.config) {
         let remedy =
             format!("the pod has no file {AUTHENTICATION_FILE}; remove authentication-config from the patch");
-        return Err(ValidationError::new(path, "", remedy));
+        return Err(error(remedy));
     }
     patched.merge_spec(Value::Object(own));
     if let Some(error) = k0s::changes_refused(&wanted.config, &patched).first() {
@@ -116,15 +107,13 @@ fn generated(
     source: Option<&str>,
 ) -> Value {
     let balanced = config.node_local_load_balancing();
-    let external = match (wanted.spec.pinned_address(), wanted.config.text("api.externalAddress")) {
-        (None, Some(own)) => own.to_owned(),
-        (Some(_), _) | (None, None) => discovered.endpoint.host.clone(),
-    };
-    config.add_sans(sans(wanted, discovered, &external));
+    let own = wanted.config.text("api.externalAddress").filter(|_| wanted.spec.pinned_address().is_none());
+    let external = own.unwrap_or(&discovered.endpoint.host);
+    config.add_sans(sans(wanted, discovered, external));
     config.merge_spec(json!({
         "api": {
             "port": discovered.ports.0,
-            "externalAddress": (!balanced).then_some(&external),
+            "externalAddress": (!balanced).then_some(external),
             "extraArgs": wanted.probes_anonymously().then(|| json!({"authentication-config": AUTHENTICATION_FILE})),
         },
         "konnectivity": {"agentPort": discovered.ports.1},
@@ -191,10 +180,7 @@ fn sans(wanted: &Wanted<'_>, discovered: &Discovered<'_>, external: &str) -> Vec
             service,
         ]);
     }
-    sans.extend(discovered.former_addresses.iter().cloned());
-    sans.extend(discovered.other_addresses.iter().cloned());
-    sans.extend(discovered.cluster_ips.iter().cloned());
-    sans
+    [&sans, discovered.former_addresses, &discovered.other_addresses, discovered.cluster_ips].concat()
 }
 
 /// The part that k0s reads from its file at each start (H-16).
@@ -237,10 +223,10 @@ pub fn revision(
     parts.extend(wanted.runs_nats().then(|| json!(nats::config(wanted))));
     parts.extend(wanted.spec.audit_policy());
     parts.extend(wanted.keys.as_ref().map(|stamp| json!({"keys": stamp})));
-    let text = sorted(&json!(parts)).to_string();
-    Ok(hex::encode(&Sha256::digest(text)[..REVISION_BYTES]))
+    Ok(digest(&json!(parts))[..2 * REVISION_BYTES].to_owned())
 }
 
+/// At most the eight that a [`digest`] has.
 pub(super) const REVISION_BYTES: usize = 5;
 
 /// What replaces the data source where its password must not appear (H-34).
@@ -250,9 +236,8 @@ pub fn placeholder(wanted: &Wanted<'_>) -> Option<&'static str> {
 
 /// The ConfigMap in which users can read the configuration.
 pub fn config_map(wanted: &Wanted<'_>, discovered: &Discovered<'_>) -> DynamicObject {
-    let text = pretty(&generated(wanted, wanted.config.clone(), discovered, placeholder(wanted)));
-    let body = json!({"data": {KEY: text}});
-    wanted.origin.object(("v1", "ConfigMap"), &wanted.names.config(), Component::ClusterConfig, body)
+    let text = yaml(&generated(wanted, wanted.config.clone(), discovered, placeholder(wanted)));
+    wanted.origin.config_map(&wanted.names.config(), Component::ClusterConfig, &json!({KEY: text}))
 }
 
 /// The Secret with one revision of the configuration, which pods mount. It is immutable, so that a rollback finds the
@@ -267,15 +252,15 @@ pub fn config_secret(
         Some(Credentials::DataSource(source)) => pki::secret_text(source.as_bytes()),
         _ => None,
     };
-    let mut files = json!({"k0s.yaml": pretty(&config(wanted, discovered, source.as_deref())?)});
+    let mut files = json!({"k0s.yaml": yaml(&config(wanted, discovered, source.as_deref())?)});
     if wanted.probes_anonymously() {
-        files["authentication.yaml"] = json!(pretty(&authentication()));
+        files["authentication.yaml"] = json!(yaml(&authentication()));
     }
     if wanted.runs_nats() {
         files["nats.conf"] = nats::config(wanted).into();
     }
     if let Some(policy) = wanted.spec.audit_policy() {
-        files["audit-policy.json"] = pretty(&policy).into();
+        files["audit-policy.json"] = yaml(&policy).into();
     }
     let mut body = json!({"type": "Opaque", "immutable": true, "stringData": files});
     if let Some(Credentials::Etcd(contents)) = credentials {
@@ -305,11 +290,4 @@ fn authentication() -> Value {
             "conditions": [{"path": "/livez"}, {"path": "/readyz"}, {"path": "/healthz"}],
         },
     })
-}
-
-/// JSON is YAML in which every string is quoted, so special characters in a data source cannot be misread.
-fn pretty(value: &Value) -> String {
-    let mut text = serde_json::to_string_pretty(value).unwrap_or_default();
-    text.push('\n');
-    text
 }

@@ -46,33 +46,43 @@ pub fn stateful_set(
     claims: &[Value],
     template: &Template,
 ) -> DynamicObject {
-    // No replica of NATS is Ready before most of them run.
-    let (service, policy) = if wanted.runs_nats() {
-        (wanted.names.nats_peers(), "Parallel")
-    } else {
-        (String::new(), "OrderedReady")
+    set_of(wanted, Component::ControlPlane, replicas, claims, template)
+}
+
+/// The same for the control plane or for etcd.
+pub(super) fn set_of(
+    wanted: &Wanted<'_>,
+    component: Component,
+    replicas: i32,
+    claims: &[Value],
+    template: &Template,
+) -> DynamicObject {
+    let Wanted { origin, names, spec, .. } = wanted;
+    let (name, selector, deletes_claims) = match component {
+        Component::Etcd => (names.etcd(), origin.etcd_selector(), spec.auto_delete_etcd_claims()),
+        _ => (names.control_plane(), origin.control_plane_selector(), spec.auto_delete_claims()),
     };
-    let claims = (!claims.is_empty()).then(|| json!(claims));
+    let (service, policy) = match component {
+        Component::Etcd => (names.etcd_peers(), "Parallel"),
+        // No replica of NATS is Ready before most of them run.
+        _ if wanted.runs_nats() => (names.nats_peers(), "Parallel"),
+        _ => (String::new(), "OrderedReady"),
+    };
+    let claims = (component == Component::Etcd || !claims.is_empty()).then_some(claims);
     // Former releases have set `Delete` (H-74).
-    let retention = wanted.spec.auto_delete_claims().then(|| json!({"whenDeleted": "Retain"}));
+    let retention = (deletes_claims && claims.is_some()).then(|| json!({"whenDeleted": "Retain"}));
     let body = json!({"spec": {
         "replicas": replicas.min(MOST_REPLICAS),
-        "selector": {"matchLabels": wanted.origin.control_plane_selector()},
+        "selector": {"matchLabels": selector},
         "serviceName": service,
         "podManagementPolicy": policy,
         "updateStrategy": {"type": "OnDelete"},
-        "persistentVolumeClaimRetentionPolicy": retention.filter(|_| claims.is_some()),
+        "persistentVolumeClaimRetentionPolicy": retention,
         "volumeClaimTemplates": claims,
         "template": template.body,
     }});
-    let labels = wanted.origin.labels(Component::ControlPlane);
-    wanted.origin.object_with(
-        ("apps/v1", "StatefulSet"),
-        &wanted.names.control_plane(),
-        labels,
-        template.annotations.clone(),
-        body,
-    )
+    let labels = origin.labels(component);
+    origin.object_with(("apps/v1", "StatefulSet"), &name, labels, template.annotations.clone(), body)
 }
 
 /// A claim template as the API server stores it. An apply replaces the whole list, so the defaults must be in it.
@@ -130,10 +140,7 @@ pub fn template(wanted: &Wanted<'_>, discovered: &Discovered<'_>, config_secret:
         mounts.push(json!({"name": volume.name, "mountPath": volume.path, "readOnly": volume.read_only.then_some(true)}));
     }
     let low_port = api.min(konnectivity) < 1024;
-    let mut pod_security = json!({"seccompProfile": {"type": "RuntimeDefault"}});
-    if low_port {
-        pod_security["sysctls"] = json!([{"name": "net.ipv4.ip_unprivileged_port_start", "value": "0"}]);
-    }
+    let sysctls = low_port.then(|| json!([{"name": "net.ipv4.ip_unprivileged_port_start", "value": "0"}]));
     let mut capabilities = CAPABILITIES.to_vec();
     // These versions pass it on to the API server, and fail if they lack it, whatever the sysctl allows.
     if api < 1024 && k0s::Feature::AnyEtcdCaName.in_version(&wanted.version) {
@@ -152,7 +159,7 @@ pub fn template(wanted: &Wanted<'_>, discovered: &Discovered<'_>, config_secret:
             FORMER_SERVICE_ACCOUNT: wanted.spec.wanted_service_account(),
             "imagePullSecrets": wanted.spec.pull_secrets().filter(|secrets| **secrets != json!([])),
             "terminationGracePeriodSeconds": 60,
-            "securityContext": pod_security,
+            "securityContext": {"seccompProfile": {"type": "RuntimeDefault"}, "sysctls": sysctls},
             "affinity": affinity(&json!(wanted.origin.control_plane_selector())),
             "topologySpreadConstraints": spread(wanted, &json!(wanted.origin.control_plane_selector())),
             "containers": [{

@@ -1,14 +1,13 @@
 //! The objects of etcd: two Services, the ConfigMap with the record of its members, and the StatefulSet.
 
 use api::Image;
-use api::defaults::MOST_REPLICAS;
 use api::hosted::CertificateType;
 use kube::api::DynamicObject;
 use serde_json::{Value, json};
 
-use super::additions;
-use super::control_plane::{FORMER_SERVICE_ACCOUNT, affinity, is_not_empty, sized_claim, spread};
+use super::control_plane::{FORMER_SERVICE_ACCOUNT, affinity, is_not_empty, set_of, sized_claim, spread};
 use super::template::Template;
+use super::{additions, service};
 use crate::cluster::model::labels::{Component, clean};
 use crate::cluster::model::record::Record;
 use crate::cluster::model::wanted::{Wanted, canonical};
@@ -38,16 +37,7 @@ const MODE_KEY: u32 = 0o640;
 
 /// The headless Service, for members: they must find each other before they are Ready.
 pub fn peer_service(wanted: &Wanted<'_>) -> DynamicObject {
-    let body = json!({"spec": {
-        "type": "ClusterIP",
-        "clusterIP": "None",
-        "publishNotReadyAddresses": true,
-        "selector": wanted.origin.etcd_selector(),
-        "ports": [
-            {"name": "client", "port": 2379, "protocol": "TCP", "targetPort": 2379},
-            {"name": "peer", "port": 2380, "protocol": "TCP", "targetPort": 2380},
-        ],
-    }});
+    let body = service::headless(&wanted.origin.etcd_selector(), &[("client", 2379), ("peer", 2380)]);
     wanted.origin.object(("v1", "Service"), &wanted.names.etcd_peers(), Component::Etcd, body)
 }
 
@@ -65,8 +55,7 @@ pub fn client_service(wanted: &Wanted<'_>) -> DynamicObject {
 pub fn members(wanted: &Wanted<'_>, record: &Record) -> DynamicObject {
     let mut data = record.files(&peers(wanted));
     data.insert("members.json".to_owned(), record.text());
-    let body = json!({ "data": data });
-    wanted.origin.object(("v1", "ConfigMap"), &wanted.names.etcd_members(), Component::Etcd, body)
+    wanted.origin.config_map(&wanted.names.etcd_members(), Component::Etcd, &json!(data))
 }
 
 /// The domain under which members find each other.
@@ -91,26 +80,7 @@ pub fn stateful_set(
     claims: &[Value],
     template: &Template,
 ) -> DynamicObject {
-    // Former releases have set `Delete` (H-74).
-    let retention = wanted.spec.auto_delete_etcd_claims().then(|| json!({"whenDeleted": "Retain"}));
-    let body = json!({"spec": {
-        "replicas": replicas.min(MOST_REPLICAS),
-        "selector": {"matchLabels": wanted.origin.etcd_selector()},
-        "serviceName": wanted.names.etcd_peers(),
-        "podManagementPolicy": "Parallel",
-        "updateStrategy": {"type": "OnDelete"},
-        "persistentVolumeClaimRetentionPolicy": retention,
-        "volumeClaimTemplates": claims,
-        "template": template.body,
-    }});
-    let labels = wanted.origin.labels(Component::Etcd);
-    wanted.origin.object_with(
-        ("apps/v1", "StatefulSet"),
-        &wanted.names.etcd(),
-        labels,
-        template.annotations.clone(),
-        body,
-    )
+    set_of(wanted, Component::Etcd, replicas, claims, template)
 }
 
 /// The pod template. It does not depend on the number of members, because scaling must not restart pods (H-28).
@@ -200,17 +170,15 @@ fn arguments(wanted: &Wanted<'_>) -> Vec<String> {
     ]
     .map(ToOwned::to_owned)
     .into();
-    args.push(format!("--initial-cluster-token={}", wanted.origin.uid));
-    for (flag, file) in [
-        ("--trusted-ca-file", "ca.crt"),
-        ("--cert-file", "server.crt"),
-        ("--key-file", "server.key"),
-        ("--peer-trusted-ca-file", "ca.crt"),
-        ("--peer-cert-file", "peer.crt"),
-        ("--peer-key-file", "peer.key"),
-    ] {
-        args.push(format!("{flag}={PKI}/{file}"));
-    }
+    args.extend([
+        format!("--initial-cluster-token={}", wanted.origin.uid),
+        format!("--trusted-ca-file={PKI}/ca.crt"),
+        format!("--cert-file={PKI}/server.crt"),
+        format!("--key-file={PKI}/server.key"),
+        format!("--peer-trusted-ca-file={PKI}/ca.crt"),
+        format!("--peer-cert-file={PKI}/peer.crt"),
+        format!("--peer-key-file={PKI}/peer.key"),
+    ]);
     if minor(&wanted.etcd_image).is_some_and(|version| version < (3, 6)) {
         // From version 3.6 on this is the default.
         args.push("--snapshot-count=10000".to_owned());

@@ -15,7 +15,10 @@ pub fn add_to(template: &mut Value, wanted: &Wanted<'_>) {
     if matches!(wanted.storage.location(), Location::Pod | Location::Node) {
         template["metadata"]["annotations"][SAFE_TO_EVICT] = json!("false");
         template["metadata"]["annotations"][DO_NOT_DISRUPT] = json!("true");
-        template["spec"]["tolerations"] = waits_for_its_node();
+        // By default a pod is evicted when its node has been down for five minutes, and would be gone when that returns.
+        let tolerate = |key| json!({"key": key, "operator": "Exists", "effect": "NoExecute"});
+        let taints = ["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"];
+        template["spec"]["tolerations"] = json!(taints.map(tolerate));
         return;
     }
     let volumes = template["spec"]["volumes"].as_array().into_iter().flatten();
@@ -24,12 +27,6 @@ pub fn add_to(template: &mut Value, wanted: &Wanted<'_>) {
     if !scratch.is_empty() {
         template["metadata"]["annotations"][SCRATCH] = scratch.join(",").into();
     }
-}
-
-/// By default a pod is evicted when its node has been down for five minutes, and would be gone when that returns.
-fn waits_for_its_node() -> Value {
-    let tolerate = |key| json!({"key": key, "operator": "Exists", "effect": "NoExecute"});
-    json!(["node.kubernetes.io/not-ready", "node.kubernetes.io/unreachable"].map(tolerate))
 }
 
 /// Removes from a generated template what the live one does not have yet.

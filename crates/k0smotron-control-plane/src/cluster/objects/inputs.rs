@@ -6,8 +6,7 @@
 use api::HostedControlPlaneSpec;
 use api::hosted::{CertificateType, ServiceType, StorageType};
 use k0s::{sorted, without_empty};
-use serde_json::{Map, Value, json};
-use sha2::{Digest, Sha256};
+use serde_json::{Value, json};
 
 use super::customise::{self, CONFIG, CONTROL_PLANE, ENTRYPOINT, ETCD, MONITORING};
 use crate::cluster::model::wanted::{DataVolume, Wanted, canonical};
@@ -37,7 +36,7 @@ pub fn control_plane(wanted: &Wanted<'_>, source: Option<&str>) -> String {
         "externalAddress": spec.pinned_address(),
         "routing": spec.routing().map(|it| json!([it.api_host, it.konnectivity_host, it.port])),
         "service": {
-            "type": unless_default(spec.service_type(), ServiceType::ClusterIp).map(|type_| json!(type_)),
+            "type": unless_default(spec.service_type(), ServiceType::ClusterIp),
             "apiPort": unless_default(spec.api_port(), api::defaults::API_PORT),
             "konnectivityPort": unless_default(spec.konnectivity_port(), api::defaults::KONNECTIVITY_PORT),
             "portAllocation": wanted.node_ports_are_chosen().then_some("Auto"),
@@ -49,7 +48,7 @@ pub fn control_plane(wanted: &Wanted<'_>, source: Option<&str>) -> String {
             DataVolume::Claim(_) => json!({"claim": wanted.data_name}),
         },
         "storage": {
-            "type": unless_default(spec.storage_type(), StorageType::Etcd).map(|type_| json!(type_)),
+            "type": unless_default(spec.storage_type(), StorageType::Etcd),
             "source": source,
             "endpoints": etcd_endpoints,
         },
@@ -91,13 +90,9 @@ pub fn etcd(wanted: &Wanted<'_>) -> String {
 }
 
 fn certificates(wanted: &Wanted<'_>, purposes: &[CertificateType]) -> Value {
-    let named = |purpose: &CertificateType| {
-        let name = wanted.spec.own_certificate_secret(*purpose)?;
-        // Naming the Secret that is used by default changes nothing.
-        let default = wanted.names.secret(purpose.as_str());
-        (name != default).then(|| (purpose.as_str().to_owned(), json!(name)))
-    };
-    Value::Object(purposes.iter().filter_map(named).collect::<Map<_, _>>())
+    let secrets = purposes.iter().map(|purpose| (purpose.as_str(), wanted.certificate_secret(*purpose)));
+    // Naming the Secret that is used by default changes nothing.
+    secrets.filter(|(purpose, name)| *name != wanted.names.secret(purpose)).collect()
 }
 
 #[allow(clippy::needless_pass_by_value)] // small constants
@@ -107,5 +102,5 @@ fn unless_default<T: PartialEq>(value: T, default: T) -> Option<T> {
 
 fn digest(inputs: Value) -> String {
     let text = sorted(&without_empty(inputs).unwrap_or_default()).to_string();
-    format!("{VERSION}:{}", hex::encode(Sha256::digest(text)))
+    format!("{VERSION}:{}", workload::digest(text.as_bytes()))
 }

@@ -75,6 +75,6 @@ pub fn agents(wanted: &Wanted<'_>) -> Option<DynamicObject> {
             }},
         }}),
     ]);
-    let body = json!({"data": {file_name(AGENT, &text): text}});
-    Some(wanted.origin.object(("v1", "ConfigMap"), &wanted.names.konnectivity(), Component::Ingress, body))
+    let files = json!({file_name(AGENT, &text): text});
+    Some(wanted.origin.config_map(&wanted.names.konnectivity(), Component::Ingress, &files))
 }

@@ -1,7 +1,7 @@
 //! ConfigMaps with manifests that k0s applies in the workload cluster.
 
 use kube::api::DynamicObject;
-use serde_json::json;
+use serde_json::{Value, json};
 
 use crate::cluster::model::endpoint::Endpoint;
 use crate::cluster::model::labels::Component;
@@ -9,30 +9,25 @@ use crate::cluster::model::wanted::Wanted;
 
 /// Tells the workload cluster that k0smotron created it.
 pub fn telemetry(wanted: &Wanted<'_>) -> DynamicObject {
-    let manifest = json!({
-        "apiVersion": "v1",
-        "kind": "ConfigMap",
-        "metadata": {"name": "k0s-telemetry", "namespace": "kube-system"},
-        "data": {"provider": "k0smotron"},
-    });
-    let body = json!({"data": {"configmap.yaml": yaml(&manifest)}});
-    wanted.origin.object(("v1", "ConfigMap"), &wanted.names.telemetry(), Component::Telemetry, body)
+    let files = json!({"configmap.yaml": in_kube_system("k0s-telemetry", &json!({"provider": "k0smotron"}))});
+    wanted.origin.config_map(&wanted.names.telemetry(), Component::Telemetry, &files)
 }
 
 /// Tells the workload cluster the address of its API.
 pub fn endpoint(wanted: &Wanted<'_>, endpoint: &Endpoint) -> DynamicObject {
-    let manifest = json!({
-        "apiVersion": "v1",
-        "kind": "ConfigMap",
-        "metadata": {"name": "control-plane-endpoint", "namespace": "kube-system"},
-        "data": {"apiServerHost": endpoint.host, "apiServerPort": endpoint.port.to_string()},
-    });
-    let body = json!({"data": {"endpoint.yaml": yaml(&manifest)}});
-    wanted.origin.object(("v1", "ConfigMap"), &wanted.names.endpoint(), Component::ControlPlane, body)
+    let data = json!({"apiServerHost": endpoint.host, "apiServerPort": endpoint.port.to_string()});
+    let files = json!({"endpoint.yaml": in_kube_system("control-plane-endpoint", &data)});
+    wanted.origin.config_map(&wanted.names.endpoint(), Component::ControlPlane, &files)
+}
+
+/// The manifest of a ConfigMap in that namespace.
+fn in_kube_system(name: &str, data: &Value) -> String {
+    let metadata = json!({"name": name, "namespace": "kube-system"});
+    yaml(&json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data}))
 }
 
 /// A manifest with these objects.
-pub fn documents(objects: &[serde_json::Value]) -> String {
+pub fn documents(objects: &[Value]) -> String {
     objects.iter().map(|object| format!("---\n{}", yaml(object))).collect::<Vec<_>>().concat()
 }
 
@@ -42,9 +37,8 @@ pub fn file_name(subject: &str, text: &str) -> String {
     format!("{subject}-{}.yaml", &workload::digest(text.as_bytes())[..10])
 }
 
-/// JSON is YAML that every parser reads in the same way.
-fn yaml(manifest: &serde_json::Value) -> String {
-    let mut text = serde_json::to_string_pretty(manifest).unwrap_or_default();
-    text.push('\n');
-    text
+/// JSON is YAML that every parser reads in the same way. Every string is quoted, so special characters in a data source
+/// cannot be misread.
+pub(super) fn yaml(value: &Value) -> String {
+    format!("{value:#}\n")
 }

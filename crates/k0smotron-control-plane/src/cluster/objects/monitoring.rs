@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 
 use super::config::Discovered;
 use super::customise;
+use super::manifests::yaml;
 use crate::cluster::model::labels::{Component, clean};
 use crate::cluster::model::wanted::Wanted;
 
@@ -29,8 +30,9 @@ done
 /// The ConfigMap with the configuration of both, if metrics are collected.
 pub fn config_map(wanted: &Wanted<'_>, discovered: &Discovered<'_>) -> Option<DynamicObject> {
     wanted.spec.is_monitored().then(|| {
-        let data = json!({"prometheus.yml": format!("{:#}\n", prometheus(wanted, discovered)), "nginx.conf": nginx(discovered)});
-        wanted.origin.object(("v1", "ConfigMap"), &wanted.names.monitoring(), Component::Monitoring, json!({"data": data}))
+        let data =
+            json!({"prometheus.yml": yaml(&prometheus(wanted, discovered)), "nginx.conf": nginx(discovered)});
+        wanted.origin.config_map(&wanted.names.monitoring(), Component::Monitoring, &data)
     })
 }
 

@@ -4,10 +4,10 @@ use api::defaults::{MOST_MEMBERS, NATS_PORT};
 use jiff::Timestamp;
 use kube::api::DynamicObject;
 use pki::{Ca, CaKind, KeyKind};
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::control_plane::sized_claim;
-use super::secrets;
+use super::{secrets, service};
 use crate::cluster::model::labels::Component;
 use crate::cluster::model::storage::{Source, Storage};
 use crate::cluster::model::wanted::Wanted;
@@ -79,13 +79,7 @@ pub fn secret(wanted: &Wanted<'_>, name: &str, now: Timestamp) -> anyhow::Result
 
 /// The headless Service: replicas must find each other before they are Ready.
 pub fn service(wanted: &Wanted<'_>) -> DynamicObject {
-    let body = json!({"spec": {
-        "type": "ClusterIP",
-        "clusterIP": "None",
-        "publishNotReadyAddresses": true,
-        "selector": wanted.origin.control_plane_selector(),
-        "ports": [{"name": "cluster", "port": NATS_PORT, "protocol": "TCP", "targetPort": NATS_PORT}],
-    }});
+    let body = service::headless(&wanted.origin.control_plane_selector(), &[("cluster", NATS_PORT)]);
     wanted.origin.object(("v1", "Service"), &wanted.names.nats_peers(), Component::Nats, body)
 }
 

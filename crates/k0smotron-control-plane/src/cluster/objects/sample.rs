@@ -8,6 +8,7 @@ use super::customise::{self, Target};
 use super::template::{INPUTS, Template};
 use super::{control_plane, etcd};
 use crate::cluster::model::endpoint::Endpoint;
+use crate::cluster::model::labels::Component;
 use crate::cluster::model::wanted::Wanted;
 
 /// Builds something for that address.
@@ -39,15 +40,9 @@ pub fn as_new(body: Value) -> Template {
 
 /// One of the two StatefulSets as a new cluster gets it, with this pod template.
 pub fn stateful_set(wanted: &Wanted<'_>, target: Target<'_>, body: Value) -> DynamicObject {
-    let template = as_new(body);
-    if target == customise::ETCD {
-        etcd::stateful_set(wanted, wanted.spec.etcd_replicas(), &etcd::claims(wanted), &template)
-    } else {
-        control_plane::stateful_set(
-            wanted,
-            wanted.spec.effective_replicas(),
-            &control_plane::claims(wanted),
-            &template,
-        )
-    }
+    let (component, replicas, claims) = match target {
+        customise::ETCD => (Component::Etcd, wanted.spec.etcd_replicas(), etcd::claims(wanted)),
+        _ => (Component::ControlPlane, wanted.spec.effective_replicas(), control_plane::claims(wanted)),
+    };
+    control_plane::set_of(wanted, component, replicas, &claims, &as_new(body))
 }

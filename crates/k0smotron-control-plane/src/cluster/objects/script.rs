@@ -140,19 +140,14 @@ pub fn found_no_data(pod: &Seen<PodFact>) -> bool {
 
 /// The script.
 fn generated(wanted: &Wanted<'_>) -> String {
-    let mut parts = vec![guard(wanted).unwrap_or_default(), COPY_CAS.to_owned()];
-    if !matches!(wanted.data, DataVolume::EmptyDir) {
-        parts.push(REMOVE_STALE.to_owned());
-    }
-    parts.push(hold(wanted, Some(&wanted.version)));
-    if wanted.runs_nats() {
-        // k0s runs kine as this user, or as root if the image lacks it.
-        parts.push(format!("chown -R kube-apiserver {} || true\n", nats::DATA));
-    }
-    parts.push([REPORT, hurry::lines(&wanted.version), END_OF_REPORT].concat());
+    let (guard, hold) = (guard(wanted).unwrap_or_default(), hold(wanted, Some(&wanted.version)));
+    let remove_stale = if matches!(wanted.data, DataVolume::EmptyDir) { "" } else { REMOVE_STALE };
+    // k0s runs kine as this user, or as root if the image lacks it.
+    let chown =
+        if wanted.runs_nats() { &format!("chown -R kube-apiserver {} || true\n", nats::DATA) } else { "" };
+    let report = [REPORT, hurry::lines(&wanted.version), END_OF_REPORT].concat();
     let exec = if wanted.loses_data_with_its_pod() { limited_exec() } else { "exec ".to_owned() };
-    parts.push(format!("{exec}k0s \"$@\"\n"));
-    parts.concat()
+    format!("{guard}{COPY_CAS}{remove_stale}{hold}{chown}{report}{exec}k0s \"$@\"\n")
 }
 
 fn limited_exec() -> String {
@@ -194,12 +189,7 @@ pub fn patched(wanted: &Wanted<'_>) -> Result<Option<String>, ValidationError> {
         return Ok(None);
     }
     let (name, script) = (format!("kmc-entrypoint-{}-config", wanted.origin.name), generated(wanted));
-    let map = wanted.origin.object(
-        ("v1", "ConfigMap"),
-        &name,
-        Component::Entrypoint,
-        json!({"data": {KEY: script}}),
-    );
+    let map = wanted.origin.config_map(&name, Component::Entrypoint, &json!({KEY: script}));
     let patched = customise::text(wanted, map, KEY)?;
     // The kubelet would expand variables in it.
     Ok((patched != script).then(|| patched.replace('$', "$$")))

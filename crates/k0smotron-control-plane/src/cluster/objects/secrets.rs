@@ -4,8 +4,10 @@ use std::collections::BTreeMap;
 
 use api::records::KUBECONFIG_CA_KEY;
 use cluster_api::names::SECRET_KEY_VALUE;
+use k8s_openapi::ByteString;
 use kube::api::DynamicObject;
 use pki::{PemPair, SecretBytes};
+use serde_json::json;
 use workload::keys::{pair_data, secret_body};
 
 use crate::cluster::model::labels::Component;
@@ -54,6 +56,12 @@ pub fn kubeconfig(
         labels.extend(ours);
     }
     Ok(object)
+}
+
+/// A Secret in which the controller records a text for itself.
+pub(in crate::cluster) fn record(wanted: &Wanted<'_>, name: &str, key: &str, text: String) -> DynamicObject {
+    let body = json!({"type": "Opaque", "data": {key: ByteString(text.into_bytes())}});
+    wanted.origin.secret(name, Component::ControlPlane, BTreeMap::new(), body)
 }
 
 fn secret(

@@ -30,16 +30,29 @@ pub fn service(wanted: &Wanted<'_>) -> DynamicObject {
         "selector": wanted.origin.control_plane_selector(),
         "ports": [port("api", wanted.spec.api_port()), port("konnectivity", wanted.spec.konnectivity_port())],
         "loadBalancerClass": spec.load_balancer_class.filter(|class| balanced && !class.is_empty()),
-        "loadBalancerSourceRanges": some(&spec.load_balancer_source_ranges).filter(|_| balanced),
+        "loadBalancerSourceRanges": Some(spec.load_balancer_source_ranges).filter(|all| balanced && !all.is_empty()),
         "externalTrafficPolicy": spec.external_traffic_policy.filter(|_| outside),
         "ipFamilyPolicy": spec.ip_family_policy,
-        "ipFamilies": some(&spec.ip_families),
+        "ipFamilies": Some(spec.ip_families).filter(|all| !all.is_empty()),
     }});
     let mut labels: BTreeMap<_, _> = spec.labels;
     labels.extend(wanted.origin.labels(Component::ControlPlane));
     let mut annotations = wanted.origin.service_annotations();
     annotations.extend(spec.annotations);
     wanted.origin.object_with(("v1", "Service"), &wanted.service_name(), labels, annotations, body)
+}
+
+/// The body of a headless Service with these ports, which also has the pods that are not Ready.
+pub(super) fn headless(selector: &BTreeMap<String, String>, ports: &[(&str, u16)]) -> Value {
+    let port =
+        |&(name, number)| json!({"name": name, "port": number, "protocol": "TCP", "targetPort": number});
+    json!({"spec": {
+        "type": "ClusterIP",
+        "clusterIP": "None",
+        "publishNotReadyAddresses": true,
+        "selector": selector,
+        "ports": ports.iter().map(port).collect::<Value>(),
+    }})
 }
 
 /// Adds the node ports that the API server has chosen, if this is that Service. Velero restores only those that a field
@@ -54,9 +67,4 @@ pub fn keep_node_ports(object: &mut DynamicObject, live: &Seen<ServiceFact>) {
             port["nodePort"] = json!(number);
         }
     }
-}
-
-/// A list, unless it is empty.
-fn some<T: serde::Serialize>(list: &[T]) -> Option<Value> {
-    (!list.is_empty()).then(|| json!(list))
 }

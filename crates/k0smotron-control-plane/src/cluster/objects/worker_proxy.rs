@@ -38,11 +38,6 @@ pub fn issued_for(wanted: &Wanted<'_>, routing: &Routing<'_>, ca: &str) -> Strin
 pub fn manifest(wanted: &Wanted<'_>, routing: &Routing<'_>, pair: &PemPair, ca: &[u8]) -> (String, String) {
     let server = [pair.certificate.as_bytes(), pair.key.expose()].concat();
     let files = json!({"server.pem": ByteString(server), "ca.crt": ByteString(ca.to_vec())});
-    let text = documents(&objects(wanted, routing, &files));
-    (file_name("haproxy", &text), text)
-}
-
-fn objects(wanted: &Wanted<'_>, routing: &Routing<'_>, files: &Value) -> Vec<Value> {
     let address = wanted.config.kubernetes_service();
     let config = config(routing, address);
     let revision = digest(&json!([config, files]));
@@ -68,7 +63,8 @@ fn objects(wanted: &Wanted<'_>, routing: &Routing<'_>, files: &Value) -> Vec<Val
             },
         }),
     ]);
-    all
+    let text = documents(&all);
+    (file_name("haproxy", &text), text)
 }
 
 /// A Service selects pods of its own namespace only.

@@ -6,6 +6,7 @@ use std::path::Path;
 use api::security::{AUDIT_POLICY_FILE, KEYRING_IN_POD};
 use serde_json::{Map, Value, json};
 
+use crate::cluster::model::facts::list;
 use crate::cluster::model::labels::{COMPONENT, OURS};
 use crate::cluster::model::names::SQLITE_DATA;
 use crate::cluster::objects::{audit, nats};
@@ -110,16 +111,14 @@ impl Guard<'_> {
         if original.is_empty() && self.changed.pointer(pointer).is_none() {
             return Ok(());
         }
-        let mut place = &mut *self.changed;
-        for name in pointer.split('/').skip(1) {
-            place = match place {
-                Value::Array(items) => name.parse().ok().and_then(|index: usize| items.get_mut(index)),
-                Value::Object(members) => Some(members.entry(name).or_insert_with(|| json!({}))),
-                _ => None,
-            }
+        let place = pointer.split('/').skip(1).try_fold(&mut *self.changed, |place, name| match place {
+            Value::Array(items) => name.parse().ok().and_then(|index: usize| items.get_mut(index)),
+            Value::Object(members) => Some(members.entry(name).or_insert_with(|| json!({}))),
+            _ => None,
+        });
+        let changed = place
+            .and_then(Value::as_object_mut)
             .ok_or_else(|| format!("{} must stay a map", field(pointer)))?;
-        }
-        let changed = place.as_object_mut().ok_or_else(|| format!("{} must stay a map", field(pointer)))?;
         let names: Vec<_> =
             original.keys().chain(changed.keys()).filter(|name| is_guarded(name)).cloned().collect();
         for name in names {
@@ -195,11 +194,9 @@ impl Guard<'_> {
 
     /// These volumes, and their mounts in the main container, must be as they were.
     fn volumes(&self, names: &[&str]) -> Result<(), String> {
-        let (changed, original) =
-            (&self.changed["spec"]["template"]["spec"], &self.original["spec"]["template"]["spec"]);
+        let pods = [&*self.changed, self.original].map(|set| &set["spec"]["template"]["spec"]);
         for pointer in ["/volumes", "/containers/0/volumeMounts"] {
-            let [changed, original] =
-                [changed, original].map(|pod| pod.pointer(pointer).unwrap_or(&Value::Null));
+            let [changed, original] = pods.map(|pod| pod.pointer(pointer).unwrap_or(&Value::Null));
             let mut needed = list(original).filter(|one| names.iter().any(|name| one["name"] == *name));
             if let Some(lost) = needed.find(|one| !list(changed).any(|other| other == *one)) {
                 return Err(format!("the volume {} and its mount must stay as they are", lost["name"]));
@@ -218,8 +215,4 @@ fn has_data(path: &str) -> bool {
 
 fn field(pointer: &str) -> String {
     pointer.trim_start_matches('/').replace('/', ".")
-}
-
-fn list(value: &Value) -> impl Iterator<Item = &Value> {
-    value.as_array().into_iter().flatten()
 }

@@ -5,22 +5,19 @@
 //! follow from it, and while the user's spec has errors, the recorded one is followed. The record is a Secret, because
 //! the spec may contain the address of a database with its password.
 
-use std::collections::BTreeMap;
-
 use api::HostedControlPlaneSpec;
 use cluster_api::ValidationError;
 use jiff::Timestamp;
 use k0s::sorted;
-use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::api::DynamicObject;
 use serde_json::json;
 
 use super::followed;
 use crate::cluster::model::facts::{SecretFact, Seen, data_digest};
-use crate::cluster::model::labels::Component;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
+use crate::cluster::objects::secrets;
 
 const KEY: &str = "spec.json";
 
@@ -69,9 +66,7 @@ pub fn digest(spec: &HostedControlPlaneSpec) -> String {
 
 /// The Secret that records a spec.
 pub fn record(wanted: &Wanted<'_>) -> DynamicObject {
-    let data = json!({KEY: ByteString(text(wanted.spec).into_bytes())});
-    let body = json!({"type": "Opaque", "data": data});
-    wanted.origin.secret(&wanted.names.accepted_spec(), Component::ControlPlane, BTreeMap::new(), body)
+    secrets::record(wanted, &wanted.names.accepted_spec(), KEY, text(wanted.spec))
 }
 
 /// The spec in such a Secret.

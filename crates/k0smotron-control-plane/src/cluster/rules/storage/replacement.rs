@@ -5,9 +5,6 @@
 //! takes its place in the observation. It decides what pods run, so it counts only if the status of the cluster has its
 //! digest: the right to write Secrets must not be enough for that.
 
-use std::collections::BTreeMap;
-
-use k8s_openapi::ByteString;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Secret;
 use kube::api::DynamicObject;
@@ -16,10 +13,10 @@ use serde_json::json;
 
 use super::retention::{self, KEPT_SINCE, Keep};
 use crate::cluster::model::facts::{PodFact, SecretFact, Seen, SetFact, data_digest};
-use crate::cluster::model::labels::Component;
 use crate::cluster::model::names;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
+use crate::cluster::objects::secrets;
 
 const KEY: &str = "statefulset.json";
 
@@ -112,9 +109,7 @@ pub fn pods_without_set(seen: &Observed) -> impl Iterator<Item = &Seen<PodFact>>
 }
 
 fn record(seen: &Observed, wanted: &Wanted<'_>, set: &Seen<SetFact>) -> DynamicObject {
-    let body = json!({"type": "Opaque", "data": {KEY: ByteString(text(set).into_bytes())}});
-    let name = names::replaced(&set.name);
-    let mut secret = wanted.origin.secret(&name, Component::ControlPlane, BTreeMap::new(), body);
+    let mut secret = secrets::record(wanted, &names::replaced(&set.name), KEY, text(set));
     if record_of(seen, &set.name).is_none() {
         reconcile::if_absent(&mut secret);
     }
