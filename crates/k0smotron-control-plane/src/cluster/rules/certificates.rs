@@ -6,7 +6,6 @@ use cluster_api::Reason;
 use jiff::Timestamp;
 use k0s::digest;
 use serde_json::json;
-use sha2::{Digest, Sha256};
 use workload::keys::{CaState, ISSUED_FOR, KubeconfigState, check_ca, check_expiry, issued};
 
 use crate::cluster::model::facts::{SecretFact, Seen};
@@ -69,7 +68,7 @@ pub fn check(
     now: Timestamp,
 ) -> Certificates {
     let mut all = Certificates::default();
-    let mut hash = Some(Sha256::new());
+    let mut digests = Vec::new();
     let (mut etcd, mut signer) = (None, None);
     for purpose in cas(wanted) {
         let name = wanted.certificate_secret(purpose);
@@ -95,13 +94,9 @@ pub fn check(
                 all.unusable |= purpose != CertificateType::Etcd;
             }
         }
-        let Some(found @ SecretFact { certificate: Some(certificate), .. }) = &found else {
-            hash = None;
-            continue;
-        };
-        if let Some(hash) = &mut hash {
-            hash.update(format!("{}={certificate}\n", purpose.as_str()));
-        }
+        let certificate = found.as_ref().and_then(|found| found.certificate.as_ref());
+        digests.push(certificate.map(|certificate| format!("{}={certificate}\n", purpose.as_str())));
+        let (Some(found), Some(certificate)) = (&found, certificate) else { continue };
         let next = check_expiry(&name, found, now, &mut all.expiring);
         all.sooner(next);
         if purpose == CertificateType::Etcd {
@@ -110,7 +105,8 @@ pub fn check(
             signer = Some(certificate.clone());
         }
     }
-    all.digest = hash.map(|hash| hex::encode(hash.finalize()));
+    all.digest =
+        digests.into_iter().collect::<Option<String>>().map(|text| workload::digest(text.as_bytes()));
     if let (Some(digest), Some(trusted)) = (&all.digest, trusted)
         && digest != trusted
     {
@@ -121,8 +117,7 @@ pub fn check(
         );
     }
     if wanted.runs_etcd() {
-        let ca = etcd.as_ref().map(|(certificate, has_key)| (certificate.as_str(), *has_key));
-        all.check_etcd_certificates(wanted, secret, ca, now);
+        all.check_etcd_certificates(wanted, secret, etcd, now);
     }
     if all.distrusted {
         // Running pods read new certificates, but not the new CAs.
@@ -184,10 +179,12 @@ impl Certificates {
         now: Timestamp,
     ) -> bool {
         let Some(found) = found else { return true };
-        if !self.is_ours(&wanted.origin, &found) {
-            return false;
-        }
-        let later = renewal(&found, Some(issued_for)).filter(|at| *at > now);
+        self.is_ours(&wanted.origin, &found) && self.has_come(renewal(&found, issued_for), now)
+    }
+
+    /// Whether it is time for a renewal. If not, the timer is set for it.
+    fn has_come(&mut self, renewal: Option<Timestamp>, now: Timestamp) -> bool {
+        let later = renewal.filter(|at| *at > now);
         self.sooner(later);
         later.is_none()
     }
@@ -196,10 +193,10 @@ impl Certificates {
         &mut self,
         wanted: &Wanted<'_>,
         secret: &dyn Fn(&str) -> Option<Seen<SecretFact>>,
-        ca: Option<(&str, bool)>,
+        ca: Option<(String, bool)>,
         now: Timestamp,
     ) {
-        let (ca, has_key) = (ca.map(|(certificate, _)| certificate), ca.is_some_and(|(_, has_key)| has_key));
+        let lacks_key = ca.as_ref().is_some_and(|(_, has_key)| !has_key);
         for certificate in ETCD_CERTIFICATES {
             let name = certificate.secret(wanted);
             let own = certificate.purpose().is_some_and(|purpose| is_named(wanted, purpose));
@@ -210,57 +207,51 @@ impl Certificates {
                 ),
                 None => {
                     // Pods mount it, and it cannot be issued without the key.
-                    self.unusable |= ca.is_some() && !has_key && certificate != EtcdCertificate::Operator;
+                    self.unusable |= lacks_key && certificate != EtcdCertificate::Operator;
                     self.due.push(certificate);
                 }
+                // The Secret of a user is used as it is.
+                Some(_) if own => {}
                 // Names can collide: Secret `a-apiserver-etcd-client` is needed by the clusters `a` and `a-apiserver`.
                 // Those that a spec names may be shared.
                 // The controller of another kind, such as an ExternalSecret, brings the certificate of a user.
-                Some(found) if !own && found.cluster.is_some() && !wanted.origin.controls(&found) => {
+                Some(found) if found.cluster.is_some() && !wanted.origin.controls(&found) => {
                     let whose = found.controller_name.unwrap_or_default();
                     let message = format!("Secret {name} belongs to {whose}; rename this cluster");
                     self.report(reasons::NOT_OURS, message);
                 }
-                Some(found)
-                    if !own && wanted.origin.controls(&found) && !found.labels.contains_key(CLUSTER_UID) =>
-                {
-                    let has_same_ca = wanted
-                        .origin
-                        .go
-                        .as_ref()
-                        .is_some_and(|go| keys::have_same_cas(go, self.digest.as_deref()));
-                    match keys::renewal(certificate, &found).filter(|at| *at > now && has_same_ca) {
-                        Some(at) => self.sooner(Some(at)),
-                        None => self.due.push(certificate),
+                Some(found) if found.labels.contains_key(CLUSTER_UID) => {
+                    if let Some((ca, _)) = &ca
+                        && self.has_come(renewal(&found, &certificate.issued_for(wanted, ca)), now)
+                    {
+                        self.due.push(certificate);
                     }
                 }
-                // The Secret of a user is used as it is.
-                Some(found) if own || !found.labels.contains_key(CLUSTER_UID) => {}
-                Some(found) => {
-                    match renewal(&found, ca.map(|ca| certificate.issued_for(wanted, ca)).as_deref()) {
-                        Some(at) if at > now => self.sooner(Some(at)),
-                        _ if ca.is_some() => self.due.push(certificate),
-                        _ => {}
+                Some(found) if wanted.origin.controls(&found) => {
+                    let stays = keys::stays(wanted, certificate, self.digest.as_deref());
+                    if !stays || self.has_come(last_third(&found), now) {
+                        self.due.push(certificate);
                     }
                 }
+                Some(_) => {}
             }
         }
         // Without the key of the CA nothing can be issued, and the certificates that exist stay.
-        if (ca.is_some() && !has_key) || (ca.is_none() && self.missing.is_empty()) {
+        if lacks_key || (ca.is_none() && self.missing.is_empty()) {
             self.due.clear();
         }
     }
 }
 
 /// When a certificate must be renewed, which is when a third of its lifetime is left (H-11); `None` if at once.
-fn renewal(found: &Seen<SecretFact>, issued_for: Option<&str>) -> Option<Timestamp> {
-    let purpose = issued_for?;
-    if found.annotation(ISSUED_FOR) != Some(&issued(purpose, &found.fact.digest)) {
-        return None;
-    }
+fn renewal(found: &Seen<SecretFact>, issued_for: &str) -> Option<Timestamp> {
+    last_third(found)
+        .filter(|_| found.annotation(ISSUED_FOR) == Some(&issued(issued_for, &found.fact.digest)))
+}
+
+fn last_third(found: &Seen<SecretFact>) -> Option<Timestamp> {
     let (from, until) = found.fact.validity?;
-    let third = until.duration_since(from) / 3;
-    until.checked_sub(third).ok()
+    until.checked_sub(until.duration_since(from) / 3).ok()
 }
 
 /// A digest of what a kubeconfig is issued for. `ca` is the digest of the CA's certificate.
@@ -287,14 +278,9 @@ pub fn check_kubeconfig(
     if !wanted.origin.ownership(found).is_generated() {
         return KubeconfigState::NotOurs;
     }
-    let metadata = wanted.spec.kubeconfig_secret_metadata.clone().unwrap_or_default();
     let ours = wanted.origin.labels(Component::Kubeconfig);
-    let labelled = metadata
-        .labels
-        .iter()
-        .filter(|(key, _)| !ours.contains_key(*key))
-        .all(|(key, value)| found.labels.get(key) == Some(value));
-    if !labelled {
+    let mut labels = wanted.spec.kubeconfig_secret_metadata.iter().flat_map(|metadata| &metadata.labels);
+    if labels.any(|(key, value)| !ours.contains_key(key) && found.labels.get(key) != Some(value)) {
         return KubeconfigState::Due;
     }
     KubeconfigState::of(

@@ -50,6 +50,7 @@ pub fn exposure(
     let chosen = wanted.node_ports_are_chosen().then(|| service.fact.node_port(Port::Api)).flatten();
     let port = chosen.unwrap_or(wanted.spec.api_port());
     let at = |host: String, node: Option<String>| Exposure::Known(Endpoint { host, port, node });
+    let waiting = |message| (Exposure::Waiting(WAITING_FOR_ADDRESS, message), None);
     if let Some(pinned) = wanted.spec.pinned_address() {
         let bare = pinned.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')).unwrap_or(pinned);
         return (at(bare.to_owned(), None), None);
@@ -57,23 +58,21 @@ pub fn exposure(
     match wanted.spec.service_type() {
         ServiceType::ClusterIp => match service.fact.cluster_ips.first() {
             Some(ip) => (at(ip.clone(), None), None),
-            None => (waiting("the Service has no cluster IP yet"), None),
+            None => waiting("the Service has no cluster IP yet".to_owned()),
         },
         // Some load balancers list the nodes that serve at the moment. As a new address restarts the control plane, the
         // one in use stays while it is listed.
-        ServiceType::LoadBalancer => match (
-            service.fact.balancers.iter().find(|address| known.is_some_and(|known| known.host == **address)),
-            service.fact.balancers.first(),
-        ) {
-            (Some(address), _) | (None, Some(address)) => (at(address.clone(), None), None),
-            (None, None) => {
-                (waiting(&format!("Service {} has no load balancer address yet", service.name)), None)
+        ServiceType::LoadBalancer => {
+            let all = &service.fact.balancers;
+            let in_use = all.iter().find(|address| known.is_some_and(|known| known.host == **address));
+            match in_use.or(all.first()) {
+                Some(address) => (at(address.clone(), None), None),
+                None => waiting(format!("Service {} has no load balancer address yet", service.name)),
             }
-        },
+        }
         ServiceType::NodePort => {
             let ips = &service.fact.cluster_ips;
-            let chosen = choose(nodes, ips, known, now);
-            let Some((node, address, until)) = chosen else {
+            let Some((node, address, until)) = choose(nodes, ips, known, now) else {
                 let message = format!(
                     "no node of the management cluster is Ready, schedulable and has an address in an IP family of Service {} (cluster IPs: {})",
                     service.name,
@@ -101,10 +100,6 @@ pub fn other_addresses(
     all.filter(|address| *address != endpoint.host).map(str::to_owned).collect()
 }
 
-fn waiting(message: &str) -> Exposure {
-    Exposure::Waiting(WAITING_FOR_ADDRESS, message.to_owned())
-}
-
 /// A node, its address, and until when it may be NotReady.
 type Chosen<'a> = (&'a Seen<NodeFact>, &'a str, Option<Timestamp>);
 
@@ -126,10 +121,7 @@ fn choose<'a>(
     });
     let lasting = |(node, address)| (node, address, None);
     let Some((node, address)) = current else { return oldest.map(lasting) };
-    let other = match oldest {
-        Some(other) if !node.fact.ready => other,
-        _ => return Some((node, address, None)),
-    };
+    let Some(other) = oldest.filter(|_| !node.fact.ready) else { return Some((node, address, None)) };
     match node.fact.since.and_then(|since| since.checked_add(NODE_MAY_BE_AWAY).ok()) {
         Some(until) if until > now => Some((node, address, Some(until))),
         _ => Some(lasting(other)),

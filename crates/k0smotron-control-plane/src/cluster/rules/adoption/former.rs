@@ -17,22 +17,21 @@ pub fn set_aside(seen: &mut Observed) {
             left.push(format!("StatefulSet {}", former.name));
         }
     }
-    drop_former(&mut seen.secrets, "Secret", &mut left, |secret| controlled_by_former(secret, origin));
-    drop_former(&mut seen.config_maps, "ConfigMap", &mut left, |map| controlled_by_former(map, origin));
-    drop_former(&mut seen.services, "Service", &mut left, |service| controlled_by_former(service, origin));
+    left.extend(drop_former(&mut seen.secrets, "Secret", |secret| controlled_by_former(secret, origin)));
+    left.extend(drop_former(&mut seen.config_maps, "ConfigMap", |map| controlled_by_former(map, origin)));
+    left.extend(drop_former(&mut seen.services, "Service", |service| controlled_by_former(service, origin)));
 
     let sets: Vec<_> = [&seen.control_plane, &seen.etcd].into_iter().flatten().map(|set| &set.uid).collect();
-    let created = seen.created;
     let older = |pod: &Seen<_>| {
-        pod.created < created && pod.controller.as_ref().is_some_and(|set| !sets.contains(&set))
+        pod.created < seen.created && pod.controller.as_ref().is_some_and(|set| !sets.contains(&set))
     };
-    drop_former(&mut seen.pods, "Pod", &mut left, older);
-    drop_former(&mut seen.etcd_pods, "Pod", &mut left, older);
+    left.extend(drop_former(&mut seen.pods, "Pod", older));
+    left.extend(drop_former(&mut seen.etcd_pods, "Pod", older));
     // PVCs that are not being deleted stay in the observation: garbage collection leaves them, and users may want their
     // data.
-    drop_former(&mut seen.claims, "PersistentVolumeClaim", &mut left, |claim| {
+    left.extend(drop_former(&mut seen.claims, "PersistentVolumeClaim", |claim| {
         claim.deleting && claim.labels.get(CLUSTER_UID).is_some_and(|label| *label != origin.uid)
-    });
+    }));
     seen.former = left;
 }
 
@@ -40,12 +39,7 @@ fn controlled_by_former<F>(object: &Seen<F>, origin: &Origin) -> bool {
     origin.ownership(object) == Ownership::FormerCluster
 }
 
-fn drop_former<F>(
-    all: &mut Vec<Seen<F>>,
-    kind: &str,
-    left: &mut Vec<String>,
-    former: impl Fn(&Seen<F>) -> bool,
-) {
-    let gone = all.extract_if(.., |object| former(object));
-    left.extend(gone.map(|object| format!("{kind} {}", object.name)));
+/// Returns kind and name of each.
+fn drop_former<F>(all: &mut Vec<Seen<F>>, kind: &str, former: impl Fn(&Seen<F>) -> bool) -> Vec<String> {
+    all.extract_if(.., |object| former(object)).map(|object| format!("{kind} {}", object.name)).collect()
 }

@@ -40,8 +40,12 @@ pub fn inputs(seen: &Observed, wanted: &Wanted<'_>, set: &Seen<SetFact>) -> Stri
     } else {
         json!([inputs::control_plane(&plain, seen.source.digest()), wanted.image])
     };
-    let sizes = volumes::sizes(seen, wanted).into_iter().filter(|it| it.set.name == set.name && it.grows());
-    format!("{KEPT}:{}", digest(&json!([own, sizes.map(|it| it.wanted).collect::<Vec<_>>()])))
+    let sizes: Vec<_> = growing(seen, wanted, set).into_iter().map(|size| size.wanted).collect();
+    format!("{KEPT}:{}", digest(&json!([own, sizes])))
+}
+
+fn growing<'a>(seen: &'a Observed, wanted: &Wanted<'_>, set: &Seen<SetFact>) -> Vec<volumes::Size<'a>> {
+    volumes::sizes(seen, wanted).into_iter().filter(|it| it.set.name == set.name && it.grows()).collect()
 }
 
 /// Whether etcd keeps Go's template. One that wakes up has no pod that would restart.
@@ -59,11 +63,8 @@ pub fn of_control_plane(seen: &Observed, wanted: &Wanted<'_>, endpoint: &str) ->
         return Conversion::Done;
     };
     if set.fact.replicas == 0 {
-        return if seen.pods.is_empty() && set.fact.current {
-            Conversion::Done
-        } else {
-            Conversion::Stopping
-        };
+        let has_stopped = seen.pods.is_empty() && set.fact.current;
+        return if has_stopped { Conversion::Done } else { Conversion::Stopping };
     }
     let is_same = set.annotation(INPUTS) == Some(&inputs(seen, wanted, set))
         && set.annotation(ENDPOINT) == Some(endpoint);
@@ -111,11 +112,7 @@ pub fn pending(seen: &Observed, wanted: &Wanted<'_>, conversion: &Conversion) ->
         return Some(format!("a change needs new pods, but {harm}; to go on all the same: {}", remedy("")));
     }
     let message = |set: &Seen<SetFact>, mut fields: Vec<&str>, harm: Option<String>, prefix| {
-        let sizes =
-            volumes::sizes(seen, wanted).into_iter().filter(|it| it.set.name == set.name && it.grows());
-        for size in sizes {
-            fields.push(size.field);
-        }
+        fields.extend(growing(seen, wanted, set).iter().map(|size| size.field));
         let harm = harm.map(|harm| format!(", although {harm}")).unwrap_or_default();
         (!fields.is_empty()).then(|| {
             format!(

@@ -7,7 +7,6 @@ use workload::keys::{ISSUED_FOR, KubeconfigState};
 
 use super::{go_template, recognition};
 use crate::cluster::model::etcd_certificates::EtcdCertificate;
-use crate::cluster::model::facts::{SecretFact, Seen};
 use crate::cluster::model::labels::FromGo;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
@@ -24,15 +23,15 @@ const UNTIL_MOUNTED: SignedDuration = SignedDuration::from_mins(6);
 /// Users get as much notice of what only they can do as of a restart for certificates.
 const NOTICE: SignedDuration = SignedDuration::from_hours(60 * 24);
 
-/// When a certificate of etcd that Go has issued is renewed; `None` if at once. That of the server lacks the name of our
-/// client Service, and etcd must have loaded the new one before a conversion.
-pub fn renewal(certificate: EtcdCertificate, found: &Seen<SecretFact>) -> Option<Timestamp> {
-    let (from, until) = found.fact.validity.filter(|_| certificate != EtcdCertificate::EtcdServer)?;
-    until.checked_sub(until.duration_since(from) / 3).ok()
+/// Whether a certificate of etcd that Go has issued stays as long as one of ours would. That of the server lacks the name of
+/// our client Service, and etcd must have loaded the new one before a conversion. `cas` is the digest of the CAs.
+pub fn stays(wanted: &Wanted<'_>, certificate: EtcdCertificate, cas: Option<&str>) -> bool {
+    certificate != EtcdCertificate::EtcdServer
+        && wanted.origin.go.as_ref().is_some_and(|go| have_same_cas(go, cas))
 }
 
 /// Whether the CAs are still those with which Go has issued its certificates. `cas` is their digest.
-pub fn have_same_cas(go: &FromGo, cas: Option<&str>) -> bool {
+fn have_same_cas(go: &FromGo, cas: Option<&str>) -> bool {
     go.authorities.as_deref().zip(cas).is_none_or(|(former, present)| former == present)
 }
 

@@ -38,18 +38,18 @@ pub fn is_due(seen: &Observed) -> bool {
 
 /// What their shape or state has against the take-over.
 pub fn obstacle(seen: &Observed) -> Option<Obstacle> {
-    let [control_plane, etcd] = [&seen.control_plane, &seen.etcd].map(|set| {
-        let set = set.as_ref().filter(|set| set.cluster.as_ref().is_none_or(|it| *it == seen.origin.name))?;
-        Some(
-            set.fact
-                .go
-                .as_deref()
-                .cloned()
-                .unwrap_or_else(|| Set { name: set.name.clone(), ..Set::default() }),
-        )
+    let [control_plane, etcd] = own_sets(seen).map(|set| {
+        let Seen { name, fact, .. } = set?;
+        Some(fact.go.as_deref().cloned().unwrap_or_else(|| Set { name: name.clone(), ..Set::default() }))
     });
     let is_ours = |set: &Set| unclaimed(seen).all(|it| it.name != set.name);
     hosted::obstacle(&seen.spec, control_plane.as_ref(), etcd.as_ref(), is_ours)
+}
+
+/// The StatefulSets of the control plane and of etcd, unless a cluster of another name controls them.
+fn own_sets(seen: &Observed) -> [Option<&Seen<SetFact>>; 2] {
+    let is_own = |set: &&Seen<SetFact>| set.cluster.as_ref().is_none_or(|it| *it == seen.origin.name);
+    [&seen.control_plane, &seen.etcd].map(|set| set.as_ref().filter(is_own))
 }
 
 /// The record of the take-over of a StatefulSet.
@@ -59,10 +59,9 @@ pub fn record(set: Option<&Seen<SetFact>>) -> Option<Record> {
 
 /// What the cluster has from Go, if it has created any of the StatefulSets.
 pub fn inherited(seen: &Observed) -> Option<Box<FromGo>> {
-    let [control_plane, etcd] = [&seen.control_plane, &seen.etcd].map(|set| {
-        let set = set.as_ref().filter(|set| set.cluster.as_ref().is_none_or(|it| *it == seen.origin.name))?;
-        let go =
-            set.fact.go.as_ref().filter(|go| go.has_go_template || set.annotation(TAKEN_OVER).is_some())?;
+    let [control_plane, etcd] = own_sets(seen).map(|set| {
+        let is_taken_over = set?.annotation(TAKEN_OVER).is_some();
+        let go = set?.fact.go.as_ref().filter(|go| go.has_go_template || is_taken_over)?;
         Some(go.selector.clone())
     });
     let authorities = seen.sets().find_map(|set| record(Some(set))).map(|it| it.authorities);

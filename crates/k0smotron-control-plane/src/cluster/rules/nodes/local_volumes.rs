@@ -12,8 +12,7 @@ const NODE_TIMEOUT: SignedDuration = SignedDuration::from_mins(1);
 /// The PVCs whose pods have found no node for a while.
 pub fn suspects(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
     let waits = |pod: &&Seen<PodFact>| {
-        pod.fact.node.is_none()
-            && pod.fact.problem.is_some()
+        pod.fact.is_unschedulable()
             && pod.created.is_some_and(|at| seen.now.duration_since(at) >= NODE_TIMEOUT)
     };
     let claims = seen.etcd_pods.iter().filter(waits).filter_map(|pod| seen.etcd_claim(&pod.name));

@@ -76,7 +76,7 @@ pub fn wanted(seen: &Observed) -> Result<Wanted<'_>, Vec<ValidationError>> {
     };
     let mut wanted = Wanted::of(seen.origin.clone(), &seen.spec, &running, &seen.operator)?;
     wanted.keys = seen.keyring().map(pki::KeyringFact::stamp);
-    let mut errors = changed_network(seen, &wanted);
+    let mut errors = changed_network(seen, &wanted).unwrap_or_default();
     errors.extend(volumes::replaced(seen, &wanted));
     errors.extend(database_in_pod::changed_mount(seen, &wanted));
     if errors.is_empty() { Ok(wanted) } else { Err(errors) }
@@ -84,14 +84,10 @@ pub fn wanted(seen: &Observed) -> Result<Wanted<'_>, Vec<ValidationError>> {
 
 /// Errors for changes of the network that k0s cannot make in a cluster that exists. They cannot be found if the control
 /// plane was created by an older release, which did not record the network.
-fn changed_network(seen: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
-    let made_with = seen.control_plane.as_ref().and_then(|set| set.annotation(NETWORK));
-    let made_with = made_with.and_then(|text| serde_json::from_str::<Value>(text).ok());
-    let Some(made_with) = made_with.map(|network| json!({"spec": {"network": network}})) else {
-        return Vec::new();
-    };
-    let Ok(made_with) = k0s::ClusterConfig::from_user(Some(&made_with)) else { return Vec::new() };
-    k0s::changes_refused(&made_with, &wanted.config).into_iter().map(config_error).collect()
+fn changed_network(seen: &Observed, wanted: &Wanted<'_>) -> Option<Vec<ValidationError>> {
+    let network: Value = serde_json::from_str(seen.control_plane.as_ref()?.annotation(NETWORK)?).ok()?;
+    let made_with = k0s::ClusterConfig::from_user(Some(&json!({"spec": {"network": network}}))).ok()?;
+    Some(k0s::changes_refused(&made_with, &wanted.config).into_iter().map(config_error).collect())
 }
 
 impl<'a> Wanted<'a> {

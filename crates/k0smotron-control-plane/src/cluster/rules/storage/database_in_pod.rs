@@ -53,7 +53,7 @@ pub fn changed_mount(seen: &Observed, wanted: &Wanted<'_>) -> Option<ValidationE
 }
 
 /// Paths and volumes of the main container, without those from claim templates.
-fn mounts(pod: &Value) -> impl Iterator<Item = (&str, &Value)> {
+pub(super) fn mounts(pod: &Value) -> impl Iterator<Item = (&str, &Value)> {
     pod["containers"][0]["volumeMounts"].as_array().into_iter().flatten().filter_map(|mount| {
         let volume = pod["volumes"].as_array()?.iter().find(|volume| volume["name"] == mount["name"])?;
         Some((mount["mountPath"].as_str()?, volume))

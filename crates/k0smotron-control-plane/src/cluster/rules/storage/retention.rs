@@ -104,8 +104,7 @@ pub fn without_owner(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> 
 }
 
 fn ours(seen: &Observed) -> impl Iterator<Item = &Seen<ClaimFact>> {
-    let ours = |claim: &&Seen<ClaimFact>| seen.origin.has_labelled(claim) && !claim.deleting;
-    seen.claims.iter().filter(ours)
+    seen.claims.iter().filter(|claim| seen.origin.has_labelled(claim) && !claim.deleting)
 }
 
 /// Whether the spec wants a PVC to be deleted with the cluster.

@@ -9,6 +9,7 @@ use kube::api::DynamicObject;
 use serde_json::Value;
 
 use super::claims::claims_of;
+use super::database_in_pod;
 use crate::cluster::model::facts::{Seen, SetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quantity::{canonical, differ, is_less};
@@ -148,32 +149,25 @@ pub fn larger(seen: &Observed, wanted: &Wanted<'_>) -> Option<String> {
 /// Errors for fields that would change volumes which exist. They hold up nothing else.
 pub fn changed(seen: &Observed, wanted: &Wanted<'_>) -> Vec<ValidationError> {
     let mut errors = Vec::new();
-    let mut compare =
-        |live: &Option<Seen<SetFact>>, new: Vec<Value>, field: &dyn Fn(&Value, &str) -> Option<String>| {
-            let live = live.as_ref().map(|set| set.fact.claim_templates()).unwrap_or_default();
-            for (live, template) in live.iter().zip(&new) {
-                let mut found = Vec::new();
-                differences(&live["spec"], &template["spec"], "", &mut found);
-                errors.extend(
-                    found.into_iter().filter_map(|(path, live, new)| {
-                        Some(cannot_change(field(template, &path)?, live, new))
-                    }),
-                );
+    let of_etcd = seen.etcd.as_ref().filter(|_| wanted.runs_etcd());
+    for (set, templates, storage) in [
+        (seen.control_plane.as_ref(), control_plane::claims(wanted), None),
+        (of_etcd, etcd::claims(wanted), Some("etcd")),
+    ] {
+        for (live, new) in set.iter().flat_map(|set| set.fact.claim_templates()).zip(templates) {
+            let storage = storage.or(is_of_nats(wanted, &new).then_some("nats"));
+            for (path, live, new) in differences(&live["spec"], &new["spec"], "") {
+                let field = match (storage, path.as_str()) {
+                    (Some(name), "storageClassName") => {
+                        format!("spec.storage.{name}.persistence.storageClass")
+                    }
+                    // Besides size and class, users set nothing of these volumes, and another release may have chosen differently.
+                    (Some(_), _) | (None, "resources.requests.storage") => continue,
+                    (None, _) => format!("spec.persistence.persistentVolumeClaim.spec.{path}"),
+                };
+                errors.push(cannot_change(field, live, new));
             }
-        };
-    // Besides size and class, users set nothing of these volumes, and another release may have chosen differently.
-    let class = |storage: &str, path: &str| {
-        (path == "storageClassName").then(|| format!("spec.storage.{storage}.persistence.storageClass"))
-    };
-    compare(&seen.control_plane, control_plane::claims(wanted), &|template, path| {
-        if is_of_nats(wanted, template) {
-            return class("nats", path);
         }
-        (path != "resources.requests.storage")
-            .then(|| format!("spec.persistence.persistentVolumeClaim.spec.{path}"))
-    });
-    if wanted.runs_etcd() {
-        compare(&seen.etcd, etcd::claims(wanted), &|_, path| class("etcd", path));
     }
     let smaller = sizes(seen, wanted).into_iter().filter(|size| size.shrinks(seen) && !size.may_be_absent());
     errors.extend(smaller.map(|size| {
@@ -210,32 +204,18 @@ pub fn replaced(seen: &Observed, wanted: &Wanted<'_>) -> Option<ValidationError>
             format!("cannot change while the volumes exist; set it back to {name:?}"),
         )),
         (None, DataVolume::EmptyDir | DataVolume::HostPath(_)) if wanted.storage.is_in_pod() => {
-            let volume = data_volume(&set.template())?;
-            let live = volume["hostPath"]["path"].as_str();
-            let new = match &wanted.data {
-                DataVolume::HostPath(path) => Some(path.as_str()),
-                _ => None,
-            };
+            let pod = &set.template()["spec"];
+            let (_, volume) = database_in_pod::mounts(pod).find(|(path, _)| *path == "/var/lib/k0s")?;
             let place =
                 |path: Option<&str>| path.map_or("emptyDir".to_owned(), |path| format!("hostPath {path}"));
-            (live != new).then(|| {
-                let remedy = format!(
-                    "the database would stay behind; set it back to {}, or create a new cluster",
-                    place(live)
-                );
-                ValidationError::new("spec.persistence", "", format!("{}: {remedy}", place(new)))
-            })
+            let live = place(volume["hostPath"]["path"].as_str());
+            let new = place(if let DataVolume::HostPath(path) = &wanted.data { Some(path) } else { None });
+            let remedy =
+                format!("the database would stay behind; set it back to {live}, or create a new cluster");
+            (live != new).then(|| ValidationError::new("spec.persistence", "", format!("{new}: {remedy}")))
         }
         _ => None,
     }
-}
-
-/// The volume with the data of k0s.
-fn data_volume(template: &Value) -> Option<Value> {
-    let spec = &template["spec"];
-    let mounts = spec["containers"][0]["volumeMounts"].as_array()?;
-    let name = &mounts.iter().find(|mount| mount["mountPath"] == "/var/lib/k0s")?["name"];
-    spec["volumes"].as_array()?.iter().find(|volume| volume["name"] == *name).cloned()
 }
 
 fn cannot_change(path: String, live: &Value, new: &Value) -> ValidationError {
@@ -245,23 +225,13 @@ fn cannot_change(path: String, live: &Value, new: &Value) -> ValidationError {
 }
 
 /// The paths at which two values differ, with both values there.
-fn differences<'a>(
-    live: &'a Value,
-    new: &'a Value,
-    path: &str,
-    found: &mut Vec<(String, &'a Value, &'a Value)>,
-) {
+fn differences<'a>(live: &'a Value, new: &'a Value, path: &str) -> Vec<(String, &'a Value, &'a Value)> {
     let (Value::Object(old), Value::Object(wanted)) = (live, new) else {
-        if live != new {
-            found.push((path.to_owned(), live, new));
-        }
-        return;
+        return if live == new { Vec::new() } else { vec![(path.to_owned(), live, new)] };
     };
+    let below = |key: &String| if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
     let added = wanted.keys().filter(|key| !old.contains_key(*key));
-    for key in old.keys().chain(added) {
-        let path = if path.is_empty() { key.clone() } else { format!("{path}.{key}") };
-        differences(&live[key], &new[key], &path, found);
-    }
+    old.keys().chain(added).flat_map(|key| differences(&live[key], &new[key], &below(key))).collect()
 }
 
 /// One of the two StatefulSets, with the claim templates that the API server accepts.

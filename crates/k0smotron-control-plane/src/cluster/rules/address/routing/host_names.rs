@@ -19,10 +19,11 @@ pub fn other_owner(
     all: &[&HostedCluster],
     routed: &[Key],
 ) -> Option<Key> {
-    let key = |cluster: &HostedCluster| Key::new(cluster.namespace().unwrap_or_default(), cluster.name_any());
+    // Creation times have whole seconds only.
+    let rank = |cluster: &HostedCluster| (cluster.creation_timestamp(), Key::of(cluster));
     let claim = |cluster: &HostedCluster| {
         let in_status = held(cluster).any(|one| one == host);
-        (in_status, in_status || routed.iter().any(|routed| is(cluster, routed)))
+        (in_status, in_status || routed.contains(&Key::of(cluster)))
     };
     let (ours, none) = (claim(cluster), (false, false));
     let mut others = all.iter().filter(|other| other.metadata.uid != cluster.metadata.uid);
@@ -30,7 +31,7 @@ pub fn other_owner(
         Ordering::Equal => (ours != none || wants_any(other, &[host])) && rank(other) < rank(cluster),
         order => order.is_gt(),
     });
-    owner.map(|owner| key(owner)).or_else(|| routed.first().filter(|_| ours == none).cloned())
+    owner.map(|owner| Key::of(*owner)).or_else(|| routed.first().filter(|_| ours == none).cloned())
 }
 
 /// The host names for which [`other_owner`] may have another result after this change of a cluster.
@@ -60,15 +61,4 @@ fn wanted(cluster: &HostedCluster) -> impl Iterator<Item = &str> {
 fn held(cluster: &HostedCluster) -> impl Iterator<Item = &str> {
     let routing = cluster.status.as_ref().and_then(|status| status.routing.as_ref());
     routing.into_iter().flat_map(|routing| &routing.host_names).map(String::as_str)
-}
-
-fn is(cluster: &HostedCluster, key: &Key) -> bool {
-    let metadata = &cluster.metadata;
-    metadata.name.as_ref() == Some(&key.name) && metadata.namespace.as_ref() == Some(&key.namespace)
-}
-
-/// Creation times have whole seconds only.
-fn rank(cluster: &HostedCluster) -> impl Ord {
-    let metadata = &cluster.metadata;
-    (metadata.creation_timestamp.as_ref().map(|time| time.0), &metadata.namespace, &metadata.name)
 }
