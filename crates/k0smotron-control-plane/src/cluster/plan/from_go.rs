@@ -10,12 +10,12 @@ use api::records::KUBECONFIG_CA_KEY;
 use cluster_api::ValidationError;
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use k8s_openapi::api::core::v1::ConfigMap;
-use reconcile::{Condition, ConditionStatus, Effect, Event, Guard, Next, Plan, PublishWhen};
+use reconcile::{Effect, Event, Guard, Next, Plan, PublishWhen};
 use serde_json::{Value, json};
 use takeover::hosted::{KEPT, Record as TakeOverRecord, TAKEN_OVER};
 
 use super::action::Action;
-use super::{ClusterPlan, objects, remove, until};
+use super::{ClusterPlan, hosting, objects, remove, until};
 use crate::cluster::model::facts::{Seen, SetFact};
 use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::labels::{CLUSTER_UID, Component};
@@ -32,30 +32,22 @@ use crate::cluster::rules::pods::hibernation;
 use crate::cluster::rules::spec::validation;
 use crate::cluster::rules::storage::claims;
 use crate::cluster::situation::Situation;
-use crate::cluster::status;
 
 /// The plan for a cluster that is still to be taken over.
 pub fn plan(seen: &Observed) -> Option<ClusterPlan> {
     if !recognition::is_due(seen) {
         return None;
     }
-    let outcome = check(seen).and_then(|situation| take_over(&situation));
-    let message = outcome.as_ref().map_or_else(
-        |obstacle| format!("the cluster is left as the Go implementation has made it: {obstacle}"),
-        |_| "taking the cluster over from the Go implementation".to_owned(),
-    );
-    let reason = reconciled::NOT_TAKEN_OVER;
-    let refusal = Condition::new(reconciled::TYPE, false, reason, &message);
-    let mut plan = Plan::nothing(reason.name, &message);
-    if let Ok(effects) = outcome {
-        (plan.step, plan.effects) = ("TakeOver", effects);
-        let message = "the pods of the Go implementation stay until a change reaches them";
-        plan.events.push(Event::normal(event::TAKEN_OVER, message));
-    } else {
-        plan.events.push(Event::of(&refusal, true));
-    }
-    let available = Condition::new(available::TYPE, ConditionStatus::Unknown, reason, message);
-    (plan.status, plan.conditions) = status::of_unobserved(seen, vec![available, refusal]);
+    let report = |message: &str| hosting::report(seen, reconciled::NOT_TAKEN_OVER, message);
+    let mut plan = match check(seen).and_then(|situation| take_over(&situation)) {
+        Ok(effects) => {
+            let plan = report("taking the cluster over from the Go implementation");
+            let message = "the pods of the Go implementation stay until a change reaches them";
+            let events = vec![Event::normal(event::TAKEN_OVER, message)];
+            Plan { step: "TakeOver", effects, events, ..plan }
+        }
+        Err(why) => report(&format!("the cluster is left as the Go implementation has made it: {why}")),
+    };
     // The deletion of a StatefulSet without an owner triggers nothing.
     plan.next = Next::In(Duration::from_mins(1));
     Some(plan)

@@ -210,10 +210,10 @@ fn namespace(seen: &Observed) -> DynamicObject {
 }
 
 /// A plan that only says why nothing is known of the pods. They may well serve.
-fn report(seen: &Observed, reason: Reason, message: &str) -> ClusterPlan {
+pub(super) fn report(seen: &Observed, reason: Reason, message: &str) -> ClusterPlan {
     let mut plan = Plan::nothing(reason.name, message);
-    let is_available =
-        if seen.status.version.is_some() { ConditionStatus::Unknown } else { ConditionStatus::False };
+    let may_serve = seen.status.version.is_some() || reason == reconciled::NOT_TAKEN_OVER;
+    let is_available = if may_serve { ConditionStatus::Unknown } else { ConditionStatus::False };
     let conditions = vec![
         Condition::new(available::TYPE, is_available, reason, message),
         Condition::new(reconciled::TYPE, false, reason, message),

@@ -20,20 +20,7 @@ pub(super) fn removals(seen: &Observed) -> Vec<Effect<Action>> {
     let is_ours = |kind: Kind, object: &AnyObject| {
         origin.controls(object) || (kind != Kind::Secret && origin.ownership(object).is_own())
     };
-    let mut marked: Vec<_> = Kind::ALL
-        .into_iter()
-        .flat_map(|kind| kind.observed(seen).into_iter().map(move |object| (kind, object)))
-        .filter(|(kind, object)| has_any(object) && is_ours(*kind, object))
-        .map(|(kind, object)| (kind.id(&origin.namespace, &object.name), object))
-        .collect();
-    // Go's selectors have all labels of the Cluster and cannot change, so its StatefulSets pass them on to each PVC.
-    let claims =
-        seen.claims.iter().filter(|&it| origin.go.is_some() && has_any(it) && origin.has_labelled(it));
-    marked
-        .extend(claims.map(|it| {
-            (ObjectId::of::<PersistentVolumeClaim>(&origin.namespace, &it.name), it as &AnyObject)
-        }));
-    let patch = |(what, object): (ObjectId, &AnyObject)| {
+    let patch = |what: ObjectId, object: &AnyObject| {
         let asked = asked_for(seen, &what, object);
         let labels =
             copied.iter().copied().filter(|key| object.labels.contains_key(*key) && !asked.contains(*key));
@@ -41,7 +28,16 @@ pub(super) fn removals(seen: &Observed) -> Vec<Effect<Action>> {
         let patch = removal(labels, origin.annotations.keys().filter(|key| !asked.contains(*key)))?;
         Some(Effect::Patch { what, guard: Guard::Uid(object.uid.clone()), patch })
     };
-    marked.into_iter().filter_map(patch).collect()
+    let mut effects = Vec::new();
+    for kind in Kind::ALL {
+        let marked = kind.observed(seen).into_iter().filter(|it| has_any(it) && is_ours(kind, it));
+        effects.extend(marked.filter_map(|it| patch(kind.id(&origin.namespace, &it.name), it)));
+    }
+    // Go's selectors have all labels of the Cluster and cannot change, so its StatefulSets pass them on to each PVC.
+    for it in seen.claims.iter().filter(|&it| origin.go.is_some() && has_any(it) && origin.has_labelled(it)) {
+        effects.extend(patch(ObjectId::of::<PersistentVolumeClaim>(&origin.namespace, &it.name), it));
+    }
+    effects
 }
 
 /// The parts of the spec that can give metadata to this object, as text. What they name would come back at once.
