@@ -119,7 +119,8 @@ pub fn effects(observed: &Observed) -> Vec<Effect> {
     if !differences(observed).is_empty()
         && let Some(spec) = reconcile::merge_patch(&json!(go.spec), &json!(objects::spec(observed)))
     {
-        effects.push(patch(objects::hosted_id(observed, &cluster.name), &hosted.uid, json!({"spec": spec})));
+        let what = ObjectId::of::<HostedCluster>(&observed.namespace, &cluster.name);
+        effects.push(patch(what, &hosted.uid, json!({"spec": spec})));
     }
     effects
 }

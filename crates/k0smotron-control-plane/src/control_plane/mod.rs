@@ -25,11 +25,10 @@ use std::convert::Infallible;
 use std::sync::Arc;
 
 use api::hosted::{HostedCluster, K0smotronControlPlane, K0smotronControlPlaneStatus};
-use cluster_api::cluster::Cluster;
 use cluster_api::contract::InfrastructureCluster;
 use cluster_api::names::LABEL_CLUSTER_NAME;
+use cluster_api::{Cluster, Machine, MachinePool};
 use kube::api::ApiResource;
-use kube::core::GroupVersionKind;
 use reconcile::{
     Cache, Change, Condition, Context, Controller, Effect, Entry, FieldManager, Key, Plan, Reconcile,
     Referred, Triggers,
@@ -58,8 +57,8 @@ pub async fn run(context: Context, concurrency: usize) {
         client: context.client().clone(),
         clusters: context.typed(""),
         hosted: context.typed(""),
-        machines: context.cache(cluster_api_kind("Machine", "machines"), "", recovery::machine),
-        machine_pools: context.cache(cluster_api_kind("MachinePool", "machinepools"), "", reconcile::nothing),
+        machines: context.cache(ApiResource::erase::<Machine>(&()), "", recovery::machine),
+        machine_pools: context.cache(ApiResource::erase::<MachinePool>(&()), "", reconcile::nothing),
         infrastructure: Referred::new(&context, |object| Ok(InfrastructureCluster::of(&object.data))),
     });
     let of_cluster = {
@@ -120,13 +119,6 @@ impl Controller for ControlPlanes {
     ) -> anyhow::Result<bool> {
         match *action {}
     }
-}
-
-fn cluster_api_kind(kind: &str, plural: &str) -> ApiResource {
-    ApiResource::from_gvk_with_plural(
-        &GroupVersionKind::gvk(cluster_api::GROUP, cluster_api::VERSION, kind),
-        plural,
-    )
 }
 
 /// The control planes that own a `k0smotron.io` Cluster. They are plain owners, not its controller.

@@ -4,7 +4,6 @@ use anyhow::Context as _;
 use api::hosted::{HostedCluster, HostedControlPlaneSpec};
 use api::records::{CLUSTER_ID, KEPT_RANGES};
 use cluster_api::cluster::ApiEndpoint;
-use cluster_api::contract;
 use kube::ResourceExt;
 use kube::api::{ApiResource, DynamicObject, GroupVersionKind};
 use reconcile::{ObjectId, part_of};
@@ -66,11 +65,6 @@ fn keeps_data_here(observed: &Observed) -> bool {
         && Storage::of(&observed.spec, &observed.source).blocks_move()
 }
 
-/// The coordinates of the `k0smotron.io` Cluster.
-pub fn hosted_id(observed: &Observed, cluster: &str) -> ObjectId {
-    ObjectId::of::<HostedCluster>(&observed.namespace, cluster)
-}
-
 /// Endpoint and identity of the workload cluster, for the Cluster. With the uid of the Cluster the apply fails if it
 /// was deleted, and does not create it again.
 pub fn cluster_part(
@@ -87,24 +81,8 @@ pub fn cluster_part(
     object
 }
 
-/// The endpoint, for the infrastructure object.
-pub fn infrastructure_endpoint(
-    observed: &Observed,
-    infrastructure: &InfrastructureFacts,
-    endpoint: &ApiEndpoint,
-) -> DynamicObject {
-    infrastructure_part(observed, infrastructure, contract::with_endpoint(endpoint))
-}
-
-/// The status of an infrastructure object that k0smotron manages: it is provisioned.
-pub fn infrastructure_provisioned(
-    observed: &Observed,
-    infrastructure: &InfrastructureFacts,
-) -> DynamicObject {
-    infrastructure_part(observed, infrastructure, infrastructure.contract.provisioned())
-}
-
-fn infrastructure_part(
+/// These fields, for the infrastructure object.
+pub fn infrastructure_part(
     observed: &Observed,
     infrastructure: &InfrastructureFacts,
     body: Value,

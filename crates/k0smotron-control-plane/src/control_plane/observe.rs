@@ -105,7 +105,6 @@ pub struct ClusterFacts {
     /// Its network.
     pub network: Option<ClusterNetwork>,
     /// It comes from a ClusterClass.
-    #[serde(default)]
     pub in_topology: bool,
     /// It says whether a shell reads the `args` of its workers, as under the Go implementation.
     pub has_shell_arguments: bool,

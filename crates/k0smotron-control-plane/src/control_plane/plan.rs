@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use api::hosted::K0smotronControlPlaneStatus;
+use api::hosted::{HostedCluster, K0smotronControlPlaneStatus};
 use api::reasons::control_plane::{available, events, reconciled};
-use cluster_api::ApiEndpoint;
+use cluster_api::{ApiEndpoint, contract};
 use kube::api::DynamicObject;
-use reconcile::{ConditionStatus, Effect, Event, Guard, Next, Plan};
+use reconcile::{ConditionStatus, Effect, Event, Guard, Next, ObjectId, Plan};
 use serde_json::json;
 
 use super::decide::{Step, decide};
@@ -83,7 +83,7 @@ fn delete_hosted(observed: &Observed) -> Vec<Effect> {
     let Some((hosted, cluster)) = observed.hosted.as_ref().zip(observed.cluster.as_ref()) else {
         return Vec::new();
     };
-    let (what, uid) = (objects::hosted_id(observed, &cluster.name), hosted.uid.clone());
+    let (what, uid) = (ObjectId::of::<HostedCluster>(&observed.namespace, &cluster.name), hosted.uid.clone());
     // The user may have changed which volumes stay just before the deletion, or while it waited for workers. The rest
     // of the spec is not needed any more, and an error in it must not hold up the deletion.
     let (data, etcd) = auto_delete(&observed.spec);
@@ -124,7 +124,8 @@ fn publish_endpoint(observed: &Observed, events: &mut Vec<Event>) -> Vec<Effect>
     if let Some(infrastructure) = &cluster.infrastructure
         && infrastructure.facts.endpoint.as_ref().is_none_or(differs)
     {
-        effects.push(Effect::apply(objects::infrastructure_endpoint(observed, infrastructure, &endpoint)));
+        let part = objects::infrastructure_part(observed, infrastructure, contract::with_endpoint(&endpoint));
+        effects.push(Effect::apply(part));
     }
     // After a restore, the Cluster is the only one to know it until the API answers.
     let uid = workload_cluster_uid(observed).or_else(|| cluster.id.as_ref()?.strip_prefix("kube-system:"));
@@ -152,7 +153,8 @@ fn apply(object: anyhow::Result<DynamicObject>, events: &mut Vec<Event>) -> Opti
 fn provisioned(observed: &Observed, cluster: &ClusterFacts) -> Option<Effect> {
     let is_due = awaits_api(observed).is_none();
     let infrastructure = cluster.infrastructure.as_ref().filter(|it| is_due && it.waits_for_us())?;
-    Some(Effect::ApplyStatus(Box::new(objects::infrastructure_provisioned(observed, infrastructure))))
+    let part = objects::infrastructure_part(observed, infrastructure, infrastructure.contract.provisioned());
+    Some(Effect::ApplyStatus(Box::new(part)))
 }
 
 /// How much longer the first answer of the API is awaited.
