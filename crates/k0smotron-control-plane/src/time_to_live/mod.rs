@@ -14,10 +14,7 @@ use std::sync::Arc;
 use api::HostedCluster;
 use api::time_to_live::TimeToLive;
 use jiff::Timestamp;
-use kube::ResourceExt as _;
-use reconcile::{Context, Controller, FieldManager, ObjectId, Plan, Primary, Reconcile, Triggers};
-
-use plan::Observed;
+use reconcile::{Context, Controller, FieldManager, Plan, Primary, Reconcile, Triggers};
 
 /// A kind whose objects can have a time to live.
 pub trait Expires: Primary {
@@ -69,7 +66,8 @@ struct Expiry<K>(PhantomData<K>);
 
 impl<K: Expires> Controller for Expiry<K> {
     type Kind = K;
-    type Observed = Observed;
+    /// The object, and the time.
+    type Observed = (Arc<K>, Timestamp);
     type Status = ();
     type Action = Infallible;
 
@@ -78,32 +76,20 @@ impl<K: Expires> Controller for Expiry<K> {
     const FINALIZER: Option<&'static str> = None;
     const REPORTS_PAUSE: bool = false;
 
-    async fn observe(&self, reconcile: &Reconcile<K>) -> anyhow::Result<Observed> {
-        Ok(observe(&*reconcile.object, reconcile.now))
+    async fn observe(&self, reconcile: &Reconcile<K>) -> anyhow::Result<Self::Observed> {
+        Ok((reconcile.object.clone(), reconcile.now))
     }
 
-    fn plan(&self, observed: &Observed) -> Plan<()> {
-        plan::plan(observed)
+    fn plan(&self, (cluster, now): &Self::Observed) -> Plan<()> {
+        plan::plan(&**cluster, *now)
     }
 
-    async fn act(&self, _: &Reconcile<K>, _: &Observed, action: &Infallible) -> anyhow::Result<bool> {
+    async fn act(&self, _: &Reconcile<K>, _: &Self::Observed, action: &Infallible) -> anyhow::Result<bool> {
         match *action {}
     }
 
     fn cluster_of(&self, object: &K) -> Option<String> {
         object.cluster().map(str::to_owned)
-    }
-}
-
-fn observe<K: Expires>(object: &K, now: Timestamp) -> Observed {
-    Observed {
-        what: ObjectId::of::<K>(&object.namespace().unwrap_or_default(), &object.name_any()),
-        uid: object.uid().unwrap_or_default(),
-        version: object.resource_version().unwrap_or_default(),
-        is_deleting: object.meta().deletion_timestamp.is_some(),
-        is_paused: object.is_paused(),
-        time_to_live: object.time_to_live(),
-        now,
     }
 }
 

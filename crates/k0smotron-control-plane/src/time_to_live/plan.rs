@@ -5,22 +5,13 @@ use std::time::Duration;
 use api::reasons::cluster::events::TIME_IS_OVER;
 use api::time_to_live::{DELETE_AFTER, TimeToLive};
 use jiff::Timestamp;
+use kube::ResourceExt as _;
 use reconcile::{Effect, Event, Next, ObjectId, Plan, PublishWhen};
+
+use super::Expires;
 
 /// Timers do not follow the wall clock when it is corrected, or while the computer is suspended.
 const LONGEST_TIMER: Duration = Duration::from_mins(5);
-
-/// What matters of a cluster.
-pub struct Observed {
-    pub what: ObjectId,
-    pub uid: String,
-    /// Its `resourceVersion`.
-    pub version: String,
-    pub is_deleting: bool,
-    pub is_paused: bool,
-    pub time_to_live: TimeToLive,
-    pub now: Timestamp,
-}
 
 /// The rules, in order:
 ///
@@ -28,25 +19,26 @@ pub struct Observed {
 /// 2. The annotation cannot be followed: warn.
 /// 3. There is time left: wait.
 /// 4. Delete the cluster, unless it has changed since it was read. So an extension that has succeeded always counts.
-pub fn plan(observed: &Observed) -> Plan<()> {
+pub fn plan<K: Expires>(cluster: &K, now: Timestamp) -> Plan<()> {
     let settled = Plan::nothing("Settled", "");
-    match &observed.time_to_live {
-        _ if observed.is_deleting || observed.is_paused => settled,
+    match &cluster.time_to_live() {
+        _ if cluster.meta().deletion_timestamp.is_some() || cluster.is_paused() => settled,
         TimeToLive::Unlimited => settled,
         TimeToLive::Refused(reason, message) => Plan {
             events: vec![Event { publish: PublishWhen::New, ..Event::warning(*reason, message) }],
             ..Plan::nothing(reason.name, message)
         },
-        TimeToLive::Until(end) if *end > observed.now => {
-            let left = end.duration_since(observed.now).unsigned_abs();
+        TimeToLive::Until(end) if *end > now => {
+            let left = end.duration_since(now).unsigned_abs();
             Plan { next: Next::In(left.min(LONGEST_TIMER)), ..settled }
         }
         TimeToLive::Until(end) => {
             let message = format!(
                 "the cluster is deleted, because the time in annotation {DELETE_AFTER} ended at {end}"
             );
-            let (what, uid, version) =
-                (observed.what.clone(), observed.uid.clone(), observed.version.clone());
+            let what = ObjectId::of::<K>(&cluster.namespace().unwrap_or_default(), &cluster.name_any());
+            let uid = cluster.uid().unwrap_or_default();
+            let version = cluster.resource_version().unwrap_or_default();
             Plan {
                 effects: vec![Effect::DeleteUnchanged { what, uid, version }],
                 events: vec![Event::normal(TIME_IS_OVER, &message)],
