@@ -10,7 +10,7 @@ use k0s::{BootstrapToken, JoinToken, Role, bootstrap_secret};
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::Secret;
 use kube::api::DynamicObject;
-use reconcile::{Reconcile, WATCH_FILTER_LABEL};
+use reconcile::Reconcile;
 use serde_json::json;
 use workload::{Made, Reach, WorkloadCluster, digest, new_token};
 
@@ -31,21 +31,8 @@ pub enum Action {
     Revoke,
 }
 
-/// Does an action; `true` if it changed something.
-pub(super) async fn act(
-    controller: &JoinTokens,
-    reconcile: &Reconcile<JoinTokenRequest>,
-    observed: &Observed,
-    action: Action,
-) -> anyhow::Result<bool> {
-    match action {
-        Action::Issue => issue(controller, reconcile, observed).await,
-        Action::Revoke => revoke(controller, observed).await,
-    }
-}
-
 /// The workload cluster comes first, so that the Secret exists only when the token works (H-45).
-async fn issue(
+pub(super) async fn issue(
     controller: &JoinTokens,
     reconcile: &Reconcile<JoinTokenRequest>,
     observed: &Observed,
@@ -78,28 +65,19 @@ async fn same_token_in_other_text(
     if observed.secret.as_ref().is_none_or(|secret| secret.inputs.is_some()) {
         return Ok(None);
     }
-    let found =
-        reconcile::read_secret(&controller.client, &observed.request.namespace, &observed.request.name)
-            .await?;
-    let former = found.and_then(|secret| secret.data?.remove("token")).map(|it| it.0);
+    let former = controller.text_in_secret(&observed.request).await?;
     Ok(former.filter(|it| {
         JoinToken::decode(it).is_ok_and(|join| join.encode().is_ok_and(|again| again.expose() == text))
     }))
 }
 
 /// The workload cluster itself removes tokens that have expired, so for those it need not answer.
-async fn revoke(controller: &JoinTokens, observed: &Observed) -> anyhow::Result<bool> {
+pub(super) async fn revoke(controller: &JoinTokens, observed: &Observed) -> anyhow::Result<bool> {
     let Some(id) = observed.token_id() else { return Ok(false) };
     let expired = observed.expires().is_some_and(|end| end <= observed.now);
-    let removed = match controller.workloads.of(&observed.cluster_key(), true).await? {
-        Reach::No(why) => Reach::No(why),
-        Reach::Yes(workload) => match workload.token(id).await {
-            Reach::No(why) => Reach::No(why),
-            Reach::Yes(Some(found)) if controller.is_ours(observed, &found).await? => {
-                workload.delete_token(id).await
-            }
-            Reach::Yes(_) => Reach::Yes(false),
-        },
+    let removed = match controller.token_in_workload_cluster(observed, id).await? {
+        Reach::Yes((workload, ClusterToken::Ours { .. })) => workload.delete_token(id).await,
+        other => other.map(|_| false),
     };
     match removed {
         Reach::Yes(existed) => Ok(existed),
@@ -161,9 +139,6 @@ fn secret(observed: &Observed, id: &str, text: &[u8]) -> anyhow::Result<DynamicO
     ]);
     if request.name.len() <= LABEL_LENGTH {
         labels.insert(REQUEST_LABEL, &request.name);
-    }
-    if let Some(filter) = request.labels.get(WATCH_FILTER_LABEL) {
-        labels.insert(WATCH_FILTER_LABEL, filter);
     }
     let mut annotations = BTreeMap::from([(ID_ANNOTATION, id.to_owned())]);
     annotations.extend(observed.inputs(&digest(text)).map(|inputs| (INPUTS_ANNOTATION, inputs)));

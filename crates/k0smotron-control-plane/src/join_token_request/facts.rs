@@ -9,7 +9,7 @@ use api::reasons::cluster::control_plane_functional as functional;
 use api::{HostedCluster, JoinTokenRequest, JoinTokenRequestSpec, JoinTokenRequestStatus};
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
-use kube::Resource as _;
+use kube::{Resource, ResourceExt as _};
 use reconcile::{Entry, Key};
 use serde::{Deserialize, Serialize};
 
@@ -172,13 +172,8 @@ fn join_port(cluster: &HostedCluster) -> Option<u16> {
 
 /// The Cluster that a request names.
 pub(super) fn cluster_key(request: &JoinTokenRequest) -> Key {
-    let meta = &request.metadata;
-    let named = meta
-        .annotations
-        .as_ref()
-        .and_then(|all| all.get(NAMESPACE_ANNOTATION))
-        .filter(|text| !text.is_empty());
-    let namespace = named.or(meta.namespace.as_ref()).cloned().unwrap_or_default();
+    let named = request.annotations().get(NAMESPACE_ANNOTATION).filter(|text| !text.is_empty());
+    let namespace = named.cloned().or_else(|| request.namespace()).unwrap_or_default();
     Key::new(namespace, &*request.spec.cluster_name)
 }
 
@@ -190,10 +185,15 @@ pub(super) fn issued_for(status: &JoinTokenRequestStatus) -> Option<&str> {
     uid.filter(|uid| !uid.is_empty())
 }
 
+/// A reference to a controlling owner.
+pub(super) fn controller<K: Resource<DynamicType = ()>>(name: String, uid: String) -> OwnerReference {
+    let (api_version, kind) = (K::api_version(&()).into_owned(), K::kind(&()).into_owned());
+    OwnerReference { api_version, kind, name, uid, controller: Some(true), block_owner_deletion: None }
+}
+
 impl RequestFacts {
     pub(super) fn new(request: &JoinTokenRequest) -> Self {
         let meta = &request.metadata;
-        let annotated = |key: &str| meta.annotations.as_ref().is_some_and(|all| all.contains_key(key));
         Self {
             name: meta.name.clone().unwrap_or_default(),
             namespace: meta.namespace.clone().unwrap_or_default(),
@@ -202,7 +202,7 @@ impl RequestFacts {
             labels: meta.labels.clone().unwrap_or_default(),
             has_finalizer: meta.finalizers.iter().flatten().any(|one| one == FINALIZER),
             deleting_since: meta.deletion_timestamp.as_ref().map(|time| time.0),
-            moved: annotated(cluster_api::names::ANNOTATION_DELETE_FOR_MOVE),
+            moved: request.annotations().contains_key(cluster_api::names::ANNOTATION_DELETE_FOR_MOVE),
             spec: request.spec.clone(),
             cluster_namespace: cluster_key(request).namespace,
         }
@@ -218,14 +218,7 @@ impl RequestFacts {
 
     /// The request as the owner of its Secret.
     pub(super) fn as_owner(&self) -> OwnerReference {
-        OwnerReference {
-            api_version: JoinTokenRequest::api_version(&()).into_owned(),
-            kind: JoinTokenRequest::kind(&()).into_owned(),
-            name: self.name.clone(),
-            uid: self.uid.clone(),
-            controller: Some(true),
-            block_owner_deletion: None,
-        }
+        controller::<JoinTokenRequest>(self.name.clone(), self.uid.clone())
     }
 
     /// The Cluster that it names.

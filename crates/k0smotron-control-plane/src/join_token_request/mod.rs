@@ -83,7 +83,10 @@ impl Controller for JoinTokens {
         observed: &Observed,
         action: &Action,
     ) -> anyhow::Result<bool> {
-        act::act(self, reconcile, observed, *action).await
+        match action {
+            Action::Issue => act::issue(self, reconcile, observed).await,
+            Action::Revoke => act::revoke(self, observed).await,
+        }
     }
 
     /// A Cluster of Cluster API has the name of its hosted control plane (H-44).

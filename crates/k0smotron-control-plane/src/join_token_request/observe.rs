@@ -8,10 +8,9 @@ use cluster_api::ValidationError;
 use cluster_api::tracking::is_tracking;
 use jiff::Timestamp;
 use k0s::{BootstrapToken, JoinToken};
-use k8s_openapi::ByteString;
 use reconcile::{Entry, Key, Reconcile, Tie};
 use serde::{Deserialize, Serialize};
-use workload::{Reach, SecretFact, TokenSecret};
+use workload::{Reach, SecretFact, TokenSecret, WorkloadCluster};
 
 use super::JoinTokens;
 use super::decide::before_reads;
@@ -87,7 +86,9 @@ pub(super) async fn observe(
         }
     }
     if before_reads(&observed).is_none() {
-        observed.workload = Some(controller.token_in_workload_cluster(&observed).await?);
+        let id = observed.token_id().unwrap_or(&observed.fresh_id);
+        let found = controller.token_in_workload_cluster(&observed, id).await?;
+        observed.workload = Some(found.map(|(_, token)| token));
     }
     Ok(observed)
 }
@@ -151,36 +152,44 @@ impl JoinTokens {
         Ok(TokenSecretFacts { uid: entry.uid().to_owned(), ours, to_take_back, text, id, inputs })
     }
 
+    pub(super) async fn text_in_secret(&self, request: &RequestFacts) -> anyhow::Result<Option<Vec<u8>>> {
+        let found = reconcile::read_secret(&self.client, &request.namespace, &request.name).await?;
+        Ok(found.and_then(|secret| secret.data?.remove("token")).map(|text| text.0))
+    }
+
     pub(super) async fn token_in_secret(
         &self,
         request: &RequestFacts,
     ) -> anyhow::Result<Option<BootstrapToken>> {
-        let RequestFacts { namespace, name, .. } = request;
-        let found = reconcile::read_secret(&self.client, namespace, name).await?;
-        let token = found.and_then(|secret| secret.data?.remove("token"));
-        Ok(token.and_then(|ByteString(text)| JoinToken::decode(&text).ok()).map(|join| join.token))
+        let text = self.text_in_secret(request).await?;
+        Ok(text.and_then(|text| JoinToken::decode(&text).ok()).map(|join| join.token))
     }
 
-    async fn token_in_workload_cluster(&self, observed: &Observed) -> anyhow::Result<Reach<ClusterToken>> {
-        let id = observed.token_id().unwrap_or(&observed.fresh_id);
+    /// The workload cluster, and who uses this id there.
+    pub(super) async fn token_in_workload_cluster(
+        &self,
+        observed: &Observed,
+        id: &str,
+    ) -> anyhow::Result<Reach<(WorkloadCluster, ClusterToken)>> {
         let workload = match self.workloads.of(&observed.cluster_key(), true).await? {
             Reach::Yes(workload) => workload,
             Reach::No(why) => return Ok(Reach::No(why)),
         };
-        Ok(match workload.token(id).await {
-            Reach::No(why) => Reach::No(why),
-            Reach::Yes(None) => Reach::Yes(ClusterToken::Free),
+        let token = match workload.token(id).await {
+            Reach::No(why) => return Ok(Reach::No(why)),
+            Reach::Yes(None) => ClusterToken::Free,
             Reach::Yes(Some(found)) if self.is_ours(observed, &found).await? => {
-                Reach::Yes(ClusterToken::Ours { expires: found.expiration })
+                ClusterToken::Ours { expires: found.expiration }
             }
-            Reach::Yes(Some(_)) => Reach::Yes(ClusterToken::Foreign),
-        })
+            Reach::Yes(Some(_)) => ClusterToken::Foreign,
+        };
+        Ok(Reach::Yes((workload, token)))
     }
 
     /// Whether a token of the workload cluster belongs to this request: its description says so, or the Go
     /// implementation recorded it, or the Secret has its secret half. The id alone proves nothing, because ids are
     /// public and users can write the Secret.
-    pub(super) async fn is_ours(&self, observed: &Observed, found: &TokenSecret) -> anyhow::Result<bool> {
+    async fn is_ours(&self, observed: &Observed, found: &TokenSecret) -> anyhow::Result<bool> {
         if super::token::exceeds_role(&observed.request, found) {
             return Ok(false);
         }

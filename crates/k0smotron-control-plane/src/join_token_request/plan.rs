@@ -6,14 +6,12 @@ use api::reasons::join_token_request::{events, join_token_secret_created as reas
 use api::{HostedCluster, JoinTokenRequest, JoinTokenRequestStatus};
 use cluster_api::reason::APPLY_FAILED;
 use k8s_openapi::api::core::v1::Secret;
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
-use kube::Resource;
-use kube::api::{ApiResource, DynamicObject};
-use reconcile::{Condition, Effect, Event, Guard, Next, ObjectId, Plan};
+use reconcile::{Condition, Effect, Event, Guard, Next, ObjectId, Plan, part_of};
 use serde_json::json;
 
 use super::act::Action;
 use super::decide::{Step, Wait, decide};
+use super::facts::controller;
 use super::observe::Observed;
 use super::status::{self, created};
 
@@ -176,18 +174,10 @@ fn owners(observed: &Observed) -> Vec<Effect<Action>> {
 fn attach_to_cluster(observed: &Observed) -> Effect<Action> {
     let (request, cluster) = (&observed.request, observed.cluster_key());
     let uid = status::cluster_uid(observed).unwrap_or_default();
-    let resource = ApiResource::erase::<JoinTokenRequest>(&());
-    let mut object = DynamicObject::new(&request.name, &resource).within(&request.namespace).data(json!({}));
-    object.metadata.uid = Some(request.uid.clone());
+    let what = ObjectId::of::<JoinTokenRequest>(&request.namespace, &request.name);
+    let mut object = part_of(&what, &request.uid, json!({}));
     if request.namespace == cluster.namespace {
-        object.metadata.owner_references = Some(vec![OwnerReference {
-            api_version: HostedCluster::api_version(&()).into_owned(),
-            kind: HostedCluster::kind(&()).into_owned(),
-            name: cluster.name,
-            uid,
-            controller: Some(true),
-            block_owner_deletion: None,
-        }]);
+        object.metadata.owner_references = Some(vec![controller::<HostedCluster>(cluster.name, uid)]);
     } else {
         object.metadata.labels = Some([("k0smotron.io/cluster-uid".to_owned(), uid)].into());
     }

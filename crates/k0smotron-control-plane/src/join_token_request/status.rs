@@ -18,24 +18,19 @@ pub fn created(is: bool, reason: Reason, message: impl Into<String>) -> Conditio
     Condition::new(reasons::TYPE, is, reason, message)
 }
 
-/// The condition of a request that gets no token.
-pub fn refused(observed: &Observed, why: Refusal) -> Condition {
-    let (reason, message) = refusal(observed, why);
-    created(false, reason, message)
-}
-
 /// The condition of a request that would get no token today, but has one.
 pub fn kept(observed: &Observed, why: Refusal) -> Condition {
-    let (reason, message) = refusal(observed, why);
+    let Condition { reason, message, .. } = refused(observed, why);
     let message =
         format!("the token that was issued before stays valid, but no other would be issued: {message}");
-    created(true, reason, message)
+    Condition::copied(reasons::TYPE, true, reason, message)
 }
 
-fn refusal(observed: &Observed, why: Refusal) -> (Reason, String) {
+/// The condition of a request that gets no token.
+pub fn refused(observed: &Observed, why: Refusal) -> Condition {
     let request = &observed.request;
     let named = request.cluster_key();
-    match why {
+    let (reason, message) = match why {
         Refusal::Spec(errors) => (INVALID_SPEC, errors),
         Refusal::NotAllowed => (
             reasons::NOT_ALLOWED,
@@ -68,7 +63,8 @@ fn refusal(observed: &Observed, why: Refusal) -> (Reason, String) {
                 observed.cluster_key()
             ),
         ),
-    }
+    };
+    created(false, reason, message)
 }
 
 /// The condition of a request that waits.

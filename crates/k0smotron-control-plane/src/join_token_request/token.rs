@@ -5,7 +5,7 @@ use reconcile::{Cache, Key};
 use sha2::{Digest, Sha256};
 use workload::TokenSecret;
 
-use super::facts::RequestFacts;
+use super::facts::{RequestFacts, cluster_key};
 
 /// `status.expiresAt` of a token that never expires.
 pub const NEVER: &str = "never";
@@ -36,7 +36,7 @@ pub fn is_revoked(requests: &Cache<JoinTokenRequest>, cluster: &Key, token: &Tok
     issued_for.is_some_and(|(namespace, name)| {
         requests.get(&Key::new(namespace, name)).is_none_or(|request| {
             let id = request.fact.status.as_ref().and_then(|status| status.token_id.as_ref());
-            RequestFacts::new(&request.fact).cluster_key() != *cluster || id.is_some_and(|id| *id != token.id)
+            cluster_key(&request.fact) != *cluster || id.is_some_and(|id| *id != token.id)
         })
     })
 }
