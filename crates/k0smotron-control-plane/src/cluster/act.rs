@@ -26,12 +26,12 @@ use super::model::observed::Observed;
 use super::model::storage::Source;
 use super::model::wanted::Wanted;
 use super::objects::config::config_secret;
-use super::objects::etcd::{domain, peers};
+use super::objects::etcd::peers;
 use super::objects::{nats, secrets, worker_proxy};
 use super::observe::database::read_credentials;
-use super::observe::targets;
 use super::rules::address::exposure::kubeconfig_server;
 use super::rules::certificates::{EtcdCertificate, kubeconfig_issued_for};
+use super::rules::etcd::questions::reachable;
 use super::rules::from_go::keys::{FORMER_END, former_end};
 use super::rules::spec::accepted;
 use super::situation::Situation;
@@ -257,20 +257,15 @@ impl Hosted {
             .etcd_identity(situation.seen, wanted)
             .await?
             .context("the client certificate for etcd does not exist")?;
-        let target = targets(situation.seen).into_iter().find(|target| target.pod == pod);
-        Connection::to(
-            &target.with_context(|| format!("pod {pod} has no address"))?,
-            &domain(wanted),
-            &identity,
-        )
-        .await
+        let target = reachable(situation.seen).into_iter().find(|target| target.name == pod);
+        Connection::to(target.with_context(|| format!("pod {pod} has no address"))?, &identity).await
     }
 
     /// A connection to the leader if that has an address, because other members would only forward requests to it.
     async fn leader(&self, situation: &Situation<'_>) -> anyhow::Result<Connection> {
         let leader = members(situation.seen)?.iter().find(|member| member.leader).map(|leader| &leader.name);
-        let target = targets(situation.seen).into_iter().min_by_key(|target| Some(&target.pod) != leader);
-        self.connect(situation, &target.context("no pod of etcd has an address")?.pod).await
+        let target = reachable(situation.seen).into_iter().min_by_key(|target| Some(&target.name) != leader);
+        self.connect(situation, &target.context("no pod of etcd has an address")?.name).await
     }
 
     /// etcd only checks how much of the data the learner has. If the learner has just failed and got a vote, the quorum

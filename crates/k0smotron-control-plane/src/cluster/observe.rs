@@ -50,7 +50,6 @@ pub use super::model::observed::{
     WorkloadFacts, count,
 };
 pub use super::model::storage::Source;
-pub(super) use members::targets;
 pub(super) use recovery::has_control_plane;
 
 /// How long a reconcile waits for the nodes of a hosting cluster when they are first needed.

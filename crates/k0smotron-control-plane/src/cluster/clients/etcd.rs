@@ -16,6 +16,7 @@ use serde_json::{Value, json};
 use workload::Bounded;
 
 use crate::cluster::model::endpoint::host_and_port;
+use crate::cluster::model::facts::{PodFact, Seen};
 use crate::cluster::model::members::{Database, MemberList, decimal_id, error_message};
 use forward::Forward;
 
@@ -44,21 +45,12 @@ pub struct Keys {
 /// What a connection to etcd needs.
 pub struct Identity {
     pub keys: Arc<Keys>,
+    /// The domain of the members in their certificates.
+    pub domain: String,
     /// It closes when this process loses its Lease, because it must not change members then (P-7).
     pub fence: Fence,
     /// The pods in a hosting cluster, which are reached through its API server.
     pub remote: Option<Api<Pod>>,
-}
-
-/// A pod of etcd that can be connected to.
-#[derive(Clone, Debug)]
-pub struct Target {
-    /// Its name.
-    pub pod: String,
-    /// Its address.
-    pub ip: String,
-    /// It is Ready.
-    pub ready: bool,
 }
 
 /// A connection to one member.
@@ -71,22 +63,22 @@ impl Connection {
     /// Connects to a pod. Its certificate must be valid for `<pod>.<domain>`, because the address may belong to a pod
     /// of another cluster by now. (The domain is the whole one, because the TLS library refuses wildcards like
     /// `*.<service>`, as it does `*.com`.)
-    pub async fn to(target: &Target, domain: &str, identity: &Identity) -> anyhow::Result<Self> {
+    pub async fn to(pod: &Seen<PodFact>, identity: &Identity) -> anyhow::Result<Self> {
+        let ip = pod.fact.ip.as_ref().with_context(|| format!("pod {} has no address", pod.name))?;
         let encode = |bytes: &[u8]| {
             use base64::Engine as _;
             base64::engine::general_purpose::STANDARD.encode(bytes)
         };
         let forward = match &identity.remote {
-            Some(pods) => Some(without_permit(Forward::open(pods.clone(), target.pod.clone())).await?),
+            Some(pods) => Some(without_permit(Forward::open(pods.clone(), pod.name.clone())).await?),
             None => None,
         };
-        let address =
-            forward.as_ref().map_or_else(|| host_and_port(&target.ip, PORT), |it| it.address.to_string());
+        let address = forward.as_ref().map_or_else(|| host_and_port(ip, PORT), |it| it.address.to_string());
         // No kubeconfig is loaded, so the proxy variables are never read.
         let mut config = kube::Config::new(format!("https://{address}").parse()?);
         config.root_cert =
             Some(reconcile::connection::certificates(&identity.keys.ca).context("cannot reach etcd")?);
-        config.tls_server_name = Some(format!("{}.{domain}", target.pod));
+        config.tls_server_name = Some(format!("{}.{}", pod.name, identity.domain));
         config.auth_info = AuthInfo {
             client_certificate_data: Some(encode(&identity.keys.certificate)),
             client_key_data: Some(encode(identity.keys.key.expose()).into()),
@@ -184,9 +176,8 @@ impl Connection {
     /// Makes a learner a voting member; `false` if it has not caught up yet.
     pub async fn promote(&self, id: &str) -> anyhow::Result<bool> {
         match self.call("/v3/cluster/member/promote", &json!({"ID": decimal_id(id)?})).await {
-            Ok(_) => Ok(true),
             Err(error) if format!("{error:#}").contains("in sync with leader") => Ok(false),
-            Err(error) => Err(error),
+            answer => answer.map(|_| true),
         }
     }
 

@@ -10,7 +10,7 @@ use k8s_openapi::api::core::v1::Secret;
 use reconcile::{Key, without_permit};
 use workload::Reach;
 
-use crate::cluster::clients::etcd::{Connection, Identity, Keys, Target};
+use crate::cluster::clients::etcd::{Connection, Identity, Keys};
 use crate::cluster::clients::hosted::Hosted;
 use crate::cluster::model::facts::{PodFact, Seen};
 use crate::cluster::model::members::MemberList;
@@ -28,8 +28,7 @@ const REMOTE_TIMEOUT: Duration = Duration::from_secs(10);
 impl Hosted {
     pub(super) async fn read_members(&self, seen: &mut Observed, key: &Key) -> anyhow::Result<()> {
         let Some(wanted) = questions::for_member_list(seen) else { return Ok(()) };
-        let ready: Vec<_> = targets(seen).into_iter().filter(|target| target.ready).collect();
-        let members = self.ask_members(seen, &ready, &wanted).await?;
+        let members = self.ask_members(seen, &wanted).await?;
         let answered = members.yes().is_some();
         seen.etcd_tries = self.remember(key, |memory| {
             memory.etcd_tries = if answered { 0 } else { memory.etcd_tries.saturating_add(1) };
@@ -39,23 +38,19 @@ impl Hosted {
         Ok(())
     }
 
-    /// Asks all at the same time and takes the first answer. None is outdated, because a member answers only with a
-    /// quorum.
-    async fn ask_members(
-        &self,
-        seen: &Observed,
-        targets: &[Target],
-        wanted: &Wanted<'_>,
-    ) -> anyhow::Result<Reach<MemberList>> {
+    /// Asks all Ready pods at the same time and takes the first answer. None is outdated, because a member answers
+    /// only with a quorum.
+    async fn ask_members(&self, seen: &Observed, wanted: &Wanted<'_>) -> anyhow::Result<Reach<MemberList>> {
         let Some(identity) = self.etcd_identity(seen, wanted).await? else {
             return Ok(Reach::No("the client certificate for etcd does not exist yet".to_owned()));
         };
-        let domain = domain(wanted);
-        let ask = async |target: &Target| {
-            let answer = async { Connection::to(target, &domain, &identity).await?.members().await };
-            answer.await.with_context(|| target.pod.clone())
+        let ask = async |pod: &Seen<PodFact>| {
+            let answer = async { Connection::to(pod, &identity).await?.members().await };
+            answer.await.with_context(|| pod.name.clone())
         };
-        let first = select_ok(targets.iter().map(|target| Box::pin(ask(target))));
+        let mut ready = questions::reachable(seen);
+        ready.retain(|pod| pod.fact.ready_since.is_some());
+        let first = select_ok(ready.iter().map(|pod| Box::pin(ask(pod))));
         let limit = if self.remote.is_some() { REMOTE_TIMEOUT } else { TIMEOUT };
         Ok(match without_permit(tokio::time::timeout(limit, first)).await {
             Ok(Ok((members, _))) => Reach::Yes(members),
@@ -88,19 +83,11 @@ impl Hosted {
             self.remember(&key, |memory| memory.etcd_keys.clone_from(&keys));
         }
         let remote = self.remote.as_ref().map(|access| access.pods(namespace));
-        Ok(keys.map(|keys| Identity { keys, fence: self.context.fence().clone(), remote }))
+        Ok(keys.map(|keys| Identity {
+            keys,
+            domain: domain(wanted),
+            fence: self.context.fence().clone(),
+            remote,
+        }))
     }
-}
-
-/// The pods of etcd that can be asked, those that are Ready first.
-pub(in crate::cluster) fn targets(seen: &Observed) -> Vec<Target> {
-    targets_of(&questions::reachable(seen))
-}
-
-pub(super) fn targets_of(pods: &[&Seen<PodFact>]) -> Vec<Target> {
-    let target = |pod: &&Seen<PodFact>| {
-        let ready = pod.fact.ready_since.is_some();
-        Some(Target { pod: pod.name.clone(), ip: pod.fact.ip.clone()?, ready })
-    };
-    pods.iter().filter_map(target).collect()
 }
