@@ -26,8 +26,8 @@ use std::time::Duration;
 
 use api::{HostedCluster, JoinTokenRequest};
 use cluster_api::names::LABEL_CLUSTER_NAME;
-use kube::api::{DynamicObject, ListParams};
-use kube::{Api, Resource as _, ResourceExt as _};
+use kube::api::ListParams;
+use kube::{Resource as _, ResourceExt as _};
 use reconcile::{Cache, Entry, Key, Reads, Reconcile};
 
 use super::clients::hosted::Hosted;
@@ -270,11 +270,7 @@ async fn read_unwatched_claim(hosted: &Hosted, seen: &mut Observed) -> anyhow::R
     let matters = loss::of(seen, &wanted) == Some(Loss::Claims) || request::target(seen).is_some();
     if matters && seen.claims.iter().all(|claim| claim.name != name) {
         // Our roles allow no get of PVCs.
-        let api: Api<DynamicObject> = Api::namespaced_with(
-            hosted.context.client().clone(),
-            &seen.origin.namespace,
-            hosted.claims.resource(),
-        );
+        let api = hosted.api(&seen.origin.namespace, hosted.claims.resource());
         for found in api.list(&ListParams::default().fields(&format!("metadata.name={name}"))).await? {
             seen.claims.push(Seen::uncached(&found, facts::claim(found.clone())?));
         }

@@ -1,12 +1,11 @@
 //! The writes for a cluster from the Go implementation that need more of an object than the caches keep.
 
-use anyhow::Context as _;
 use api::HostedCluster;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::batch::v1::CronJob;
 use k8s_openapi::api::core::v1::Secret;
+use kube::ResourceExt as _;
 use kube::api::DynamicObject;
-use kube::{Api, ResourceExt as _};
 use reconcile::{FieldManager, ObjectId, Reconcile};
 use serde_json::json;
 use takeover::hosted::{self, Record, TAKEN_OVER};
@@ -68,15 +67,5 @@ impl Hosted {
         let patch =
             json!({"metadata": {"annotations": {TAKEN_OVER: Record { cron_job: None, ..record }.text()}}});
         reconcile.patch(&ObjectId::of::<StatefulSet>(&origin.namespace, &set.name), &set.uid, &patch).await
-    }
-
-    async fn read(&self, what: &ObjectId) -> anyhow::Result<Option<DynamicObject>> {
-        let ObjectId { resource, namespace, name } = what;
-        let api = Api::<DynamicObject>::namespaced_with(
-            self.context.client().clone(),
-            namespace.as_deref().unwrap_or_default(),
-            resource,
-        );
-        api.get_opt(name).await.with_context(|| format!("cannot read {} {name}", resource.kind))
     }
 }

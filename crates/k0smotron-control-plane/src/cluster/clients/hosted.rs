@@ -2,14 +2,15 @@
 
 use std::sync::{Arc, OnceLock, PoisonError};
 
+use anyhow::Context as _;
 use api::HostedCluster;
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::{ConfigMap, Node, PersistentVolumeClaim, Pod, Service};
 use k8s_openapi::api::networking::v1::{Ingress, NetworkPolicy};
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
-use kube::api::ApiResource;
-use reconcile::{Cache, Change, Context, Entry, Key, OptionalKind, Served, Triggered, Triggers};
+use kube::api::{Api, ApiResource, DynamicObject};
+use reconcile::{Cache, Change, Context, Entry, Key, ObjectId, OptionalKind, Served, Triggered, Triggers};
 use tokio::sync::mpsc::UnboundedSender;
 use workload::{HostingAccess, References};
 
@@ -156,6 +157,18 @@ impl Hosted {
     fn clusters_that(&self, fits: fn(&HostedCluster) -> bool) -> impl Fn() -> Vec<Key> + use<> {
         let clusters = self.management.clusters.clone();
         move || clusters.all().iter().filter(|entry| fits(&entry.fact)).map(|entry| entry.key()).collect()
+    }
+
+    /// For objects of which the caches keep too little, or nothing.
+    pub fn api(&self, namespace: &str, resource: &ApiResource) -> Api<DynamicObject> {
+        Api::namespaced_with(self.context.client().clone(), namespace, resource)
+    }
+
+    /// A whole object, from the API server.
+    pub async fn read(&self, what: &ObjectId) -> anyhow::Result<Option<DynamicObject>> {
+        let ObjectId { resource, namespace, name } = what;
+        let found = self.api(namespace.as_deref().unwrap_or_default(), resource).get_opt(name).await;
+        found.with_context(|| format!("cannot read {} {name}", resource.kind))
     }
 
     pub fn remember<T>(&self, key: &Key, with: impl FnOnce(&mut Memory) -> T) -> T {

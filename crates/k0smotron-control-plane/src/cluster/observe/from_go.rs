@@ -1,14 +1,12 @@
 //! The further reads for a cluster that the Go implementation has created.
 
-use anyhow::Context as _;
 use api::HostedCluster;
 use api::hosted::CertificateType;
 use cluster_api::names::SECRET_KEY_VALUE;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
-use kube::{Api, ResourceExt};
-use reconcile::{Entry, Reads, Reconcile};
-use serde_json::json;
+use kube::ResourceExt;
+use reconcile::{Entry, ObjectId, Reads, Reconcile};
 
 use super::all;
 use crate::cluster::clients::hosted::Hosted;
@@ -87,16 +85,10 @@ impl Hosted {
     /// The cache keeps no content of the ConfigMap from which Go's pods start.
     async fn read_go_config(&self, seen: &mut Observed) -> anyhow::Result<()> {
         if go_template::has_go_pods(seen) {
-            let (api, name) = (
-                Api::<ConfigMap>::namespaced(self.context.client().clone(), &seen.origin.namespace),
-                seen.names().config(),
-            );
-            let map = api.get_opt(&name).await.with_context(|| format!("cannot read ConfigMap {name}"))?;
-            seen.other_database = takeover::hosted::other_database(
-                &seen.spec,
-                &seen.origin.name,
-                &json!(map.and_then(|it| it.data)),
-            );
+            let what = ObjectId::of::<ConfigMap>(&seen.origin.namespace, &seen.names().config());
+            let map = self.read(&what).await?.map(|it| it.data).unwrap_or_default();
+            seen.other_database =
+                takeover::hosted::other_database(&seen.spec, &seen.origin.name, &map["data"]);
         }
         Ok(())
     }
