@@ -10,7 +10,6 @@ use anyhow::{Context as _, anyhow, bail};
 use api::HostedCluster;
 use api::hosted::CertificateType;
 use cluster_api::ValidationError;
-use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 use kube::ResourceExt as _;
 use kube::api::DynamicObject;
@@ -38,6 +37,15 @@ use super::situation::Situation;
 
 pub use super::plan::action::Action;
 
+/// What every action works with.
+struct Actor<'a> {
+    hosted: &'a Hosted,
+    reconcile: &'a Reconcile<HostedCluster>,
+    seen: &'a Observed,
+    wanted: &'a Wanted<'a>,
+    situation: &'a Situation<'a>,
+}
+
 /// Does it; `true` if that changed something.
 pub(super) async fn act(
     hosted: &Hosted,
@@ -47,34 +55,29 @@ pub(super) async fn act(
 ) -> anyhow::Result<bool> {
     let situation = Situation::of(seen)
         .map_err(|errors| anyhow!("the spec is invalid: {}", ValidationError::join(&errors)))?;
+    let wanted = &situation.wanted;
+    let actor = Actor { hosted, reconcile, seen, wanted, situation: &situation };
     match action {
-        Action::MakeKeys { cas, certificates } => {
-            hosted.make_keys(reconcile, &situation, cas, certificates).await
-        }
-        Action::WriteConfig(name) => hosted.write_config(reconcile, &situation, name).await,
-        Action::WriteWorkerProxy => hosted.write_worker_proxy(reconcile, &situation).await,
+        Action::MakeKeys { cas, certificates } => actor.make_keys(cas, certificates).await,
+        Action::WriteConfig(name) => actor.write_config(name).await,
+        Action::WriteWorkerProxy => actor.write_worker_proxy().await,
         Action::WriteMetricsClient => {
-            let (wanted, name) = (&situation.wanted, situation.wanted.names.metrics_client());
-            let (pair, ca) = hosted.issue(wanted, pki::metrics_client(), reconcile.now).await?;
-            write_secret(
-                reconcile,
-                seen,
-                secrets::pair(wanted, &name, &pair, Some(&pki::certificates_digest(&ca)?)),
-            )
-            .await
+            let (pair, ca) = actor.issue(pki::metrics_client()).await?;
+            let (name, issued_for) = (wanted.names.metrics_client(), pki::certificates_digest(&ca)?);
+            actor.write_secret(secrets::pair(wanted, &name, &pair, Some(&issued_for))).await
         }
         Action::WriteNatsCertificate(name) => {
-            reconcile.create_new(&nats::secret(&situation.wanted, name, reconcile.now)?).await.map(|()| true)
+            reconcile.create_new(&nats::secret(wanted, name, reconcile.now)?).await.map(|()| true)
         }
         Action::Defragment(pod) => {
             // One that fails is not tried again before the next scheduled time.
             hosted.remember(&reconcile.key, |memory| memory.turns.pods.push(pod.clone()));
-            let done = hosted.connect(&situation, pod).await?.defragment().await;
+            let done = actor.connect(pod).await?.defragment().await;
             hosted.remember(&reconcile.key, |memory| memory.turns.ended = reconcile::clock::now());
             done.map(|()| true)
         }
         Action::Compact(pod) => {
-            let dropped = async { hosted.connect(&situation, pod).await?.compact().await }.await;
+            let dropped = async { actor.connect(pod).await?.compact().await }.await;
             hosted.remember(&reconcile.key, |memory| {
                 memory.space.compacted = Some((seen.now, matches!(dropped, Ok(true))));
                 memory.turns.pods.clear();
@@ -84,46 +87,45 @@ pub(super) async fn act(
         Action::ForcePod(name, uid) => {
             reconcile.force_delete(&ObjectId::of::<Pod>(&seen.origin.namespace, name), uid).await
         }
-        Action::Disarm(pod) => hosted.connect(&situation, pod).await?.disarm().await,
+        Action::Disarm(pod) => actor.connect(pod).await?.disarm().await,
         Action::RecordSpec => {
-            reconcile.in_cluster(&hosted.management.context).apply(&accepted::record(&situation.wanted)).await
+            reconcile.in_cluster(&hosted.management.context).apply(&accepted::record(wanted)).await
         }
-        Action::WriteKubeconfig => hosted.write_kubeconfig(reconcile, &situation).await,
-        Action::PushConfig(config) => hosted.push_config(reconcile, &situation, config).await,
+        Action::WriteKubeconfig => actor.write_kubeconfig().await,
+        Action::PushConfig(config) => actor.push_config(config).await,
         Action::AddLearner(pod) => {
-            let url = format!("https://{pod}.{}:2380", peers(&situation.wanted));
-            hosted.leader(&situation).await?.add_learner(&url).await.map(|()| true)
+            let url = format!("https://{pod}.{}:2380", peers(wanted));
+            actor.leader().await?.add_learner(&url).await.map(|()| true)
         }
-        Action::StartJob(job) => hosted.start_job(reconcile, &situation, job).await,
+        Action::StartJob(job) => actor.start_job(job).await,
         Action::RemoveJob(name, uid) => {
             snapshot_access::remove_job(hosted.context.client(), reconcile, name, uid).await
         }
-        Action::RestoreKeys(snapshot) => hosted.restore_keys(reconcile, &situation, snapshot).await,
-        Action::RevokeOldTokens => hosted.revoke_old_tokens(reconcile, seen).await,
-        Action::ReplaceCas => recovery::replace_cas(reconcile, &situation).await,
+        Action::RestoreKeys(snapshot) => actor.restore_keys(snapshot).await,
+        Action::RevokeOldTokens => actor.revoke_old_tokens().await,
+        Action::ReplaceCas => actor.replace_cas().await,
         Action::ChangeKeyring(change) => {
-            encryption::write(reconcile, hosted.key_place(reconcile), seen.keyring(), *change).await
+            encryption::write(reconcile, actor.key_place(), seen.keyring(), *change).await
         }
-        Action::RewriteSecrets(pass) => hosted.rewrite_secrets(&reconcile.key, pass).await,
-        Action::PrepareConversion(set) => hosted.prepare_conversion(reconcile, set).await,
-        Action::EndCronJob => hosted.end_cron_job(reconcile, seen).await,
-        Action::Promote(id) => hosted.promote(&situation, id).await,
-        Action::MoveLeader(from) => hosted.move_leader(&situation, from).await.map(|()| true),
-        Action::Remove(id) => hosted.leader(&situation).await?.remove(id).await.map(|()| true),
+        Action::RewriteSecrets(pass) => actor.rewrite_secrets(pass).await,
+        Action::PrepareConversion(set) => actor.prepare_conversion(set).await,
+        Action::EndCronJob => actor.end_cron_job().await,
+        Action::Promote(id) => actor.promote(id).await,
+        Action::MoveLeader(from) => actor.move_leader(from).await.map(|()| true),
+        Action::Remove(id) => actor.leader().await?.remove(id).await.map(|()| true),
     }
 }
 
-impl Hosted {
+impl Actor<'_> {
     /// New CAs have ECDSA keys, and so have their certificates. RSA keys would be nearly all that a new cluster costs.
     /// The certificates of an RSA CA still need them, so they are issued on threads for blocking work.
     async fn make_keys(
         &self,
-        reconcile: &Reconcile<HostedCluster>,
-        situation: &Situation<'_>,
         cas: &[CertificateType],
         certificates: &[EtcdCertificate],
     ) -> anyhow::Result<bool> {
-        let (now, wanted) = (reconcile.now, &situation.wanted);
+        let Self { hosted, reconcile, seen, wanted, .. } = *self;
+        let now = reconcile.now;
         let purposes: Vec<_> = cas.iter().copied().map(purpose).collect();
         let mut etcd_ca = None;
         for (ca, pair) in cas.iter().zip(keys::generate_cas(purposes, KeyKind::EcdsaP256, now).await?) {
@@ -141,7 +143,7 @@ impl Hosted {
         let name = wanted.certificate_secret(CertificateType::Etcd);
         let (ca, key) = match etcd_ca {
             Some(generated) => generated,
-            None => keys::read_ca(self.context.client(), &wanted.origin.namespace, &name).await?,
+            None => keys::read_ca(hosted.context.client(), &wanted.origin.namespace, &name).await?,
         };
         let ca_digest = pki::certificates_digest(&ca)?;
         let mut issuing = Vec::new();
@@ -154,54 +156,37 @@ impl Hosted {
             let pair = pair.context("a certificate could not be issued")??;
             let issued_for = certificate.issued_for(wanted, &ca_digest);
             let mut secret = secrets::pair(wanted, &certificate.secret(wanted), &pair, Some(&issued_for));
-            let former = former_end(situation.seen, wanted, certificate);
+            let former = former_end(seen, wanted, certificate);
             secret.annotations_mut().extend(former.map(|end| (FORMER_END.to_owned(), end)));
-            changed |= match situation
-                .seen
-                .secret(&secret.name_any())
-                .filter(|it| !it.labels.contains_key(CLUSTER_UID))
-            {
-                Some(of_go) => from_go::renew(reconcile, &of_go.uid, &secret).await?,
-                None => write_secret(reconcile, situation.seen, secret).await?,
+            let of_go = seen.secret(&secret.name_any()).filter(|it| !it.labels.contains_key(CLUSTER_UID));
+            changed |= match of_go {
+                Some(of_go) => self.renew(&of_go.uid, &secret).await?,
+                None => self.write_secret(secret).await?,
             };
         }
         Ok(changed)
     }
 
     /// Issues a certificate with the CA of the cluster. Returns the certificate of that, too.
-    async fn issue(
-        &self,
-        wanted: &Wanted<'_>,
-        template: CertificateTemplate,
-        now: Timestamp,
-    ) -> anyhow::Result<(PemPair, Vec<u8>)> {
-        let name = wanted.certificate_secret(CertificateType::Ca);
-        let (ca, key) = keys::read_ca(self.context.client(), &wanted.origin.namespace, &name).await?;
+    async fn issue(&self, template: CertificateTemplate) -> anyhow::Result<(PemPair, Vec<u8>)> {
+        let (name, now) = (self.wanted.certificate_secret(CertificateType::Ca), self.reconcile.now);
+        let (ca, key) =
+            keys::read_ca(self.hosted.context.client(), &self.wanted.origin.namespace, &name).await?;
         let signer = Ca::parse(&ca, key.as_deref())?;
         Ok((keys::in_background(move || signer.issue(&template, now)).await??, ca))
     }
 
-    async fn write_worker_proxy(
-        &self,
-        reconcile: &Reconcile<HostedCluster>,
-        situation: &Situation<'_>,
-    ) -> anyhow::Result<bool> {
-        let (now, wanted) = (reconcile.now, &situation.wanted);
+    async fn write_worker_proxy(&self) -> anyhow::Result<bool> {
+        let wanted = self.wanted;
         let routing = wanted.spec.routing().context("the cluster has neither ingress nor gateway")?;
-        let (pair, ca) = self.issue(wanted, worker_proxy::certificate(wanted), now).await?;
+        let (pair, ca) = self.issue(worker_proxy::certificate(wanted)).await?;
         let manifest = worker_proxy::manifest(wanted, &routing, &pair, &ca);
         let issued_for = worker_proxy::issued_for(wanted, &routing, &pki::certificates_digest(&ca)?);
-        write_secret(reconcile, situation.seen, secrets::worker_proxy(wanted, &pair, &manifest, &issued_for))
-            .await
+        self.write_secret(secrets::worker_proxy(wanted, &pair, &manifest, &issued_for)).await
     }
 
-    async fn write_config(
-        &self,
-        reconcile: &Reconcile<HostedCluster>,
-        situation: &Situation<'_>,
-        name: &str,
-    ) -> anyhow::Result<bool> {
-        let wanted = &situation.wanted;
+    async fn write_config(&self, name: &str) -> anyhow::Result<bool> {
+        let Self { hosted, wanted, situation, .. } = *self;
         let discovered = situation.discovered().context("the address of the API is not known")?;
         let invalid = |error| anyhow!("the spec is invalid: {}", ValidationError::join(&[error]));
         if situation.config_name(&discovered).map_err(invalid)? != name {
@@ -210,25 +195,21 @@ impl Hosted {
             );
         }
         let credentials =
-            read_credentials(self.management.context.client(), &wanted.origin.namespace, wanted.spec)
+            read_credentials(hosted.management.context.client(), &wanted.origin.namespace, wanted.spec)
                 .await?
                 .map_err(|why| anyhow!(why))?;
-        if Source::of(credentials.as_ref()) != situation.seen.source {
+        if Source::of(credentials.as_ref()) != self.seen.source {
             bail!("the credentials for the database have changed meanwhile");
         }
         let mut secret = config_secret(wanted, name, &discovered, credentials.as_ref()).map_err(invalid)?;
-        self.add_keyring(wanted, &mut secret).await?;
-        reconcile.create(&secret).await
+        self.add_keyring(&mut secret).await?;
+        self.reconcile.create(&secret).await
     }
 
     /// Issues the kubeconfig with the CA of the cluster, so that nothing must be read from a pod.
-    async fn write_kubeconfig(
-        &self,
-        reconcile: &Reconcile<HostedCluster>,
-        situation: &Situation<'_>,
-    ) -> anyhow::Result<bool> {
-        let wanted = &situation.wanted;
-        let endpoint = situation.published().context("the address of the API is not known")?;
+    async fn write_kubeconfig(&self) -> anyhow::Result<bool> {
+        let Self { hosted, reconcile, wanted, .. } = *self;
+        let endpoint = self.situation.published().context("the address of the API is not known")?;
         let server = kubeconfig_server(wanted, endpoint);
         let days = u32::try_from(wanted.spec.kubeconfig_validity_days()).unwrap_or(365);
         let cluster = &wanted.origin.name;
@@ -245,64 +226,54 @@ impl Hosted {
             ),
         };
         let ca = wanted.certificate_secret(CertificateType::Ca);
-        let (text, ca) = keys::issue_kubeconfig(self.context.client(), reconcile, &ca, &kubeconfig).await?;
+        let (text, ca) = keys::issue_kubeconfig(hosted.context.client(), reconcile, &ca, &kubeconfig).await?;
         let secret = secrets::kubeconfig(wanted, &text, &kubeconfig_issued_for(wanted, &server, &ca))?;
-        write_secret(&reconcile.in_cluster(&self.management.context), situation.seen, secret).await
+        let in_management = reconcile.in_cluster(&hosted.management.context);
+        Actor { reconcile: &in_management, ..*self }.write_secret(secret).await
     }
 
     /// A connection to the member of etcd in this pod.
-    async fn connect(&self, situation: &Situation<'_>, pod: &str) -> anyhow::Result<Connection> {
-        let wanted = &situation.wanted;
-        let identity = self
-            .etcd_identity(situation.seen, wanted)
-            .await?
-            .context("the client certificate for etcd does not exist")?;
-        let target = reachable(situation.seen).into_iter().find(|target| target.name == pod);
+    async fn connect(&self, pod: &str) -> anyhow::Result<Connection> {
+        let identity = self.hosted.etcd_identity(self.seen, self.wanted).await?;
+        let identity = identity.context("the client certificate for etcd does not exist")?;
+        let target = reachable(self.seen).into_iter().find(|target| target.name == pod);
         Connection::to(target.with_context(|| format!("pod {pod} has no address"))?, &identity).await
     }
 
     /// A connection to the leader if that has an address, because other members would only forward requests to it.
-    async fn leader(&self, situation: &Situation<'_>) -> anyhow::Result<Connection> {
-        let leader = members(situation.seen)?.iter().find(|member| member.leader).map(|leader| &leader.name);
-        let target = reachable(situation.seen).into_iter().min_by_key(|target| Some(&target.name) != leader);
-        self.connect(situation, &target.context("no pod of etcd has an address")?.name).await
+    async fn leader(&self) -> anyhow::Result<Connection> {
+        let leader = self.members()?.iter().find(|member| member.leader).map(|leader| &leader.name);
+        let target = reachable(self.seen).into_iter().min_by_key(|target| Some(&target.name) != leader);
+        self.connect(&target.context("no pod of etcd has an address")?.name).await
     }
 
     /// etcd only checks how much of the data the learner has. If the learner has just failed and got a vote, the quorum
     /// could be lost. So it is asked itself first.
-    async fn promote(&self, situation: &Situation<'_>, id: &str) -> anyhow::Result<bool> {
-        let learner =
-            members(situation.seen)?.iter().find(|member| member.id == id).context("the learner is gone")?;
-        Ok(self.connect(situation, &learner.name).await?.answers().await
-            && self.leader(situation).await?.promote(id).await?)
+    async fn promote(&self, id: &str) -> anyhow::Result<bool> {
+        let learner = self.members()?.iter().find(|member| member.id == id).context("the learner is gone")?;
+        Ok(self.connect(&learner.name).await?.answers().await && self.leader().await?.promote(id).await?)
     }
 
-    async fn move_leader(&self, situation: &Situation<'_>, from: &str) -> anyhow::Result<()> {
-        let seen = situation.seen;
-        let ready =
-            |name: &str| seen.etcd_pods.iter().any(|pod| pod.name == name && pod.fact.ready_since.is_some());
-        let to = members(seen)?
-            .iter()
-            .find(|member| !member.learner && member.name != from && ready(&member.name));
+    async fn move_leader(&self, from: &str) -> anyhow::Result<()> {
+        let (pods, members) = (&self.seen.etcd_pods, self.members()?);
+        let ready = |name: &str| pods.iter().any(|pod| pod.name == name && pod.fact.ready_since.is_some());
+        let to = members.iter().find(|member| !member.learner && member.name != from && ready(&member.name));
         let to = to.context("no other member of etcd is healthy enough to lead")?;
-        self.leader(situation).await?.move_leader(&to.id).await
+        self.leader().await?.move_leader(&to.id).await
     }
-}
 
-fn members(seen: &Observed) -> anyhow::Result<&[Member]> {
-    Ok(&seen.members.as_ref().and_then(|members| members.yes()).context("etcd was not asked")?.members)
-}
-
-/// Applies a Secret. If none of this name was observed, one that exists all the same is not replaced (H-7).
-async fn write_secret(
-    reconcile: &Reconcile<HostedCluster>,
-    seen: &Observed,
-    mut secret: DynamicObject,
-) -> anyhow::Result<bool> {
-    if seen.secret(&secret.name_any()).is_none() {
-        reconcile::if_absent(&mut secret);
+    fn members(&self) -> anyhow::Result<&[Member]> {
+        let list = self.seen.members.as_ref().and_then(|members| members.yes());
+        Ok(&list.context("etcd was not asked")?.members)
     }
-    reconcile.apply(&secret).await
+
+    /// Applies a Secret. If none of this name was observed, one that exists all the same is not replaced (H-7).
+    async fn write_secret(&self, mut secret: DynamicObject) -> anyhow::Result<bool> {
+        if self.seen.secret(&secret.name_any()).is_none() {
+            reconcile::if_absent(&mut secret);
+        }
+        self.reconcile.apply(&secret).await
+    }
 }
 
 fn purpose(ca: CertificateType) -> Purpose {

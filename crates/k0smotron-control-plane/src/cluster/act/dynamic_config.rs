@@ -1,26 +1,18 @@
 //! The dynamic part of the k0s configuration, which is applied in the workload cluster and restarts no pods (H-16).
 
-use api::HostedCluster;
 use api::hosted::DynamicConfigStatus;
 use k0s::Feature;
-use reconcile::Reconcile;
 use serde_json::json;
 use workload::{PushFailure, Reach};
 
-use crate::cluster::clients::hosted::Hosted;
+use super::Actor;
 use crate::cluster::objects::config::dynamic_part;
 use crate::cluster::rules::spec::dynamic_config::{Extent, extent};
-use crate::cluster::situation::Situation;
 
-impl Hosted {
+impl Actor<'_> {
     /// Applies the configuration. A failure is reported in a condition and tried again later. It holds up nothing else.
-    pub(super) async fn push_config(
-        &self,
-        reconcile: &Reconcile<HostedCluster>,
-        situation: &Situation<'_>,
-        config: &DynamicConfigStatus,
-    ) -> anyhow::Result<bool> {
-        let wanted = &situation.wanted;
+    pub(super) async fn push_config(&self, config: &DynamicConfigStatus) -> anyhow::Result<bool> {
+        let Self { hosted, reconcile, seen, wanted, .. } = *self;
         let (mut part, _) = dynamic_part(wanted);
         if let Some(port) = config.agent_port {
             part["konnectivity"]["agentPort"] = port.into();
@@ -32,11 +24,11 @@ impl Hosted {
         {
             part["konnectivity"]["externalAddress"] = "".into();
         }
-        let extent = extent(situation.seen, wanted, config);
+        let extent = extent(seen, wanted, config);
         let outcome = if extent == Extent::Nothing {
             Ok(())
         } else {
-            let answer = match self.management.workloads.of(&reconcile.key, true).await? {
+            let answer = match hosted.management.workloads.of(&reconcile.key, true).await? {
                 Reach::No(why) => Reach::No(why),
                 Reach::Yes(workload) if extent == Extent::All => workload.offer_cluster_config(part).await,
                 Reach::Yes(workload) => {
@@ -48,7 +40,7 @@ impl Hosted {
                 Reach::No(why) => Err((false, why)),
             }
         };
-        self.remember(&reconcile.key, |memory| match outcome {
+        hosted.remember(&reconcile.key, |memory| match outcome {
             Ok(()) => (memory.pushed, memory.push_failed) = (Some(config.clone()), None),
             Err((refused, why)) => {
                 let former = memory.push_failed.take();

@@ -1,39 +1,29 @@
 //! The writes for a cluster from the Go implementation that need more of an object than the caches keep.
 
-use api::HostedCluster;
 use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::batch::v1::CronJob;
 use k8s_openapi::api::core::v1::Secret;
 use kube::ResourceExt as _;
 use kube::api::DynamicObject;
-use reconcile::{FieldManager, ObjectId, Reconcile};
+use reconcile::{FieldManager, ObjectId};
 use serde_json::json;
 use takeover::hosted::{self, Record, TAKEN_OVER};
 
-use crate::cluster::clients::hosted::Hosted;
-use crate::cluster::model::observed::Observed;
+use super::Actor;
 use crate::cluster::rules::from_go::recognition;
 
-/// Replaces a certificate of Go. An apply would need a second write, to take the fields from Go's field manager.
-pub(super) async fn renew(
-    reconcile: &Reconcile<HostedCluster>,
-    uid: &str,
-    secret: &DynamicObject,
-) -> anyhow::Result<bool> {
-    let metadata = json!({"labels": secret.labels(), "annotations": secret.annotations()});
-    let what = ObjectId::of::<Secret>(&reconcile.key.namespace, &secret.name_any());
-    reconcile.patch(&what, uid, &json!({"metadata": metadata, "data": secret.data["data"]})).await
-}
+impl Actor<'_> {
+    /// Replaces a certificate of Go. An apply would need a second write, to take the fields from Go's field manager.
+    pub(super) async fn renew(&self, uid: &str, secret: &DynamicObject) -> anyhow::Result<bool> {
+        let metadata = json!({"labels": secret.labels(), "annotations": secret.annotations()});
+        let what = ObjectId::of::<Secret>(&self.reconcile.key.namespace, &secret.name_any());
+        self.reconcile.patch(&what, uid, &json!({"metadata": metadata, "data": secret.data["data"]})).await
+    }
 
-impl Hosted {
     /// Makes a StatefulSet ready for our apply, which restarts nothing.
-    pub(super) async fn prepare_conversion(
-        &self,
-        reconcile: &Reconcile<HostedCluster>,
-        set: &str,
-    ) -> anyhow::Result<bool> {
-        let what = ObjectId::of::<StatefulSet>(&reconcile.key.namespace, set);
-        let Some(live) = self.read(&what).await? else { return Ok(false) };
+    pub(super) async fn prepare_conversion(&self, set: &str) -> anyhow::Result<bool> {
+        let what = ObjectId::of::<StatefulSet>(&self.reconcile.key.namespace, set);
+        let Some(live) = self.hosted.read(&what).await? else { return Ok(false) };
         let fields =
             hosted::with_one_template_owner(&json!(live.managed_fields()), FieldManager::OPERATOR.name());
         if fields.is_none() && live.data["spec"]["updateStrategy"]["type"] == "OnDelete" {
@@ -45,21 +35,18 @@ impl Hosted {
             // An apply cannot remove the defaulted `rollingUpdate`, beside which `OnDelete` is refused.
             "spec": {"updateStrategy": {"type": "OnDelete", "rollingUpdate": null}},
         });
-        reconcile.patch(&what, &live.uid().unwrap_or_default(), &patch).await
+        self.reconcile.patch(&what, &live.uid().unwrap_or_default(), &patch).await
     }
 
     /// Deletes Go's CronJob, and then records that.
-    pub(super) async fn end_cron_job(
-        &self,
-        reconcile: &Reconcile<HostedCluster>,
-        seen: &Observed,
-    ) -> anyhow::Result<bool> {
+    pub(super) async fn end_cron_job(&self) -> anyhow::Result<bool> {
+        let Self { hosted, reconcile, seen, .. } = *self;
         let Some((set, record)) = seen.etcd.as_ref().zip(recognition::record(seen.etcd.as_ref())) else {
             return Ok(false);
         };
         let origin = &seen.origin;
         let what = ObjectId::of::<CronJob>(&origin.namespace, &hosted::cron_job(&origin.name));
-        let found = self.read(&what).await?;
+        let found = hosted.read(&what).await?;
         if let Some(job) = found.filter(|it| it.owner_references().iter().any(|owner| origin.is(&owner.uid)))
         {
             reconcile.delete(&what, &job.uid().unwrap_or_default()).await?;
