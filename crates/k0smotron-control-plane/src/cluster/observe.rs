@@ -30,6 +30,7 @@ use kube::api::ListParams;
 use kube::{Resource as _, ResourceExt as _};
 use reconcile::{Cache, Entry, Key, Reads, Reconcile};
 
+use super::clients::Memory;
 use super::clients::hosted::Hosted;
 use super::model::facts::{self, BudgetFact, Seen};
 use super::model::hosting::{Hosting, Problem};
@@ -55,18 +56,25 @@ pub(super) use recovery::has_control_plane;
 /// How long a reconcile waits for the nodes of a hosting cluster when they are first needed.
 const FIRST_LIST: Duration = Duration::from_secs(10);
 
+/// What every read works with.
+struct Reader<'a> {
+    hosted: &'a Hosted,
+    reconcile: &'a Reconcile<HostedCluster>,
+}
+
 /// Every read of a reconcile.
 pub(super) async fn observe(
     hosted: &Hosted,
     reconcile: &Reconcile<HostedCluster>,
     mut seen: Observed,
 ) -> anyhow::Result<Observed> {
-    read_objects(hosted, reconcile, &mut seen).await?;
+    let reader = Reader { hosted, reconcile };
+    reader.read_objects(&mut seen).await?;
     if hosted.remote.is_some() {
-        hosted.read_hosting(reconcile, &mut seen).await?;
+        reader.read_hosting(&mut seen).await?;
     }
     let takes_over = recognition::is_due(&seen);
-    if takes_over && !hosted.read_for_take_over(&mut seen).await? {
+    if takes_over && !reader.read_for_take_over(&mut seen).await? {
         return Ok(seen);
     }
     former::set_aside(&mut seen);
@@ -78,59 +86,128 @@ pub(super) async fn observe(
             seen.etcd.take_if(|set| !seen.origin.ownership(set).is_own());
         }
         Extent::WithoutRootOwner | Extent::FormerCluster => {
-            hosted.read_recovery(reconcile, &mut seen).await?;
+            reader.read_recovery(&mut seen).await?;
         }
         Extent::TakeOver | Extent::Whole => {
-            read_inputs(hosted, reconcile, &mut seen).await?;
+            reader.read_inputs(&mut seen).await?;
             if !takes_over {
-                read_what_runs(hosted, reconcile, &mut seen).await?;
+                reader.read_what_runs(&mut seen).await?;
             }
         }
     }
     Ok(seen)
 }
 
-/// The spec to follow, and what it refers to.
-async fn read_inputs(
-    hosted: &Hosted,
-    reconcile: &Reconcile<HostedCluster>,
-    seen: &mut Observed,
-) -> anyhow::Result<()> {
-    hosted.read_replaced_sets(seen, &seen.names()).await?;
-    if seen.sets().any(|set| set.fact.recorded) {
-        hosted.read_by_go_labels(reconcile, seen).await?;
+impl Reader<'_> {
+    /// The spec to follow, and what it refers to.
+    async fn read_inputs(&self, seen: &mut Observed) -> anyhow::Result<()> {
+        self.read_replaced_sets(seen).await?;
+        if seen.sets().any(|set| set.fact.recorded) {
+            self.read_by_go_labels(seen).await?;
+        }
+        self.read_key_secret(seen).await?;
+        self.choose_spec(seen).await?;
+        self.read_nodes(seen).await;
+        foreign_objects::set_aside(seen);
+        self.read_recovery(seen).await?;
+        let parts: Vec<_> = validation::wanted(seen).iter().flat_map(inventory::needed).collect();
+        self.read_secrets(seen, &parts).await?;
+        self.read_pending_snapshot(seen).await?;
+        self.read_foreign_objects(seen, &parts).await
     }
-    hosted.read_key_secret(seen).await?;
-    hosted.choose_spec(seen, reconcile).await?;
-    read_nodes(hosted, seen).await;
-    foreign_objects::set_aside(seen);
-    hosted.read_recovery(reconcile, seen).await?;
-    let parts: Vec<_> = validation::wanted(seen).iter().flat_map(inventory::needed).collect();
-    hosted.read_secrets(reconcile, seen, &parts).await?;
-    hosted.read_pending_snapshot(reconcile, seen).await?;
-    hosted.read_foreign_objects(reconcile, seen, &parts).await
-}
 
-async fn read_what_runs(
-    hosted: &Hosted,
-    reconcile: &Reconcile<HostedCluster>,
-    seen: &mut Observed,
-) -> anyhow::Result<()> {
-    read_unwatched_claim(hosted, seen).await?;
-    hosted.try_growths(seen, reconcile).await?;
-    seen.missing_pods = hosted.try_missing_pods(seen, reconcile).await;
-    seen.placement = hosted.read_placement(seen).await;
-    hosted.read_members(seen, &reconcile.key).await?;
-    hosted.read_databases(seen, &reconcile.key).await?;
-    seen.budgets = read_budgets(&hosted.budgets, seen);
-    hosted.read_workload_cluster(seen, &reconcile.key).await?;
-    hosted.keep_address_of_held_back_pods(seen, reconcile).await?;
-    hosted.try_routes(reconcile, seen).await?;
-    hosted.find_forbidden_hosts(&reconcile.object, seen);
-    // The type of the Service may be another one now.
-    read_nodes(hosted, seen).await;
-    seen.refused_successor = hosted.try_successor(seen, reconcile).await;
-    Ok(())
+    async fn read_what_runs(&self, seen: &mut Observed) -> anyhow::Result<()> {
+        self.read_unwatched_claim(seen).await?;
+        self.try_growths(seen).await?;
+        seen.missing_pods = self.try_missing_pods(seen).await;
+        seen.placement = self.read_placement(seen).await;
+        self.read_members(seen).await?;
+        self.read_databases(seen).await?;
+        seen.budgets = read_budgets(&self.hosted.budgets, seen);
+        self.read_workload_cluster(seen).await?;
+        self.keep_address_of_held_back_pods(seen).await?;
+        self.try_routes(seen).await?;
+        self.find_forbidden_hosts(seen);
+        // The type of the Service may be another one now.
+        self.read_nodes(seen).await;
+        seen.refused_successor = self.try_successor(seen).await;
+        Ok(())
+    }
+
+    /// The objects that the caches know as its own.
+    async fn read_objects(&self, seen: &mut Observed) -> anyhow::Result<()> {
+        let Self { hosted, reconcile } = *self;
+        let (name, names) = (&*reconcile.key.name, Names::new(&reconcile.key.name));
+        let (ours, of_secrets) = ([("app", "k0smotron"), ("cluster", name)], [(LABEL_CLUSTER_NAME, name)]);
+        // For each live list, the API server searches the whole namespace. What a deletion may delete follows from StatefulSets
+        // and PVCs alone, except in a hosting cluster, and while a record stands in for a StatefulSet.
+        let exists =
+            |record: String| hosted.secrets.get(&Key::new(&reconcile.key.namespace, record)).is_some();
+        let is_replacing =
+            || seen.status.volume_resize.is_some() || names.replaced_sets().into_iter().any(exists);
+        let mut others = reconcile.clone();
+        if seen.deleting && hosted.remote.is_none() && !is_replacing() {
+            others.reads = Reads::Cached;
+        }
+        seen.services = all(others.list_here(&hosted.services, &ours).await?);
+        seen.secrets = all(others.list_here(&hosted.secrets, &of_secrets).await?);
+        if hosted.remote.is_some() {
+            let here = all(reconcile.list_here(&hosted.management.secrets, &of_secrets).await?);
+            let is_here = |secret: &Seen<_>| names.is_in_management_cluster(&secret.name);
+            seen.secrets.retain(|secret| !is_here(secret));
+            seen.secrets.extend(here.into_iter().filter(is_here));
+        }
+        seen.config_maps = all(others.list_here(&hosted.config_maps, &ours).await?);
+        seen.claims = all(reconcile.list_here(&hosted.claims, &ours).await?);
+        // No disruptive step depends on them.
+        seen.policies = all(hosted.policies.list(&reconcile.key.namespace, &ours));
+        let pods = all(others.list_here(&hosted.pods, &ours).await?);
+        // Other pods may have the same labels, such as those of Go's defragmentation Job.
+        let (control_plane, etcd) = (names.control_plane(), names.etcd());
+        (seen.etcd_pods, seen.pods) = pods.into_iter().partition(|pod| pod.stem() == etcd);
+        seen.pods.retain(|pod| pod.stem() == control_plane);
+        let set = |name: String| async move { reconcile.get_here(&hosted.sets, &name).await };
+        seen.control_plane = set(control_plane).await?.map(|entry| Seen::of(&entry));
+        seen.etcd = set(etcd).await?.map(|entry| Seen::of(&entry));
+        self.read_by_go_labels(seen).await
+    }
+
+    /// With a part of the nodes, the one whose address is in use could seem to be gone.
+    async fn read_nodes(&self, seen: &mut Observed) {
+        if !seen.nodes.is_empty()
+            || !exposure::needs_nodes(&seen.spec)
+            || matches!(seen.hosting, Hosting::Unusable(..))
+        {
+            return;
+        }
+        match self.hosted.nodes().filled(FIRST_LIST).await {
+            Ok(()) => seen.nodes = all(self.hosted.nodes().all()),
+            Err(missing) => {
+                let message =
+                    format!("{missing}; allow that in the hosting cluster, or set spec.externalAddress");
+                seen.hosting = Hosting::Unusable(Problem::Forbidden, message);
+            }
+        }
+    }
+
+    /// A PVC that a user has created may lack the labels by which PVCs are watched, and must not count as lost.
+    async fn read_unwatched_claim(&self, seen: &mut Observed) -> anyhow::Result<()> {
+        let Ok(wanted) = validation::wanted(seen) else { return Ok(()) };
+        let name = claims::first_with_data(&wanted);
+        let matters = loss::of(seen, &wanted) == Some(Loss::Claims) || request::target(seen).is_some();
+        if matters && seen.claims.iter().all(|claim| claim.name != name) {
+            // Our roles allow no get of PVCs.
+            let api = self.hosted.api(&seen.origin.namespace, self.hosted.claims.resource());
+            for found in api.list(&ListParams::default().fields(&format!("metadata.name={name}"))).await? {
+                seen.claims.push(Seen::uncached(&found, facts::claim(found.clone())?));
+            }
+        }
+        Ok(())
+    }
+
+    fn remember<T>(&self, with: impl FnOnce(&mut Memory) -> T) -> T {
+        self.hosted.remember(&self.reconcile.key, with)
+    }
 }
 
 /// What is known of a cluster without a look at its generated objects.
@@ -175,63 +252,6 @@ pub(super) fn itself(hosted: &Hosted, reconcile: &Reconcile<HostedCluster>) -> O
     }
 }
 
-/// The objects that the caches know as its own.
-async fn read_objects(
-    hosted: &Hosted,
-    reconcile: &Reconcile<HostedCluster>,
-    seen: &mut Observed,
-) -> anyhow::Result<()> {
-    let (name, names) = (&*reconcile.key.name, Names::new(&reconcile.key.name));
-    let (ours, of_secrets) = ([("app", "k0smotron"), ("cluster", name)], [(LABEL_CLUSTER_NAME, name)]);
-    // For each live list, the API server searches the whole namespace. What a deletion may delete follows from StatefulSets
-    // and PVCs alone, except in a hosting cluster, and while a record stands in for a StatefulSet.
-    let exists = |record: String| hosted.secrets.get(&Key::new(&*reconcile.key.namespace, record)).is_some();
-    let is_replacing =
-        || seen.status.volume_resize.is_some() || names.replaced_sets().into_iter().any(exists);
-    let mut others = reconcile.clone();
-    if seen.deleting && hosted.remote.is_none() && !is_replacing() {
-        others.reads = Reads::Cached;
-    }
-    seen.services = all(others.list_here(&hosted.services, &ours).await?);
-    seen.secrets = all(others.list_here(&hosted.secrets, &of_secrets).await?);
-    if hosted.remote.is_some() {
-        let here = all(reconcile.list_here(&hosted.management.secrets, &of_secrets).await?);
-        seen.secrets.retain(|secret| !names.is_in_management_cluster(&secret.name));
-        seen.secrets.extend(here.into_iter().filter(|secret| names.is_in_management_cluster(&secret.name)));
-    }
-    seen.config_maps = all(others.list_here(&hosted.config_maps, &ours).await?);
-    seen.claims = all(reconcile.list_here(&hosted.claims, &ours).await?);
-    // No disruptive step depends on them.
-    seen.policies = all(hosted.policies.list(&reconcile.key.namespace, &ours));
-    let pods = all(others.list_here(&hosted.pods, &ours).await?);
-    // Other pods may have the same labels, such as those of Go's defragmentation Job.
-    let (control_plane, etcd) = (names.control_plane(), names.etcd());
-    (seen.etcd_pods, seen.pods) = pods.into_iter().partition(|pod| pod.stem() == etcd);
-    seen.pods.retain(|pod| pod.stem() == control_plane);
-    let set = |name: String| async move { reconcile.get_here(&hosted.sets, &name).await };
-    seen.control_plane = set(control_plane).await?.map(|entry| Seen::of(&entry));
-    seen.etcd = set(etcd).await?.map(|entry| Seen::of(&entry));
-    hosted.read_by_go_labels(reconcile, seen).await
-}
-
-/// With a part of the nodes, the one whose address is in use could seem to be gone.
-async fn read_nodes(hosted: &Hosted, seen: &mut Observed) {
-    if !seen.nodes.is_empty()
-        || !exposure::needs_nodes(&seen.spec)
-        || matches!(seen.hosting, Hosting::Unusable(..))
-    {
-        return;
-    }
-    match hosted.nodes().filled(FIRST_LIST).await {
-        Ok(()) => seen.nodes = all(hosted.nodes().all()),
-        Err(missing) => {
-            let message =
-                format!("{missing}; allow that in the hosting cluster, or set spec.externalAddress");
-            seen.hosting = Hosting::Unusable(Problem::Forbidden, message);
-        }
-    }
-}
-
 /// Join token requests for the cluster with this uid, in all namespaces.
 fn requests_for(hosted: &Hosted, uid: &str) -> Vec<Request> {
     let uids = |entry: &Entry<JoinTokenRequest>| {
@@ -261,19 +281,4 @@ fn read_budgets(cache: &Cache<BudgetFact>, seen: &Observed) -> Vec<Seen<BudgetFa
         all.extend(cache.find_in(namespace, author, &["user"]));
     }
     all.iter().map(|budget| Seen::of(budget)).collect()
-}
-
-/// A PVC that a user has created may lack the labels by which PVCs are watched, and must not count as lost.
-async fn read_unwatched_claim(hosted: &Hosted, seen: &mut Observed) -> anyhow::Result<()> {
-    let Ok(wanted) = validation::wanted(seen) else { return Ok(()) };
-    let name = claims::first_with_data(&wanted);
-    let matters = loss::of(seen, &wanted) == Some(Loss::Claims) || request::target(seen).is_some();
-    if matters && seen.claims.iter().all(|claim| claim.name != name) {
-        // Our roles allow no get of PVCs.
-        let api = hosted.api(&seen.origin.namespace, hosted.claims.resource());
-        for found in api.list(&ListParams::default().fields(&format!("metadata.name={name}"))).await? {
-            seen.claims.push(Seen::uncached(&found, facts::claim(found.clone())?));
-        }
-    }
-    Ok(())
 }

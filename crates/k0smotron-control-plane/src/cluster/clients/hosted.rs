@@ -6,7 +6,7 @@ use anyhow::Context as _;
 use api::HostedCluster;
 use cluster_api::names::LABEL_CLUSTER_NAME;
 use k8s_openapi::api::apps::v1::StatefulSet;
-use k8s_openapi::api::core::v1::{ConfigMap, Node, PersistentVolumeClaim, Pod, Service};
+use k8s_openapi::api::core::v1::{ConfigMap, Node, PersistentVolumeClaim, Pod, Secret, Service};
 use k8s_openapi::api::networking::v1::{Ingress, NetworkPolicy};
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use kube::api::{Api, ApiResource, DynamicObject};
@@ -169,6 +169,11 @@ impl Hosted {
         let ObjectId { resource, namespace, name } = what;
         let found = self.api(namespace.as_deref().unwrap_or_default(), resource).get_opt(name).await;
         found.with_context(|| format!("cannot read {} {name}", resource.kind))
+    }
+
+    /// The Secret of this name, with its data.
+    pub async fn read_secret(&self, namespace: &str, name: &str) -> anyhow::Result<Option<Secret>> {
+        reconcile::read_secret(self.context.client(), namespace, name).await
     }
 
     pub fn remember<T>(&self, key: &Key, with: impl FnOnce(&mut Memory) -> T) -> T {

@@ -6,7 +6,7 @@ use jiff::SignedDuration;
 use kube::Client;
 use reconcile::Entry;
 
-use crate::cluster::clients::hosted::Hosted;
+use super::Reader;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::storage::Source;
 use crate::cluster::objects::config::{Credentials, ETCD_FILES};
@@ -24,16 +24,16 @@ pub(super) fn secret_of(spec: &HostedControlPlaneSpec) -> Option<(&str, &[&str])
     }
 }
 
-impl Hosted {
+impl Reader<'_> {
     /// Refuses a new cluster whose prefix in an external etcd is taken. The deletion of the other one does not trigger it.
-    pub(super) fn check_prefix(&self, cluster: &HostedCluster, seen: &mut Observed) {
+    pub(super) fn check_prefix(&self, seen: &mut Observed) {
         if seen.storage().external_etcd().is_none() || seen.has_run() {
             return;
         }
+        let (cluster, clusters) = (&*self.reconcile.object, &self.hosted.management.clusters);
         let terms = prefixes::terms_of_rivals(cluster);
         let terms: Vec<_> = terms.iter().map(String::as_str).collect();
-        let rivals =
-            self.management.clusters.find(|it: &Entry<HostedCluster>| prefixes::terms(&it.fact), &terms);
+        let rivals = clusters.find(|it: &Entry<HostedCluster>| prefixes::terms(&it.fact), &terms);
         if let Some(error) = prefixes::taken(cluster, rivals.iter().map(|entry| &entry.fact)) {
             seen.errors.push(error);
             seen.retry = seen.now.checked_add(SignedDuration::from_mins(1)).ok();

@@ -4,8 +4,7 @@ use api::HostedCluster;
 use k8s_openapi::api::core::v1::PersistentVolumeClaim;
 use reconcile::{ObjectId, Reconcile, part_of};
 
-use super::trial;
-use crate::cluster::clients::hosted::Hosted;
+use super::{Reader, trial};
 use crate::cluster::model::names;
 use crate::cluster::model::observed::{Observed, RefusedExpansion};
 use crate::cluster::model::wanted::Wanted;
@@ -15,20 +14,16 @@ use crate::cluster::rules::spec::validation;
 use crate::cluster::rules::storage::growth::{self, Growth, Stage};
 use crate::cluster::rules::storage::replacement;
 
-impl Hosted {
+impl Reader<'_> {
     /// Finds what is in the way of the next step of each growth.
-    pub(super) async fn try_growths(
-        &self,
-        seen: &mut Observed,
-        reconcile: &Reconcile<HostedCluster>,
-    ) -> anyhow::Result<()> {
+    pub(super) async fn try_growths(&self, seen: &mut Observed) -> anyhow::Result<()> {
         let Ok(wanted) = validation::wanted(seen) else { return Ok(()) };
         let mut refused = Vec::new();
         for growth in growth::of(seen, &wanted) {
             let message = match growth.stage() {
-                Stage::Requesting => refused_request(&growth, reconcile).await?,
+                Stage::Requesting => refused_request(&growth, self.reconcile).await?,
                 Stage::ReplacingStatefulSet => match self.foreign_record(seen, &growth.set().name).await? {
-                    None => refused_successor(&growth, &wanted, reconcile).await?,
+                    None => refused_successor(&growth, &wanted, self.reconcile).await?,
                     message => message,
                 },
                 Stage::GrowingVolumes | Stage::GrowingFileSystems => None,
@@ -45,7 +40,7 @@ impl Hosted {
             return Ok(None);
         }
         let name = names::replaced(set);
-        Ok(self.read_secret(&seen.origin.namespace, &name).await?.map(|_| {
+        Ok(self.hosted.read_secret(&seen.origin.namespace, &name).await?.map(|_| {
             format!("to replace StatefulSet {set}, the name of Secret {name} is needed; delete that Secret")
         }))
     }

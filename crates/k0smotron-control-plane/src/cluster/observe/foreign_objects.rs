@@ -1,10 +1,9 @@
 //! Objects of somebody else under names that this cluster needs (H-7).
 
-use api::HostedCluster;
 use kube::ResourceExt as _;
-use reconcile::{Cache, Reconcile, Served};
+use reconcile::{Cache, Served};
 
-use crate::cluster::clients::hosted::Hosted;
+use super::Reader;
 use crate::cluster::model::facts::Seen;
 use crate::cluster::model::labels::Origin;
 use crate::cluster::model::observed::{ForeignObject, Observed};
@@ -12,30 +11,29 @@ use crate::cluster::objects::inventory::{Item, Kind};
 use crate::cluster::objects::routes::{self, Route, wanted_routes};
 use crate::cluster::rules::spec::validation;
 
-impl Hosted {
+impl Reader<'_> {
     /// Finds them, and the objects that are missing. Those that the caches know are not read again.
     pub(super) async fn read_foreign_objects(
         &self,
-        reconcile: &Reconcile<HostedCluster>,
         seen: &mut Observed,
         parts: &[Item],
     ) -> anyhow::Result<()> {
         let wanted = seen.spec.routing().and_then(|_| validation::wanted(seen).ok());
         let routes = wanted.iter().flat_map(|wanted| wanted_routes(wanted, &seen.routes, false));
-        let with_cache = |route: Route<'_>| match (route.kind, self.known_tls_routes()) {
+        let with_cache = |route: Route<'_>| match (route.kind, self.hosted.known_tls_routes()) {
             (routes::Kind::Tls(..), Served::Yes(cache)) => Some((route.name, cache)),
             (routes::Kind::Tls(..), _) => None,
-            (routes::Kind::Ingress(_), _) => Some((route.name, self.ingresses.clone())),
+            (routes::Kind::Ingress(_), _) => Some((route.name, self.hosted.ingresses.clone())),
         };
         for (name, cache) in routes.filter_map(with_cache).collect::<Vec<_>>() {
-            self.find(reconcile, seen, &cache, &name).await?;
+            self.find(seen, &cache, &name).await?;
         }
         for Item { kind, name, .. } in parts {
             match kind {
-                Kind::Service => self.find(reconcile, seen, &self.services, name).await?,
-                Kind::ConfigMap => self.find(reconcile, seen, &self.config_maps, name).await?,
-                Kind::StatefulSet => self.find(reconcile, seen, &self.sets, name).await?,
-                Kind::NetworkPolicy => self.find(reconcile, seen, &self.policies, name).await?,
+                Kind::Service => self.find(seen, &self.hosted.services, name).await?,
+                Kind::ConfigMap => self.find(seen, &self.hosted.config_maps, name).await?,
+                Kind::StatefulSet => self.find(seen, &self.hosted.sets, name).await?,
+                Kind::NetworkPolicy => self.find(seen, &self.hosted.policies, name).await?,
                 // Those of users are used, or given way to.
                 Kind::Secret | Kind::PodDisruptionBudget => {}
             }
@@ -46,19 +44,18 @@ impl Hosted {
     /// Notes if nothing has this name, or an object of somebody else.
     async fn find<F: Clone + Send + Sync + 'static>(
         &self,
-        reconcile: &Reconcile<HostedCluster>,
         seen: &mut Observed,
         cache: &Cache<F>,
         name: &str,
     ) -> anyhow::Result<()> {
         let kind = &cache.resource().kind;
-        if let Some(entry) = reconcile.get_here(cache, name).await? {
+        if let Some(entry) = self.reconcile.get_here(cache, name).await? {
             seen.foreign.extend(foreign_object(&Seen::of(&entry), &seen.origin, kind));
             return Ok(());
         }
         // The watch does not select it: it does not exist, or somebody else has created it.
-        let ask = reconcile.found_name_taken() || !seen.is_new();
-        let api = self.api(&reconcile.key.namespace, cache.resource());
+        let ask = self.reconcile.found_name_taken() || !seen.is_new();
+        let api = self.hosted.api(&self.reconcile.key.namespace, cache.resource());
         let found = if ask { api.get_metadata_opt(name).await? } else { None };
         let Some(found) = found else {
             seen.absent.push((kind.clone(), name.to_owned()));
@@ -66,7 +63,7 @@ impl Hosted {
         };
         let labels = found.labels();
         let ours = labels.get("app").is_some_and(|app| app == "k0smotron")
-            && labels.get("cluster") == Some(&reconcile.key.name);
+            && labels.get("cluster") == Some(&self.reconcile.key.name);
         let belongs = found.owner_references().iter().any(|owner| seen.origin.is(&owner.uid));
         if !ours && !belongs {
             let controller = found.owner_references().iter().find(|owner| owner.controller == Some(true));

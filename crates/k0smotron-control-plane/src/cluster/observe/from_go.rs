@@ -1,15 +1,13 @@
 //! The further reads for a cluster that the Go implementation has created.
 
-use api::HostedCluster;
 use api::hosted::CertificateType;
 use cluster_api::names::SECRET_KEY_VALUE;
 use k8s_openapi::ByteString;
 use k8s_openapi::api::core::v1::{ConfigMap, Secret};
 use kube::ResourceExt;
-use reconcile::{Entry, ObjectId, Reads, Reconcile};
+use reconcile::{Entry, ObjectId, Reads};
 
-use super::all;
-use crate::cluster::clients::hosted::Hosted;
+use super::{Reader, all};
 use crate::cluster::model::facts::{ClaimFact, Seen};
 use crate::cluster::model::labels::CLUSTER_UID;
 use crate::cluster::model::observed::Observed;
@@ -17,19 +15,16 @@ use crate::cluster::rules::adoption::root_owner::{TAKE_OVER, root_owner};
 use crate::cluster::rules::extent::Extent;
 use crate::cluster::rules::from_go::{go_template, recognition};
 
-impl Hosted {
+impl Reader<'_> {
     /// Go lets the labels of a Cluster replace `app` and `cluster`, by which we find objects. Several clusters may have
     /// the same ones, so names and owners decide.
-    pub(super) async fn read_by_go_labels(
-        &self,
-        reconcile: &Reconcile<HostedCluster>,
-        seen: &mut Observed,
-    ) -> anyhow::Result<()> {
+    pub(super) async fn read_by_go_labels(&self, seen: &mut Observed) -> anyhow::Result<()> {
+        let Self { hosted, reconcile } = *self;
         seen.origin.go = recognition::inherited(seen);
         // PVCs outlive the StatefulSets whose selectors lead to them.
         let uid = &*seen.origin.uid;
         let by_uid = |claim: &Entry<ClaimFact>| Vec::from_iter(claim.label(CLUSTER_UID).map(str::to_owned));
-        let cached = || self.claims.find_in(&reconcile.key.namespace, by_uid, &[uid]);
+        let cached = || hosted.claims.find_in(&reconcile.key.namespace, by_uid, &[uid]);
         let is_new = |claim: &str| seen.claims.iter().all(|known| known.name != claim);
         let has_more = || cached().iter().any(|it| is_new(it.name()));
         if (seen.deleting && has_more())
@@ -37,7 +32,7 @@ impl Hosted {
         {
             let claims = all(match reconcile.reads {
                 Reads::Cached => cached(),
-                Reads::Live => reconcile.list_here(&self.claims, &[(CLUSTER_UID, uid)]).await?,
+                Reads::Live => reconcile.list_here(&hosted.claims, &[(CLUSTER_UID, uid)]).await?,
             });
             add(&mut seen.claims, claims, |_| true);
         }
@@ -56,12 +51,12 @@ impl Hosted {
             }
             let is_own = |owner: Option<&String>| owner == Some(name);
             let suffix = format!("-{set}");
-            add(pods, all(reconcile.list_here(&self.pods, &labels).await?), |it| it.stem() == set);
-            let claims = all(reconcile.list_here(&self.claims, &labels).await?);
+            add(pods, all(reconcile.list_here(&hosted.pods, &labels).await?), |it| it.stem() == set);
+            let claims = all(reconcile.list_here(&hosted.claims, &labels).await?);
             add(&mut seen.claims, claims, |it| it.stem().ends_with(&suffix));
-            let services = all(reconcile.list_here(&self.services, &labels).await?);
+            let services = all(reconcile.list_here(&hosted.services, &labels).await?);
             add(&mut seen.services, services, |it| is_own(it.cluster.as_ref()));
-            let maps = all(reconcile.list_here(&self.config_maps, &labels).await?);
+            let maps = all(reconcile.list_here(&hosted.config_maps, &labels).await?);
             add(&mut seen.config_maps, maps, |it| is_own(it.cluster.as_ref()));
         }
         Ok(())
@@ -86,7 +81,7 @@ impl Hosted {
     async fn read_go_config(&self, seen: &mut Observed) -> anyhow::Result<()> {
         if go_template::has_go_pods(seen) {
             let what = ObjectId::of::<ConfigMap>(&seen.origin.namespace, &seen.names().config());
-            let map = self.read(&what).await?.map(|it| it.data).unwrap_or_default();
+            let map = self.hosted.read(&what).await?.map(|it| it.data).unwrap_or_default();
             seen.other_database =
                 takeover::hosted::other_database(&seen.spec, &seen.origin.name, &map["data"]);
         }
@@ -95,17 +90,19 @@ impl Hosted {
 
     /// Go's root owner does not say whose it is. It is this cluster's if its own kubeconfig has the CA there (T-10).
     async fn read_shared_ca(&self, seen: &mut Observed) -> anyhow::Result<()> {
-        let Some(root) = root_owner(seen).filter(|_| self.remote.is_some()).cloned() else { return Ok(()) };
+        let Some(root) = root_owner(seen).filter(|_| self.hosted.remote.is_some()).cloned() else {
+            return Ok(());
+        };
         let (namespace, name) = (&seen.origin.namespace, &seen.origin.name);
         let value = |secret: Option<Secret>, key: &str| Some(secret?.data?.remove(key)?.0);
-        let management = self.management.context.client();
+        let management = self.hosted.management.context.client();
         let here = reconcile::read_secret(management, namespace, &seen.names().secret("kubeconfig")).await?;
         // A copy from a backup has the same kubeconfig, but does not own it.
         let is_original =
             here.iter().flat_map(ResourceExt::owner_references).any(|it| it.uid == seen.origin.uid);
         let here = value(here, SECRET_KEY_VALUE).and_then(|it| pki::Kubeconfig::parse(&it).ok());
-        let there =
-            self.read_secret(namespace, &seen.spec.certificate_secret(name, CertificateType::Ca)).await?;
+        let ca_secret = seen.spec.certificate_secret(name, CertificateType::Ca);
+        let there = self.hosted.read_secret(namespace, &ca_secret).await?;
         let digest = |pem: &[u8]| pki::certificates_digest(pem).ok();
         let trusted = here.and_then(|it| digest(&it.ca));
         seen.shared_ca =

@@ -10,6 +10,7 @@ use k8s_openapi::api::core::v1::Secret;
 use reconcile::{Key, without_permit};
 use workload::Reach;
 
+use super::Reader;
 use crate::cluster::clients::etcd::{Connection, Identity, Keys};
 use crate::cluster::clients::hosted::Hosted;
 use crate::cluster::model::facts::{PodFact, Seen};
@@ -25,12 +26,12 @@ const TIMEOUT: Duration = Duration::from_secs(2);
 /// One in a hosting cluster needs a dozen round trips first, perhaps to another continent.
 const REMOTE_TIMEOUT: Duration = Duration::from_secs(10);
 
-impl Hosted {
-    pub(super) async fn read_members(&self, seen: &mut Observed, key: &Key) -> anyhow::Result<()> {
+impl Reader<'_> {
+    pub(super) async fn read_members(&self, seen: &mut Observed) -> anyhow::Result<()> {
         let Some(wanted) = questions::for_member_list(seen) else { return Ok(()) };
         let members = self.ask_members(seen, &wanted).await?;
         let answered = members.yes().is_some();
-        seen.etcd_tries = self.remember(key, |memory| {
+        seen.etcd_tries = self.remember(|memory| {
             memory.etcd_tries = if answered { 0 } else { memory.etcd_tries.saturating_add(1) };
             memory.etcd_tries
         });
@@ -41,7 +42,7 @@ impl Hosted {
     /// Asks all Ready pods at the same time and takes the first answer. None is outdated, because a member answers
     /// only with a quorum.
     async fn ask_members(&self, seen: &Observed, wanted: &Wanted<'_>) -> anyhow::Result<Reach<MemberList>> {
-        let Some(identity) = self.etcd_identity(seen, wanted).await? else {
+        let Some(identity) = self.hosted.etcd_identity(seen, wanted).await? else {
             return Ok(Reach::No("the client certificate for etcd does not exist yet".to_owned()));
         };
         let ask = async |pod: &Seen<PodFact>| {
@@ -51,14 +52,16 @@ impl Hosted {
         let mut ready = questions::reachable(seen);
         ready.retain(|pod| pod.fact.ready_since.is_some());
         let first = select_ok(ready.iter().map(|pod| Box::pin(ask(pod))));
-        let limit = if self.remote.is_some() { REMOTE_TIMEOUT } else { TIMEOUT };
+        let limit = if self.hosted.remote.is_some() { REMOTE_TIMEOUT } else { TIMEOUT };
         Ok(match without_permit(tokio::time::timeout(limit, first)).await {
             Ok(Ok((members, _))) => Reach::Yes(members),
             Ok(Err(error)) => Reach::No(reconcile::for_users(&error)),
             Err(_) => Reach::No(format!("no member of etcd answered within {} s", limit.as_secs())),
         })
     }
+}
 
+impl Hosted {
     /// The manager's client certificate for etcd, once it exists.
     pub(in crate::cluster) async fn etcd_identity(
         &self,

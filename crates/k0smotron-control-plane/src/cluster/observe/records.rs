@@ -1,48 +1,42 @@
 //! What earlier reconciles have recorded: replaced StatefulSets and the root owner.
 
-use api::HostedCluster;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::Api;
-use reconcile::{Key, Reconcile};
+use reconcile::Key;
 
-use crate::cluster::clients::hosted::Hosted;
+use super::Reader;
 use crate::cluster::model::facts::{Seen, SetFact};
 use crate::cluster::model::hosting::Hosting;
-use crate::cluster::model::names::Names;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::rules::adoption::handover;
 use crate::cluster::rules::adoption::root_owner::{own_root_owner, root_owner};
 use crate::cluster::rules::storage::replacement;
 
-impl Hosted {
+impl Reader<'_> {
     /// Puts its record in the place of a StatefulSet that has been deleted and not been created again.
-    pub(super) async fn read_replaced_sets(&self, seen: &mut Observed, names: &Names) -> anyhow::Result<()> {
+    pub(super) async fn read_replaced_sets(&self, seen: &mut Observed) -> anyhow::Result<()> {
         if seen.control_plane.is_none() {
-            seen.control_plane = self.recorded_set(seen, &names.control_plane()).await?;
+            seen.control_plane = self.recorded_set(seen, &seen.names().control_plane()).await?;
         }
         if seen.etcd.is_none() {
-            seen.etcd = self.recorded_set(seen, &names.etcd()).await?;
+            seen.etcd = self.recorded_set(seen, &seen.names().etcd()).await?;
         }
         Ok(())
     }
 
     async fn recorded_set(&self, seen: &Observed, set: &str) -> anyhow::Result<Option<Seen<SetFact>>> {
         let Some(record) = replacement::record_of(seen, set) else { return Ok(None) };
-        let secret = self.read_secret(&seen.origin.namespace, &record.name).await?;
+        let secret = self.hosted.read_secret(&seen.origin.namespace, &record.name).await?;
         Ok(secret.and_then(|secret| replacement::read(seen, set, secret)))
     }
 
     /// Finds the root owner, and without one whether the namespace exists.
-    pub(super) async fn read_hosting(
-        &self,
-        reconcile: &Reconcile<HostedCluster>,
-        seen: &mut Observed,
-    ) -> anyhow::Result<()> {
-        let Key { namespace, name } = &reconcile.key;
+    pub(super) async fn read_hosting(&self, seen: &mut Observed) -> anyhow::Result<()> {
+        let namespace = &self.reconcile.key.namespace;
         seen.hosting = Hosting::Reached;
         if root_owner(seen).is_none() {
             let found =
-                self.config_maps.get_live(&Key::new(namespace, Names::new(name).root_owner())).await?;
+                self.hosted.config_maps.get_live(&Key::new(namespace, seen.names().root_owner())).await?;
             seen.config_maps.extend(found.as_deref().map(Seen::of));
         }
         seen.origin.root_owner = own_root_owner(seen);
@@ -52,7 +46,7 @@ impl Hosted {
         // Without the right to read the namespace it is taken to exist, since a Role can only be in one that does.
         if root_owner(seen).is_none()
             && let Ok(None) =
-                Api::<Namespace>::all(self.context.client().clone()).get_metadata_opt(namespace).await
+                Api::<Namespace>::all(self.hosted.context.client().clone()).get_metadata_opt(namespace).await
         {
             seen.hosting = Hosting::WithoutNamespace;
         }

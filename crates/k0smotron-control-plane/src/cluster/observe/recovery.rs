@@ -6,11 +6,11 @@ use api::HostedCluster;
 use cluster_api::names::{LABEL_CLUSTER_NAME, LABEL_MOVE};
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Api, ResourceExt as _};
-use reconcile::{Reads, Reconcile};
+use reconcile::Reads;
 use snapshot_jobs::Outcome;
 use workload::keys::sealed_digest;
 
-use crate::cluster::clients::hosted::Hosted;
+use super::Reader;
 use crate::cluster::model::data_record::DataPhase;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::recovery::JobFact;
@@ -33,15 +33,12 @@ pub(in crate::cluster) fn has_control_plane(cluster: &HostedCluster) -> bool {
     cluster.owner_references().iter().any(|owner| owner.kind == "K0smotronControlPlane")
 }
 
-impl Hosted {
-    pub(super) async fn read_recovery(
-        &self,
-        reconcile: &Reconcile<HostedCluster>,
-        seen: &mut Observed,
-    ) -> anyhow::Result<()> {
-        let (snapshots, key) = (&self.management.snapshots, &reconcile.key);
+impl Reader<'_> {
+    pub(super) async fn read_recovery(&self, seen: &mut Observed) -> anyhow::Result<()> {
+        let (snapshots, key) = (&self.hosted.management.snapshots, &self.reconcile.key);
         let data_id = seen.data_record().map(|record| record.id.clone());
-        seen.recovery.backup_ready = snapshots.backup_ready(&*reconcile.object, data_id.as_deref()).await;
+        seen.recovery.backup_ready =
+            snapshots.backup_ready(&*self.reconcile.object, data_id.as_deref()).await;
         if seen.data_record().is_none() && !inventory::needs_data_record(&seen.spec) {
             return Ok(());
         }
@@ -51,22 +48,22 @@ impl Hosted {
         let moved_with = record.moved_with.filter(|_| asked.is_some() || seen.status.version.is_none());
         for name in [asked.clone(), record.snapshot, record.final_snapshot, moved_with].into_iter().flatten()
         {
-            match snapshots.get(reconcile, &name).await {
+            match snapshots.get(self.reconcile, &name).await {
                 // A cluster that runs is maintained even if Snapshots cannot be read, which BackupReady reports.
                 Err(_) if record.phase == DataPhase::Serving => {}
                 found => seen.recovery.snapshots.extend(found?.map(|it| (name, it))),
             }
         }
         seen.recovery.newest = snapshots.newest(&key.namespace, &key.name).await.map(|it| it.name_any());
-        seen.recovery.passed_over = snapshots.passed_over(&*reconcile.object).await;
+        seen.recovery.passed_over = snapshots.passed_over(&*self.reconcile.object).await;
         let may_begin = request::keeps_down(seen);
         seen.recovery.has_twin =
             asked.filter(|_| may_begin).and_then(|name| seen.stored(&name)).is_some_and(|stored| {
-                let records = self.data_records(&stored.data_id);
+                let records = self.hosted.data_records(&stored.data_id);
                 records.iter().any(|map| seen.data_map().is_none_or(|own| own.uid != map.uid()))
             });
-        self.read_jobs(reconcile, seen).await?;
-        self.read_move(reconcile, seen).await?;
+        self.read_jobs(seen).await?;
+        self.read_move(seen).await?;
         let target = request::target(seen).filter(|_| validation::wanted(seen).is_ok());
         if let Some(name) = target.filter(|name| seen.stored(name).is_some()) {
             let opened = snapshots.image().await?.and(snapshots.open(&key.namespace, name).await?);
@@ -80,45 +77,34 @@ impl Hosted {
         Ok(())
     }
 
-    pub(super) async fn read_pending_snapshot(
-        &self,
-        reconcile: &Reconcile<HostedCluster>,
-        seen: &mut Observed,
-    ) -> anyhow::Result<()> {
+    pub(super) async fn read_pending_snapshot(&self, seen: &mut Observed) -> anyhow::Result<()> {
         let rotates =
             |ring: &pki::KeyringFact| !ring.rewritten || seen.spec.key_generation() > Some(ring.generation);
         if seen.keyring().is_some_and(rotates) && (seen.spec.backup.is_some() || seen.data_record().is_some())
         {
-            seen.recovery.pending = self.management.snapshots.pending(reconcile, &reconcile.key.name).await?;
+            seen.recovery.pending =
+                self.hosted.management.snapshots.pending(self.reconcile, &self.reconcile.key.name).await?;
         }
         Ok(())
     }
 
-    async fn read_jobs(
-        &self,
-        reconcile: &Reconcile<HostedCluster>,
-        seen: &mut Observed,
-    ) -> anyhow::Result<()> {
-        let (snapshots, key) = (&self.management.snapshots, &reconcile.key);
-        let (known, mut failed) = (self.remember(key, |memory| memory.failed_jobs.clone()), BTreeMap::new());
+    async fn read_jobs(&self, seen: &mut Observed) -> anyhow::Result<()> {
+        let (snapshots, key) = (&self.hosted.management.snapshots, &self.reconcile.key);
+        let (known, mut failed) = (self.remember(|memory| memory.failed_jobs.clone()), BTreeMap::new());
         for name in snapshots.job_names(&key.namespace, &seen.origin.uid) {
-            let Some(job) = snapshots.job(reconcile, &name).await? else { continue };
+            let Some(job) = snapshots.job(self.reconcile, &name).await? else { continue };
             let failed_since = matches!(job.outcome, Outcome::Failed(_))
                 .then(|| known.get(&job.uid).copied().unwrap_or(seen.now));
             failed.extend(failed_since.map(|since| (job.uid.clone(), since)));
             seen.recovery.jobs.push(JobFact { name, uid: job.uid, outcome: job.outcome, failed_since });
         }
-        self.remember(key, |memory| memory.failed_jobs = failed);
+        self.remember(|memory| memory.failed_jobs = failed);
         Ok(())
     }
 
-    async fn read_move(
-        &self,
-        reconcile: &Reconcile<HostedCluster>,
-        seen: &mut Observed,
-    ) -> anyhow::Result<()> {
-        let (client, namespace) = (self.management.context.client(), &reconcile.key.namespace);
-        let Some(names) = secrets_to_move(&reconcile.object, seen) else { return Ok(()) };
+    async fn read_move(&self, seen: &mut Observed) -> anyhow::Result<()> {
+        let (client, namespace) = (self.hosted.management.context.client(), &self.reconcile.key.namespace);
+        let Some(names) = secrets_to_move(&self.reconcile.object, seen) else { return Ok(()) };
         let unmovable = seen.recovery.unmovable.insert(Vec::new());
         for name in names {
             let found = Api::<Secret>::namespaced(client.clone(), namespace).get_metadata_opt(&name).await?;
@@ -127,7 +113,7 @@ impl Hosted {
         // clusterctl creates the record after this Cluster, and copies it after the pause.
         let is_critical = seen
             .data_record()
-            .is_none_or(|record| record.phase == DataPhase::Stopped && reconcile.reads == Reads::Live);
+            .is_none_or(|record| record.phase == DataPhase::Stopped && self.reconcile.reads == Reads::Live);
         if let Some(name) = seen.origin.labels.get(LABEL_CLUSTER_NAME).filter(|_| is_critical) {
             let cluster =
                 Api::<cluster_api::Cluster>::namespaced(client.clone(), namespace).get_opt(name).await?;

@@ -1,26 +1,21 @@
 //! Why a pod is missing, or would be after a restart. A StatefulSet tells that too late and only in events, which expire, so
 //! the pod is tried in a dry run (H-78).
 
-use api::HostedCluster;
-use reconcile::{Reads, Reconcile};
+use reconcile::Reads;
 
-use crate::cluster::clients::hosted::Hosted;
+use super::Reader;
 use crate::cluster::decide;
 use crate::cluster::model::observed::{MissingPods, Observed, RefusedSuccessor};
 use crate::cluster::rules::pods::missing;
 
-impl Hosted {
-    pub(super) async fn try_missing_pods(
-        &self,
-        seen: &Observed,
-        reconcile: &Reconcile<HostedCluster>,
-    ) -> Option<MissingPods> {
-        let known = self.remember(&reconcile.key, |memory| memory.missing_pods.take());
+impl Reader<'_> {
+    pub(super) async fn try_missing_pods(&self, seen: &Observed) -> Option<MissingPods> {
+        let known = self.remember(|memory| memory.missing_pods.take());
         let (mut state, to_try) = missing::track(seen, known)?;
         for pod in to_try {
             // This only explains, so a failure must not stop the reconcile.
             if let Some(object) = pod.object(seen)
-                && let Ok(refusal) = reconcile.refusal_of_creation(&object).await
+                && let Ok(refusal) = self.reconcile.refusal_of_creation(&object).await
             {
                 pod.note(seen, refusal.as_ref().map(|status| &*status.message), &mut state);
                 // A webhook that does not answer says nothing about the pod template.
@@ -29,25 +24,21 @@ impl Hosted {
                 }
             }
         }
-        self.remember(&reconcile.key, |memory| memory.missing_pods = Some(state.clone()));
+        self.remember(|memory| memory.missing_pods = Some(state.clone()));
         Some(state)
     }
 
     /// Tries the successor of a pod while live reads confirm its restart. A dry run without an answer holds up nothing.
-    pub(super) async fn try_successor(
-        &self,
-        seen: &Observed,
-        reconcile: &Reconcile<HostedCluster>,
-    ) -> Option<RefusedSuccessor> {
-        let known = self.remember(&reconcile.key, |memory| memory.refused_successor.clone());
+    pub(super) async fn try_successor(&self, seen: &Observed) -> Option<RefusedSuccessor> {
+        let known = self.remember(|memory| memory.refused_successor.clone());
         let known = known.filter(|known| known.still_counts(seen));
-        if known.is_some() || reconcile.reads == Reads::Cached {
+        if known.is_some() || self.reconcile.reads == Reads::Cached {
             return known;
         }
         let pod = decide::successor(seen)?;
-        let status = reconcile.refusal_of_creation(&pod.object(seen)?).await.ok()??;
+        let status = self.reconcile.refusal_of_creation(&pod.object(seen)?).await.ok()??;
         let refused = pod.lasting_refusal(seen, &status.message);
-        self.remember(&reconcile.key, |memory| memory.refused_successor.clone_from(&refused));
+        self.remember(|memory| memory.refused_successor.clone_from(&refused));
         refused
     }
 }

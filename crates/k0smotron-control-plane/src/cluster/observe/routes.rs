@@ -1,14 +1,12 @@
 //! The routes of a cluster behind an Ingress or a Gateway, and the handshake through them.
 
 use anyhow::bail;
-use api::HostedCluster;
 use api::hosted::CertificateType;
 use cluster_api::ValidationError;
 use jiff::SignedDuration;
-use reconcile::{Key, Reconcile, Served};
+use reconcile::{Key, Served};
 
-use super::all;
-use crate::cluster::clients::hosted::Hosted;
+use super::{Reader, all};
 use crate::cluster::model::attempt::Attempt;
 use crate::cluster::model::names::Names;
 use crate::cluster::model::observed::Observed;
@@ -18,20 +16,17 @@ use crate::cluster::rules::address::routing;
 /// A host name may be held by the route of a deleted cluster, whose removal triggers no other cluster.
 const ROUTE_MAY_BE_GONE: SignedDuration = SignedDuration::from_secs(10);
 
-impl Hosted {
+impl Reader<'_> {
     /// Finds the routes that exist, and what keeps those of the user's spec from being created. No disruptive step
     /// depends on them, so they always come from the caches.
-    pub(super) async fn read_routes(
-        &self,
-        reconcile: &Reconcile<HostedCluster>,
-        seen: &mut Observed,
-    ) -> anyhow::Result<()> {
+    pub(super) async fn read_routes(&self, seen: &mut Observed) -> anyhow::Result<()> {
+        let Self { hosted, reconcile } = *self;
         let Key { namespace, name } = &reconcile.key;
         let ours = [("app", "k0smotron"), ("cluster", &**name)];
         let routes = &mut seen.routes;
-        routes.objects = all(self.ingresses.list(namespace, &ours));
+        routes.objects = all(hosted.ingresses.list(namespace, &ours));
         let concerned = seen.spec.gateway.is_some() || seen.status.routing.is_some();
-        let served = if concerned { self.tls_routes().listed().await } else { self.known_tls_routes() };
+        let served = if concerned { hosted.tls_routes().listed().await } else { hosted.known_tls_routes() };
         let missing = match served {
             Served::Yes(cache) => {
                 routes.objects.extend(all(cache.list(namespace, &ours)));
@@ -55,9 +50,9 @@ impl Hosted {
             missing.map(|why| Obstacle::GatewayApiMissing(ValidationError::new("spec.gateway", "", why)));
         let mut hosts = seen.spec.routing().into_iter().flat_map(|routing| routing.hosts());
         let taken =
-            hosts.find_map(|(path, host)| Some((path, host, self.other_owner(&reconcile.object, host)?)));
+            hosts.find_map(|(path, host)| Some((path, host, hosted.other_owner(&reconcile.object, host)?)));
         if let Some((path, host, owner)) = taken {
-            let remedy = if self.management.clusters.get(&owner).is_some() {
+            let remedy = if hosted.management.clusters.get(&owner).is_some() {
                 format!("belongs to Cluster {owner}; choose another host name")
             } else {
                 routes.retry = seen.now.checked_add(ROUTE_MAY_BE_GONE).ok();
@@ -72,12 +67,13 @@ impl Hosted {
 
     /// Finds the host names that the cluster must not have, although they are in its routes or in the spec that it
     /// follows. Two clusters may have taken one at the same moment, and the recorded spec can be edited.
-    pub(super) fn find_forbidden_hosts(&self, cluster: &HostedCluster, seen: &mut Observed) {
+    pub(super) fn find_forbidden_hosts(&self, seen: &mut Observed) {
+        let cluster = &*self.reconcile.object;
         let mut hosts = routing::host_names(seen);
         hosts.retain(|host| {
             !api::is_host_name(host)
                 || !routing::was_admitted(seen, cluster, host)
-                || self.other_owner(cluster, host).is_some()
+                || self.hosted.other_owner(cluster, host).is_some()
         });
         seen.routes.forbidden = hosts;
     }
@@ -85,14 +81,13 @@ impl Hosted {
     /// The last handshake with these settings, which is made now if one is due. `awaited`: the cluster waits for it.
     pub(super) async fn shake_hands(
         &self,
-        key: &Key,
         seen: &Observed,
         awaited: bool,
     ) -> anyhow::Result<Option<Attempt>> {
-        let spec = &seen.spec;
+        let (key, spec) = (&self.reconcile.key, &seen.spec);
         let Some(routing) = spec.routing() else { return Ok(None) };
         let digest = routing::settings(seen);
-        let last = self.remember(key, |memory| memory.attempt.clone()).filter(|last| last.digest == digest);
+        let last = self.remember(|memory| memory.attempt.clone()).filter(|last| last.digest == digest);
         let due = match &last {
             Some(last) => last.again.is_some_and(|again| again <= seen.now),
             None => !routing::was_verified(seen),
@@ -103,11 +98,11 @@ impl Hosted {
         if !due || !api::is_host_name(routing.api_host) || !has_ca || seen.ready() == 0 {
             return Ok(last);
         }
-        let (ca, _) = workload::keys::read_ca(self.context.client(), &key.namespace, &ca).await?;
+        let (ca, _) = workload::keys::read_ca(self.hosted.context.client(), &key.namespace, &ca).await?;
         let result = workload::handshake(routing.api_host, routing.port, &ca).await?;
         let attempt = Attempt::after(last.as_ref(), seen.status.routing.as_ref(), digest, result, seen.now);
         let attempt = if awaited { attempt.awaited(seen.now) } else { attempt };
-        self.remember(key, |memory| memory.attempt = Some(attempt.clone()));
+        self.remember(|memory| memory.attempt = Some(attempt.clone()));
         Ok(Some(attempt))
     }
 }

@@ -1,32 +1,19 @@
 //! Secrets that the cache lacks, because users or other tools have created them without our label.
 
-use api::HostedCluster;
 use cluster_api::names::LABEL_CLUSTER_NAME;
-use k8s_openapi::api::core::v1::Secret;
-use reconcile::Reconcile;
 
-use super::database;
-use crate::cluster::clients::hosted::Hosted;
+use super::{Reader, database};
 use crate::cluster::model::facts::Seen;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::objects::inventory::{Item, Kind, Part};
 use crate::cluster::rules::{certificates, rotation};
 
-impl Hosted {
-    /// The Secret of this name, with its data.
-    pub(in crate::cluster) async fn read_secret(
-        &self,
-        namespace: &str,
-        name: &str,
-    ) -> anyhow::Result<Option<Secret>> {
-        reconcile::read_secret(self.context.client(), namespace, name).await
-    }
-
+impl Reader<'_> {
     /// Comes before the others, because it decides whether the spec is valid.
     pub(super) async fn read_key_secret(&self, seen: &mut Observed) -> anyhow::Result<()> {
         if rotation::applies(seen) && seen.key_secret().is_none() {
-            let found =
-                self.read_secret(&seen.origin.namespace, &encryption::secret_name(&seen.origin.name)).await?;
+            let name = encryption::secret_name(&seen.origin.name);
+            let found = self.hosted.read_secret(&seen.origin.namespace, &name).await?;
             seen.secrets.extend(found.map(|it| Seen::uncached(&it, (&it).into())));
         }
         Ok(())
@@ -34,12 +21,8 @@ impl Hosted {
 
     /// Reads the Secrets of CAs, certificates, the kubeconfig and the SQL database that the cache lacks. From then on
     /// the cluster is reconciled when one of them changes.
-    pub(super) async fn read_secrets(
-        &self,
-        reconcile: &Reconcile<HostedCluster>,
-        seen: &mut Observed,
-        parts: &[Item],
-    ) -> anyhow::Result<()> {
+    pub(super) async fn read_secrets(&self, seen: &mut Observed, parts: &[Item]) -> anyhow::Result<()> {
+        let Self { hosted, reconcile } = *self;
         let (key, names, is_taken) = (&reconcile.key, seen.names(), reconcile.found_name_taken());
         // Otherwise this reconcile creates all of them, which shows whether one exists.
         let may_exist =
@@ -62,9 +45,9 @@ impl Hosted {
                 continue;
             }
             let (context, followed) = if names.is_in_management_cluster(&name) {
-                (&self.management.context, &mut in_management)
+                (&hosted.management.context, &mut in_management)
             } else {
-                (&self.context, &mut followed)
+                (&hosted.context, &mut followed)
             };
             if let Some(found) = reconcile::read_secret(context.client(), &key.namespace, &name).await? {
                 followed.push(name.clone());
@@ -81,11 +64,11 @@ impl Hosted {
         }
         in_management.extend(database::secret_of(&seen.spec).map(|(name, _)| name.to_owned()));
         in_management.extend(super::recovery::secrets_to_move(&reconcile.object, seen).into_iter().flatten());
-        match self.remote {
-            Some(_) => self.references.follow(key, followed),
+        match hosted.remote {
+            Some(_) => hosted.references.follow(key, followed),
             None => in_management.extend(followed),
         }
-        self.management.references.follow(key, in_management);
+        hosted.management.references.follow(key, in_management);
         Ok(())
     }
 }

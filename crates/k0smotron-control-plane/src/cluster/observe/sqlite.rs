@@ -4,24 +4,23 @@ use std::pin::pin;
 
 use futures::{AsyncBufReadExt as _, TryStreamExt as _};
 use kube::Client;
-use reconcile::Key;
 
-use crate::cluster::clients::hosted::Hosted;
+use super::Reader;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::quantity;
 use crate::cluster::model::space::Usage;
 use crate::cluster::rules::storage::space;
 
-impl Hosted {
-    pub(super) async fn measure_sqlite(&self, seen: &mut Observed, key: &Key) -> anyhow::Result<()> {
+impl Reader<'_> {
+    pub(super) async fn measure_sqlite(&self, seen: &mut Observed) -> anyhow::Result<()> {
         let is_due = seen.space.again.is_none() && seen.ready() > 0 && seen.known_config().is_some();
         let Some(limit) = space::sqlite_limit(seen).filter(|_| is_due) else { return Ok(()) };
-        let mut client = self.remember(key, |memory| memory.workload.take());
+        let mut client = self.remember(|memory| memory.workload.take());
         if client.is_none() {
-            client = self.management.workloads.of(key, true).await?.yes().cloned();
+            client = self.hosted.management.workloads.of(&self.reconcile.key, true).await?.yes().cloned();
         }
         if let Some(at) = space::sqlite_settles(seen) {
-            self.remember(key, |memory| memory.workload = client);
+            self.remember(|memory| memory.workload = client);
             seen.space.again = Some(at);
             return Ok(());
         }
@@ -32,7 +31,7 @@ impl Hosted {
             // After a failure, the address or the kubeconfig may have changed.
             client = answer.yes().map(|_| asked);
         }
-        self.remember(key, |memory| memory.workload = client);
+        self.remember(|memory| memory.workload = client);
         seen.space.again = space::next_measurement(seen, usage);
         seen.space.usage = usage.or(seen.space.usage);
         Ok(())

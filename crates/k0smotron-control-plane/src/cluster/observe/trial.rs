@@ -6,14 +6,14 @@
 
 use std::collections::BTreeSet;
 
-use api::HostedCluster;
 use api::hosted::former_service_annotations;
 use cluster_api::ValidationError;
 use jiff::SignedDuration;
 use kube::core::{DynamicObject, Status};
-use reconcile::{Key, Reconcile};
+use reconcile::Key;
 use serde_json::Value;
 
+use super::Reader;
 use crate::cluster::clients::hosted::Hosted;
 use crate::cluster::clients::{Revision, Trial};
 use crate::cluster::model::observed::Observed;
@@ -32,36 +32,30 @@ fn revision(seen: &Observed) -> Revision {
     (seen.generation, annotations)
 }
 
-impl Hosted {
+impl Reader<'_> {
     /// Tries a spec, unless the last answer still counts.
-    pub(super) async fn try_spec(
-        &self,
-        seen: &Observed,
-        reconcile: &Reconcile<HostedCluster>,
-    ) -> anyhow::Result<Option<Trial>> {
-        let known = self.remember(&reconcile.key, |memory| memory.trial.clone());
+    pub(super) async fn try_spec(&self, seen: &Observed) -> anyhow::Result<Option<Trial>> {
+        let known = self.remember(|memory| memory.trial.clone());
         if let Some(known) = known.filter(|known| known.of == revision(seen) && known.until > seen.now) {
             return Ok(Some(known));
         }
         let Ok(wanted) = wanted(seen) else { return Ok(None) };
         for Customised { object, .. } in preview::objects(seen, &wanted).unwrap_or_default() {
             let sources = customise::sources(&wanted, &object);
-            let mut refusal = reconcile.refusal(&object).await?;
+            let mut refusal = self.reconcile.refusal(&object).await?;
             let is_at_risk = sources.is_some() || preview::replaces_pods(seen, &wanted, &object);
             if let Some(pod) = preview::pod_of(&object).filter(|_| is_at_risk && refusal.is_none()) {
-                refusal = reconcile
-                    .refusal_of_creation(&pod)
-                    .await?
-                    .filter(|it| preview::is_lasting(seen, &wanted, &object, &it.message));
+                let answer = self.reconcile.refusal_of_creation(&pod).await?;
+                refusal = answer.filter(|it| preview::is_lasting(seen, &wanted, &object, &it.message));
             }
             if let Some(status) = refusal {
-                return Ok(Some(self.remember_refusal(seen, &status, sources).await));
+                return Ok(Some(self.hosted.remember_refusal(seen, &status, sources).await));
             }
             if let Some(error) = self.missing_pull_secret(seen, &object, sources.as_deref()).await? {
-                return Ok(Some(self.remember_trial(seen, Some(error), RETRY_SOON)));
+                return Ok(Some(self.hosted.remember_trial(seen, Some(error), RETRY_SOON)));
             }
         }
-        Ok(Some(self.remember_trial(seen, None, RETRY)))
+        Ok(Some(self.hosted.remember_trial(seen, None, RETRY)))
     }
 
     /// The API server accepts pods whose pull secret is missing, but they may not start after the former ones have stopped.
@@ -78,8 +72,8 @@ impl Hosted {
         let [new, known] =
             [&object.data["spec"]["template"], &live].map(|pod| names(&pod["spec"]["imagePullSecrets"]));
         for name in new.difference(&known) {
-            if self.read_secret(namespace, name).await?.is_none() {
-                let place = if self.remote.is_some() { " of the hosting cluster" } else { "" };
+            if self.hosted.read_secret(namespace, name).await?.is_none() {
+                let place = if self.hosted.remote.is_some() { " of the hosting cluster" } else { "" };
                 let remedy = format!(
                     "the pull secret {name} does not exist; create it in namespace {namespace}{place}"
                 );
@@ -92,7 +86,9 @@ impl Hosted {
         }
         Ok(None)
     }
+}
 
+impl Hosted {
     /// Remembers that the API server has refused an object that follows from the spec. `sources` are the patches
     /// that change it.
     pub(in crate::cluster) async fn remember_refusal(

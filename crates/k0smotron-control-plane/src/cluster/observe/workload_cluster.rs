@@ -1,11 +1,9 @@
 //! What is asked of the workload cluster: its identity once, its nodes before an upgrade to another minor version, and
 //! whether it answers when its configuration is about to be applied (H-22).
 
-use reconcile::Key;
 use workload::Reach;
 
-use crate::cluster::clients::hosted::Hosted;
-use crate::cluster::model::names::Names;
+use super::Reader;
 use crate::cluster::model::observed::{Observed, WorkloadFacts};
 use crate::cluster::model::wanted::{Running, Wanted};
 use crate::cluster::objects::config::dynamic_part;
@@ -16,9 +14,9 @@ use crate::cluster::rules::pods::upgrade::needs_kubelets;
 /// are new attempts when the number of Ready replicas changes.
 const MAX_TRIES: u32 = 5;
 
-impl Hosted {
-    pub(super) async fn read_workload_cluster(&self, seen: &mut Observed, key: &Key) -> anyhow::Result<()> {
-        if seen.ready() == 0 || seen.secret(&Names::new(&key.name).secret("kubeconfig")).is_none() {
+impl Reader<'_> {
+    pub(super) async fn read_workload_cluster(&self, seen: &mut Observed) -> anyhow::Result<()> {
+        if seen.ready() == 0 || seen.secret(&seen.names().secret("kubeconfig")).is_none() {
             return Ok(());
         }
         let image = seen.control_plane.as_ref().and_then(|set| set.fact.image());
@@ -35,7 +33,7 @@ impl Hosted {
         // No replica was Ready before, so it may be another cluster now, for example one from a backup.
         // The question stays open until it is answered.
         let dynamic = k0s::dynamic_config_enabled(&wanted.flags);
-        let returned = self.remember(key, |memory| {
+        let returned = self.remember(|memory| {
             memory.returned |= seen.status.ready_replicas.unwrap_or_default() == 0;
             memory.returned
         });
@@ -47,13 +45,13 @@ impl Hosted {
         let differs = dynamic && differs && !seen.push_waits(&digest);
         let kubelets = needs_kubelets(seen, &wanted);
         if !kubelets {
-            self.remember(key, |memory| memory.nodes_unknown_since = None);
+            self.remember(|memory| memory.nodes_unknown_since = None);
         }
         if !identity && !returned && !differs && !kubelets {
             return Ok(());
         }
         let ready = seen.ready();
-        let tries = self.remember(key, |memory| {
+        let tries = self.remember(|memory| {
             if memory.workload_tries.0 != ready {
                 memory.workload_tries = (ready, 0);
             }
@@ -64,10 +62,10 @@ impl Hosted {
         if tries > MAX_TRIES && !needed {
             return Ok(());
         }
-        let answer = self.ask_workload_cluster(key, kubelets).await?;
+        let answer = self.ask_workload_cluster(kubelets).await?;
         seen.workload_tries = tries;
         let known_uid = known.and_then(|known| known.workload_uid);
-        seen.nodes_unknown_since = self.remember(key, |memory| {
+        seen.nodes_unknown_since = self.remember(|memory| {
             if let Some(facts) = answer.yes() {
                 (memory.workload_tries, memory.nodes_unknown_since) = ((ready, 0), None);
                 // Another cluster needs the configuration, and this reconcile may not get as far as applying it.
@@ -81,8 +79,8 @@ impl Hosted {
         Ok(())
     }
 
-    async fn ask_workload_cluster(&self, key: &Key, kubelets: bool) -> anyhow::Result<Reach<WorkloadFacts>> {
-        let workload = match self.management.workloads.of(key, true).await? {
+    async fn ask_workload_cluster(&self, kubelets: bool) -> anyhow::Result<Reach<WorkloadFacts>> {
+        let workload = match self.hosted.management.workloads.of(&self.reconcile.key, true).await? {
             Reach::Yes(workload) => workload,
             Reach::No(why) => return Ok(Reach::No(why)),
         };
