@@ -130,7 +130,7 @@ impl Reader<'_> {
         self.find_forbidden_hosts(seen);
         // The type of the Service may be another one now.
         self.read_nodes(seen).await;
-        seen.refused_successor = self.try_successor(seen).await;
+        self.try_successor(seen).await;
         Ok(())
     }
 

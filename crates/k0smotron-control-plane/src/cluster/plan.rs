@@ -174,7 +174,7 @@ fn next_timer(situation: &Situation<'_>) -> Next {
         .chain([dead::timer(seen), rollback::timer(seen), seen.space.again].into_iter().flatten())
         .chain(retry(seen))
         .chain(seen.routes.retry)
-        .chain(seen.refused_successor.as_ref().map(|refused| refused.again))
+        .chain(seen.refused_successors.iter().map(|refused| refused.again))
         .chain(seen.missing_pods.as_ref().map(|missing| missing.again))
         .chain(seen.push_failed.as_ref().map(|failure| failure.again).filter(|again| *again > seen.now));
     let mut next = timers.fold(Next::OnChange, |next, at| next.or_sooner(until(seen, at)));

@@ -50,8 +50,8 @@ pub(super) struct Memory {
     pub trial: Option<Trial>,
     /// What it answered about pods that are missing.
     pub missing_pods: Option<MissingPods>,
-    /// What it answered about the successor of a pod that is due for a restart.
-    pub refused_successor: Option<RefusedSuccessor>,
+    /// What it answered about the successors of pods that are due for a restart.
+    pub refused_successors: Vec<RefusedSuccessor>,
     /// The last handshake through the routes.
     pub attempt: Option<Attempt>,
     /// How far the current defragmentation is.

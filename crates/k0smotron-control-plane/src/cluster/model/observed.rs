@@ -78,8 +78,8 @@ pub struct Observed {
     pub etcd_pods: Vec<Seen<PodFact>>,
     /// Pods of both that should exist.
     pub missing_pods: Option<MissingPods>,
-    /// The API server would refuse the successor of a pod that is due for a restart.
-    pub refused_successor: Option<RefusedSuccessor>,
+    /// The restarts that are due and whose new pods the API server would refuse, at most one for each StatefulSet.
+    pub refused_successors: Vec<RefusedSuccessor>,
     /// PVCs of both.
     pub claims: Vec<Seen<ClaimFact>>,
     /// Its PodDisruptionBudgets, and those of users in its namespace.

@@ -31,6 +31,8 @@ pub struct Placement {
 pub struct Host {
     /// Since when it has not been Ready.
     pub down_since: Option<Timestamp>,
+    /// Since when it has been Ready.
+    pub ready_since: Option<Timestamp>,
     /// Its zone.
     pub zone: Option<String>,
 }

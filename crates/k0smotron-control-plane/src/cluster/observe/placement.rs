@@ -24,8 +24,12 @@ impl Reader<'_> {
         let nodes = self.hosted.nodes().all();
         let own = nodes.iter().filter(|node| pods().any(|pod| pod.node.as_deref() == Some(node.name())));
         let hosts = own.map(|node| {
-            let down_since = node.fact.since.filter(|_| !node.fact.ready);
-            (node.name().to_owned(), Host { down_since, zone: node.label(ZONE).map(str::to_owned) })
+            let [down_since, ready_since] =
+                [false, true].map(|ready| node.fact.since.filter(|_| node.fact.ready == ready));
+            (
+                node.name().to_owned(),
+                Host { down_since, ready_since, zone: node.label(ZONE).map(str::to_owned) },
+            )
         });
         let zones = || nodes.iter().filter_map(|node| node.label(ZONE));
         let mut ready: Vec<_> =

@@ -5,7 +5,7 @@ use reconcile::Reads;
 
 use super::Reader;
 use crate::cluster::decide;
-use crate::cluster::model::observed::{MissingPods, Observed, RefusedSuccessor};
+use crate::cluster::model::observed::{MissingPods, Observed};
 use crate::cluster::rules::pods::missing;
 
 impl Reader<'_> {
@@ -29,16 +29,17 @@ impl Reader<'_> {
     }
 
     /// Tries the successor of a pod while live reads confirm its restart. A dry run without an answer holds up nothing.
-    pub(super) async fn try_successor(&self, seen: &Observed) -> Option<RefusedSuccessor> {
-        let known = self.remember(|memory| memory.refused_successor.clone());
-        let known = known.filter(|known| known.still_counts(seen));
-        if known.is_some() || self.reconcile.reads == Reads::Cached {
-            return known;
+    pub(super) async fn try_successor(&self, seen: &mut Observed) {
+        let mut refused = self.remember(|memory| memory.refused_successors.clone());
+        refused.retain(|known| known.still_counts(seen));
+        seen.refused_successors = refused;
+        if self.reconcile.reads == Reads::Live
+            && let Some(pod) = decide::successor(seen)
+            && let Some(object) = pod.object(seen)
+            && let Ok(Some(status)) = self.reconcile.refusal_of_creation(&object).await
+        {
+            seen.refused_successors.extend(pod.lasting_refusal(seen, &status.message));
         }
-        let pod = decide::successor(seen)?;
-        let status = self.reconcile.refusal_of_creation(&pod.object(seen)?).await.ok()??;
-        let refused = pod.lasting_refusal(seen, &status.message);
-        self.remember(|memory| memory.refused_successor.clone_from(&refused));
-        refused
+        self.remember(|memory| memory.refused_successors.clone_from(&seen.refused_successors));
     }
 }

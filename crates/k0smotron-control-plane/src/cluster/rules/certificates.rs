@@ -117,7 +117,7 @@ pub fn check(
         );
     }
     if wanted.runs_etcd() {
-        all.check_etcd_certificates(wanted, secret, etcd, now);
+        all.check_etcd_certificates(wanted, secret, etcd.as_ref(), now);
     }
     if all.distrusted {
         // Running pods read new certificates, but not the new CAs.
@@ -193,10 +193,10 @@ impl Certificates {
         &mut self,
         wanted: &Wanted<'_>,
         secret: &dyn Fn(&str) -> Option<Seen<SecretFact>>,
-        ca: Option<(String, bool)>,
+        ca: Option<&(String, bool)>,
         now: Timestamp,
     ) {
-        let lacks_key = ca.as_ref().is_some_and(|(_, has_key)| !has_key);
+        let lacks_key = ca.is_some_and(|(_, has_key)| !has_key);
         for certificate in ETCD_CERTIFICATES {
             let name = certificate.secret(wanted);
             let own = certificate.purpose().is_some_and(|purpose| is_named(wanted, purpose));
@@ -221,7 +221,7 @@ impl Certificates {
                     self.report(reasons::NOT_OURS, message);
                 }
                 Some(found) if found.labels.contains_key(CLUSTER_UID) => {
-                    if let Some((ca, _)) = &ca
+                    if let Some((ca, _)) = ca
                         && self.has_come(renewal(&found, &certificate.issued_for(wanted, ca)), now)
                     {
                         self.due.push(certificate);

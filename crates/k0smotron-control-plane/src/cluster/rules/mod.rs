@@ -48,6 +48,7 @@ pub mod nodes {
 pub mod pods {
     pub mod budgets;
     pub mod correction;
+    pub mod failure;
     pub mod hibernation;
     pub mod missing;
     pub mod rollback;

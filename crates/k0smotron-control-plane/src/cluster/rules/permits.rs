@@ -1,6 +1,6 @@
 //! The preflight of every disruption: one table says which state blocks it (H-103).
 
-use crate::cluster::model::facts::{Seen, SetFact};
+use crate::cluster::model::facts::{PodFact, Seen, SetFact};
 use crate::cluster::model::observed::Observed;
 
 /// One of the two StatefulSets.
@@ -11,6 +11,12 @@ pub enum Set {
 }
 
 impl Set {
+    pub const BOTH: [Self; 2] = [Self::Etcd, Self::ControlPlane];
+
+    pub fn pods(self, seen: &Observed) -> &[Seen<PodFact>] {
+        if self == Self::Etcd { &seen.etcd_pods } else { &seen.pods }
+    }
+
     pub fn of(self, seen: &Observed) -> Option<&Seen<SetFact>> {
         if self == Self::Etcd { seen.etcd.as_ref() } else { seen.control_plane.as_ref() }
     }

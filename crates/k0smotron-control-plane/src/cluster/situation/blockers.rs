@@ -46,10 +46,9 @@ impl Situation<'_> {
                 self.template.as_ref().is_some_and(|it| it.is_new)
             }
             Blocker::TemplateChanging(Set::Etcd) => self.etcd_template.as_ref().is_some_and(|it| it.is_new),
-            Blocker::SuccessorRefused(set) => {
-                let refused = seen.refused_successor.as_ref().zip(set.of(seen));
-                refused.is_some_and(|(refused, set)| refused.revision == set.fact.update_revision)
-            }
+            Blocker::SuccessorRefused(set) => set.of(seen).is_some_and(|set| {
+                seen.refused_successors.iter().any(|refused| refused.revision == set.fact.update_revision)
+            }),
             Blocker::MostNodesDown => dead::most_are_down(seen),
             Blocker::QuorumLost => etcd.is_some() && ready < quorum(members),
             Blocker::EtcdDegraded => etcd.is_some() && ready < members.max(seen.etcd_pods.len()),

@@ -56,7 +56,7 @@ impl Situation<'_> {
     /// The next restart in a StatefulSet. None is pending where not even a repair is permitted, so nothing waits for it.
     pub(super) fn next_restart(&self, set: Set) -> (Restart, Urgency) {
         let seen = self.seen;
-        let mut pods = seen.placement.reachable(if set == Set::Etcd { &seen.etcd_pods } else { &seen.pods });
+        let mut pods = seen.placement.reachable(set.pods(seen));
         let (rollout, urgency) = if set == Set::Etcd {
             (self.etcd_rollout(&pods), self.etcd_urgency())
         } else {

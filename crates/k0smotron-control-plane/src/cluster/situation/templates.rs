@@ -5,12 +5,11 @@ use cluster_api::ValidationError;
 use super::Situation;
 use crate::cluster::model::facts::config_secret;
 use crate::cluster::objects::etcd::minor;
-use crate::cluster::objects::template::{self, Candidate, ENDPOINT, INPUTS, RENDERED, Template};
+use crate::cluster::objects::template::{Candidate, ENDPOINT, INPUTS, RENDERED, Template};
 use crate::cluster::objects::{self, customise, etcd_quota, inputs, script};
 use crate::cluster::rules::from_go::conversion::{self, Conversion};
 use crate::cluster::rules::permits::{Disruption, Set, Urgency};
-use crate::cluster::rules::pods::rollback::{self, Change};
-use crate::cluster::rules::pods::{correction, hibernation, surge, upgrade};
+use crate::cluster::rules::pods::{correction, hibernation, rollback, surge, upgrade};
 use crate::cluster::rules::storage::space;
 
 impl Situation<'_> {
@@ -57,9 +56,9 @@ impl Situation<'_> {
                     body: former.map_or_else(|| customised(body), Ok)?,
                     held_back,
                 };
-                correction::choose(self.seen, &self.wanted, candidate)
+                correction::choose(self.seen, &self.wanted, Set::ControlPlane, candidate)
                     .map(|template| template.still_moving(live, &self.seen.pods))
-                    .map(|template| rollback::guard(Change::of_control_plane(self.seen), template, held_back))
+                    .map(|template| rollback::guard(self.seen, Set::ControlPlane, template, held_back))
                     .map(|template| surge::with_check(self.seen, template))
             }
             None => live.map(Template::of),
@@ -101,9 +100,9 @@ impl Situation<'_> {
                 body: customise::template(&self.wanted, customise::ETCD, body)?,
                 held_back,
             };
-            self.etcd_template = template::choose(self.seen.etcd.as_ref(), candidate)
+            self.etcd_template = correction::choose(self.seen, &self.wanted, Set::Etcd, candidate)
                 .map(|template| upgrade::with_way_back(self.seen, template))
-                .map(|template| rollback::guard(Change::of_etcd(self.seen), template, held_back));
+                .map(|template| rollback::guard(self.seen, Set::Etcd, template, held_back));
         }
         Ok(())
     }

@@ -365,7 +365,7 @@ fn reconciled(situation: &Situation<'_>, step: &Step) -> Condition {
         return failed(reconciled::INVALID_SPEC, message);
     }
     if let Some(message) =
-        seen.pod_refusal().or_else(|| Some(seen.refused_successor.as_ref()?.message.clone()))
+        seen.pod_refusal().or_else(|| Some(seen.refused_successors.first()?.message.clone()))
     {
         return failed(reconciled::POD_REFUSED, message);
     }

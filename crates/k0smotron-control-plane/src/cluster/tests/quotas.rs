@@ -5,9 +5,10 @@ use proptest::test_runner::RngSeed;
 
 use super::settled::{ETCD, later, settled};
 use super::world::{changed, effects, reconciled, wanted, with_spec};
+use crate::cluster::decide;
 use crate::cluster::model::quota::Shortage;
 use crate::cluster::plan::plan;
-use crate::cluster::rules::pods::missing;
+use crate::cluster::rules::pods::missing::{self, Missing};
 use crate::cluster::rules::spec::preview;
 
 #[test]
@@ -81,4 +82,32 @@ proptest! {
     fn a_refusal_without_amounts_rejects_no_spec(rest in "( requested: | limited: |[a-zé=, ]){0,20}") {
         prop_assert!(!Shortage::parse(&["exceeded quota", &rest].concat()).unwrap().is_hopeless());
     }
+}
+
+#[test]
+fn h104_a_successor_is_refused_for_good_only_by_checks_that_outlast_the_old_pod() {
+    let seen = settled(ETCD);
+    let pod = Missing { set: seen.control_plane.as_ref().unwrap(), name: "kmc-one-0".into() };
+    for (why, is_lasting) in [
+        ("exceeded quota: q, requested: pods=1, used: pods=6, limited: pods=6", false),
+        ("exceeded quota: q, requested: pods=1, used: pods=6, limited: pods=5", true),
+        ("exceeded quota: q, requested: limits.cpu=2, used: limits.cpu=0, limited: limits.cpu=1", true),
+        ("violates PodSecurity \"restricted:latest\"", true),
+        ("admission webhook \"a.test\" denied the request: bare pods are not allowed", false),
+    ] {
+        assert_eq!(pod.lasting_refusal(&seen, why).is_some(), is_lasting, "{why}");
+    }
+}
+
+#[test]
+fn h104_an_urgent_restart_is_tried_although_that_of_etcd_is_refused() {
+    let mut seen = settled(ETCD);
+    seen.origin.annotations.insert("k0smotron.io/restart-at".into(), "etcd/1".into());
+    let mut seen = later(reconciled(seen), 350 * 86_400);
+    for name in ["kmc-one-etcd-2", "kmc-one-0"] {
+        let pod = decide::successor(&seen).unwrap();
+        assert_eq!(pod.name, name);
+        seen.refused_successors.extend(pod.lasting_refusal(&seen, "violates PodSecurity"));
+    }
+    assert!(!plan(&seen).disruptive);
 }

@@ -9,6 +9,7 @@ use crate::cluster::plan::plan;
 const ONE: &str = "version: v1.36.3+k0s.2\nstorage: {etcd: {replicas: 3}}";
 const IN_PLACE: &str = "version: v1.36.3+k0s.2\nstorage: {etcd: {replicas: 3}}\nrollout: {surge: false}";
 const TYPO: &str = "\nk0sConfig: {spec: {api: {extraArgs: {oidc-isuer-url: a}}}}";
+const LARGER: &str = "\nresources: {requests: {memory: 9Gi}}";
 const CRASH: &str = "Error (exit code 1): unknown flag: --oidc-isuer-url";
 
 fn set(seen: &Observed) -> &SetFact {
@@ -169,24 +170,33 @@ fn after_a_rollback_a_change_without_a_way_back_waits_for_the_annotation() {
 }
 
 #[test]
-fn a_pod_that_waits_for_a_node_out_of_service_says_nothing_about_its_template() {
+fn a_pod_without_a_node_is_rolled_back_only_if_the_former_template_could_find_one() {
     const DOWN: &str = "1 node(s) had untolerated taint(s)";
-    for (change, why, down, is_rolled_back) in [
-        (TYPO, DOWN, 1, false),
-        (TYPO, "1 node(s) were unschedulable", 0, false),
-        (TYPO, DOWN, 0, true),
-        (TYPO, "1 node(s) had untolerated taint(s), 2 Insufficient memory", 1, true),
-        ("\npodTemplate: {spec: {nodeSelector: {pool: mistyped}}}", DOWN, 1, true),
+    const FULL: &str = "1 node(s) were unschedulable, 2 Insufficient memory";
+    for (change, why, is_rolled_back) in [
+        (TYPO, DOWN, false),
+        (TYPO, FULL, false),
+        (LARGER, DOWN, false),
+        (LARGER, FULL, true),
+        ("\npodTemplate: {spec: {nodeSelector: {pool: mistyped}}}", DOWN, true),
+        ("\nmounts: [{path: /a, persistentVolumeClaim: {claimName: mistyped}}]", "not found", true),
     ] {
         let mut seen = later(broken(&[IN_PLACE, change].concat(), why), 600);
-        (seen.pods[0].fact.node, seen.placement.down) = (None, down);
+        seen.pods[0].fact.node = None;
         assert_eq!(returns(seen), is_rolled_back, "{change} {why}");
     }
 }
 
 #[test]
+fn a_pod_that_has_waited_for_its_node_gets_the_whole_deadline() {
+    let mut seen = later(broken(&[IN_PLACE, TYPO].concat(), ""), 3600);
+    (seen.pods[0].fact.problem, seen.pods[0].fact.started) = (None, Some(seen.now));
+    assert!(!returns(later(seen.clone(), 599)) && returns(later(seen, 600)));
+}
+
+#[test]
 fn requests_that_leave_no_room_for_etcd_are_rolled_back() {
-    for (change, is_rolled_back) in [("\nresources: {requests: {memory: 9Gi}}", true), (TYPO, false)] {
+    for (change, is_rolled_back) in [(LARGER, true), (TYPO, false)] {
         let mut seen = later(broken(&[IN_PLACE, change].concat(), ""), 600);
         seen.pods[0].fact.problem = None;
         for PodFact { ready_since, node, problem, .. } in seen.etcd_pods.iter_mut().map(|pod| &mut pod.fact) {

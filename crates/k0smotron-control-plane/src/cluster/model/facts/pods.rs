@@ -19,6 +19,8 @@ pub struct PodFact {
     pub unready_since: Option<Timestamp>,
     /// Its node, once it has one.
     pub node: Option<String>,
+    /// When the kubelet there began to start it.
+    pub started: Option<Timestamp>,
     /// It mounts a PVC.
     pub has_claim: bool,
     /// Its address.
@@ -65,6 +67,11 @@ impl PodFact {
         self.node.is_none() && self.problem.as_ref().is_some_and(|problem| problem.contains(reason))
     }
 
+    /// Whether a container has failed, now or in an earlier attempt.
+    pub(crate) fn has_crashed(&self) -> bool {
+        self.has_exited() || self.last_failure.is_some()
+    }
+
     /// Whether a container has run and failed.
     pub fn has_exited(&self) -> bool {
         self.problem.as_ref().is_some_and(|problem| problem.contains("(exit code "))
@@ -94,6 +101,7 @@ pub fn pod(object: DynamicObject) -> anyhow::Result<PodFact> {
         unready_since: changed
             .filter(|changed| ready.is_none() && began.is_some_and(|began| *changed > began)),
         node: spec["nodeName"].as_str().map(str::to_owned),
+        started: time(&status["startTime"]),
         has_claim: spec["volumes"]
             .as_array()
             .into_iter()

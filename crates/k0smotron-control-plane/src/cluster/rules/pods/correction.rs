@@ -1,13 +1,17 @@
 //! The dynamic part of the k0s configuration travels through the API (H-16). k0s reads it from its file too, so an error
 //! there can keep the API from starting. Then the correction needs a new file.
 
+use std::borrow::Cow;
+
 use jiff::SignedDuration;
 
+use super::rollback;
 use crate::cluster::model::facts::{Seen, SetFact};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::config::{self, DYNAMIC_PART};
 use crate::cluster::objects::template::{self, Candidate, INPUTS, Template};
+use crate::cluster::rules::permits::Set;
 
 /// Annotation of the StatefulSet: the digest of the dynamic part that last needed one.
 pub const ANNOTATION: &str = "k0smotron.io/config-correction";
@@ -39,17 +43,19 @@ fn due(seen: &Observed, wanted: &Wanted<'_>, set: &Seen<SetFact>) -> Option<Stri
     Some(config::dynamic_part(wanted).1).filter(|digest| mounted.as_ref() != Some(digest))
 }
 
-/// Chooses the template as if the correction were one of its inputs. If it were, a rollback of the manager would
-/// restart the pods.
-pub fn choose(seen: &Observed, wanted: &Wanted<'_>, candidate: Candidate) -> Option<Template> {
-    let Some(digest) = of(seen, wanted).filter(|_| !candidate.held_back) else {
-        return template::choose(seen.control_plane.as_ref(), candidate);
+/// Chooses the template as if the correction, and an image that has never run, were among its inputs. If they were, a
+/// rollback of the manager would restart the pods.
+pub fn choose(seen: &Observed, wanted: &Wanted<'_>, which: Set, candidate: Candidate) -> Option<Template> {
+    let Some(mut live) = which.of(seen).filter(|_| !candidate.held_back).map(Cow::Borrowed) else {
+        return template::choose(which.of(seen), candidate);
     };
-    let mut live = seen.control_plane.clone()?;
-    if live.annotation(ANNOTATION) != Some(&digest) {
-        live.annotations.remove(INPUTS);
+    let digest = if which == Set::ControlPlane { of(seen, wanted) } else { None };
+    if live.annotation(ANNOTATION) != digest.as_deref()
+        || rollback::gives_up_image(seen, &live, &candidate.body)
+    {
+        live.to_mut().annotations.remove(INPUTS);
     }
     let mut chosen = template::choose(Some(&live), candidate)?;
-    chosen.annotations.insert(ANNOTATION.to_owned(), digest);
+    chosen.annotations.extend(digest.map(|digest| (ANNOTATION.to_owned(), digest)));
     Some(chosen)
 }

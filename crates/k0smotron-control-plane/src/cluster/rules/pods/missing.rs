@@ -88,7 +88,7 @@ impl Missing<'_> {
         );
         let revision = self.set.fact.update_revision.clone();
         Shortage::parse(why)
-            .is_none_or(|shortage| !rollback::frees_enough(self.set, shortage))
+            .is_none_or(|shortage| shortage.is_hopeless() || !rollback::frees_enough(self.set, shortage))
             .then_some(RefusedSuccessor { revision, message, again: seen.now + RETRY })
     }
 

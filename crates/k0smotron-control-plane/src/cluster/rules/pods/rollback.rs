@@ -5,12 +5,12 @@
 
 use std::collections::BTreeMap;
 
-use jiff::{SignedDuration, Timestamp};
-use k0s::quorum;
+use jiff::Timestamp;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
+use super::failure::{self, START_TIMEOUT};
 use crate::cluster::model::data_record::DataPhase;
 use crate::cluster::model::facts::{PodFact, Seen, SetFact, config_secret, main_container};
 use crate::cluster::model::observed::Observed;
@@ -18,14 +18,14 @@ use crate::cluster::model::quota::Shortage;
 use crate::cluster::model::storage::Location;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::etcd::minor;
+use crate::cluster::objects::inputs;
 use crate::cluster::objects::template::{DATA_SOURCE, ENDPOINT, INPUTS, TRUSTED_CAS, Template};
-use crate::cluster::objects::{inputs, script};
 use crate::cluster::rules::from_go::go_template;
-use crate::cluster::rules::{mode, rotation};
+use crate::cluster::rules::{mode, permits::Set, rotation};
 
 /// Annotation: the template before this one, until a pod of this one has been Ready.
 pub const LAST_GOOD: &str = "k0smotron.io/last-good-template";
-/// Annotation: the image before this one, until this one has worked, if the former template cannot return.
+/// Annotation: only the image of that template, if the template cannot return.
 const LAST_GOOD_IMAGE: &str = "k0smotron.io/last-good-image";
 /// Annotation: the template that was rolled back, for as long as the spec asks for it.
 const FAILED: &str = "k0smotron.io/failed-template";
@@ -33,13 +33,6 @@ const FAILED: &str = "k0smotron.io/failed-template";
 const FINAL: [&str; 3] = [ENDPOINT, TRUSTED_CAS, DATA_SOURCE];
 /// All annotations of an object may have 256 KiB.
 const LARGEST: usize = 128 << 10;
-/// The kubelet has tried three times to pull an image by then, and the scheduler has found a node if one is free.
-pub const START_TIMEOUT: SignedDuration = SignedDuration::from_mins(1);
-/// The scheduler's words for a node that is full, and for one that is cordoned.
-pub const NO_ROOM: &str = "Insufficient";
-pub const CORDONED: &str = "unschedulable";
-/// The fields of a pod that rule out nodes.
-const PLACEMENT: [&str; 4] = ["nodeSelector", "affinity", "tolerations", "topologySpreadConstraints"];
 
 #[derive(Serialize, Deserialize)]
 struct LastGood {
@@ -66,37 +59,41 @@ impl Failed {
 
 /// A StatefulSet whose template may change.
 #[derive(Clone, Copy)]
-pub struct Change<'a> {
+struct Change<'a> {
     seen: &'a Observed,
     set: &'a Seen<SetFact>,
     pods: &'a [Seen<PodFact>],
-    /// Pods without which its own fail, whatever their template is.
-    needs: &'a [Seen<PodFact>],
 }
 
 /// The template to use in place of the chosen one, with its records. `held_back`: the spec had no say in that choice.
-pub fn guard(change: Option<Change<'_>>, chosen: Template, held_back: bool) -> Template {
-    let Some(change) = change.filter(|_| !go_template::stays(&chosen)) else { return chosen };
+pub fn guard(seen: &Observed, which: Set, mut chosen: Template, held_back: bool) -> Template {
+    if go_template::stays(&chosen) {
+        return chosen;
+    }
+    let Some(change) = Change::of(seen, which) else {
+        // The template of a StatefulSet that is created again is on trial too.
+        let own = image(&chosen.body).filter(|_| seen.status.version.is_some()).map(str::to_owned);
+        chosen.annotations.extend(own.map(|image| (LAST_GOOD_IMAGE.to_owned(), image)));
+        return chosen;
+    };
     let has_failed =
         read::<Failed>(change.set, FAILED).is_some_and(|it| held_back || it.bars(&chosen, change.set));
     // A restore has checked its Snapshot against the spec.
-    if has_failed && !(change.seen.data_phase() == DataPhase::Starting && change.set.fact.replicas == 0) {
+    if has_failed && !(seen.data_phase() == DataPhase::Starting && change.set.fact.replicas == 0) {
         return Template::of(change.set);
     }
     let mut next = without_records(chosen);
     let Some(good) = change.last_good(next.is_new).filter(|good| change.can_return(&next, good)) else {
         let former =
-            if change.has_worked() { change.set.fact.image() } else { proven_image(change.seen, change.set) };
-        // The record also says that this template has not worked yet, which nothing else shows once its pods are gone.
-        let is_on_trial = change.seen.status.version.is_some()
-            && (next.is_new || change.has_record() && !change.has_worked());
-        let former = former.filter(|former| is_on_trial || image(&next.body) != Some(former));
-        next.annotations.extend(former.map(|image| (LAST_GOOD_IMAGE.to_owned(), image)));
+            if change.has_worked() { change.set.fact.image() } else { proven_image(seen, change.set) };
+        let is_on_trial = next.is_new || (change.has_record() && !change.has_worked());
+        next.annotations
+            .extend(former.filter(|_| is_on_trial).map(|image| (LAST_GOOD_IMAGE.to_owned(), image)));
         return next;
     };
-    let is_down = mode::is_down(change.seen)
-        || change.pods.iter().all(|pod| pod.deleting || pod.fact.ready_since.is_none());
-    if let Some(cause) = change.failure(&good).filter(|_| is_down && !next.is_new) {
+    let is_down =
+        mode::is_down(seen) || change.pods.iter().all(|pod| pod.deleting || pod.fact.ready_since.is_none());
+    if let Some(cause) = failure::of(seen, which, &good.body).filter(|_| is_down && !next.is_new) {
         let LastGood { body, mut annotations } = good;
         let failed = Failed { digest: digest(&next), cause, restart: restart(&next).clone() };
         annotations.insert(FAILED.to_owned(), json!(failed).to_string());
@@ -120,6 +117,13 @@ pub fn proven_image(seen: &Observed, set: &Seen<SetFact>) -> Option<String> {
     let is_missing =
         seen.pods.iter().chain(&seen.etcd_pods).any(|pod| pod.fact.image == image && pod.fact.lacks_image());
     (!is_missing || seen.status.version.is_some()).then_some(image)
+}
+
+/// Whether a StatefulSet has such an image, and the next template another one.
+pub fn gives_up_image(seen: &Observed, set: &Seen<SetFact>, next: &Value) -> bool {
+    seen.status.version.is_none()
+        && proven_image(seen, set).is_none()
+        && set.fact.image().as_deref() != image(next)
 }
 
 /// Whether the spec still asks for a template that was rolled back.
@@ -153,19 +157,26 @@ pub fn remedy(seen: &Observed) -> &'static str {
 
 /// Why a new template does not start, or did not.
 pub fn problem(seen: &Observed) -> Option<String> {
-    Change::all(seen).find_map(|change| match read::<Failed>(change.set, FAILED) {
+    Set::BOTH.into_iter().find_map(|which| match read::<Failed>(which.of(seen)?, FAILED) {
         Some(Failed { cause, .. }) => Some(format!(
             "{cause}; the last good pod template is back; correct the spec; a retry, or a change of the address, the CAs or the \
              data source, also needs a new value of the annotation k0smotron.io/restart-at, which for etcd begins with etcd/"
         )),
-        None => change.failure(&read(change.set, LAST_GOOD)?),
+        None => failure::of(seen, which, &read::<LastGood>(which.of(seen)?, LAST_GOOD)?.body),
     })
 }
 
-/// When the next [`START_TIMEOUT`] of a pod with a problem ends.
+/// When the next pod of a new template has had its time to find a node, or to start.
 pub fn timer(seen: &Observed) -> Option<Timestamp> {
-    let pods = Change::all(seen).flat_map(Change::updated).filter(|pod| pod.fact.problem.is_some());
-    pods.filter_map(|pod| pod.created?.checked_add(START_TIMEOUT).ok()).filter(|at| *at > seen.now).min()
+    let changes = Set::BOTH.into_iter().filter_map(|which| Change::of(seen, which));
+    let timers = changes.flat_map(|change @ Change { set, pods, .. }| {
+        let waiting = set.fact.updated(pods).filter(|pod| pod.fact.ready_since.is_none());
+        waiting.flat_map(move |pod| {
+            let for_node = pod.created.filter(|_| pod.fact.is_unschedulable()).map(|at| at + START_TIMEOUT);
+            [for_node, failure::deadline(seen, pods, pod).filter(|_| change.has_record())]
+        })
+    });
+    timers.flatten().filter(|at| *at > seen.now).min()
 }
 
 fn read<T: DeserializeOwned>(set: &Seen<SetFact>, key: &str) -> Option<T> {
@@ -189,26 +200,9 @@ fn without_records(mut template: Template) -> Template {
     template
 }
 
-fn has_crashed(pod: &Seen<PodFact>) -> bool {
-    pod.fact.has_exited() || pod.fact.last_failure.is_some()
-}
-
 impl<'a> Change<'a> {
-    pub fn of_control_plane(seen: &'a Observed) -> Option<Self> {
-        let set = seen.control_plane.as_ref()?;
-        Some(Self { seen, set, pods: &seen.pods, needs: &seen.etcd_pods })
-    }
-
-    pub fn of_etcd(seen: &'a Observed) -> Option<Self> {
-        Some(Self { seen, set: seen.etcd.as_ref()?, pods: &seen.etcd_pods, needs: &[] })
-    }
-
-    fn all(seen: &'a Observed) -> impl Iterator<Item = Self> {
-        Self::of_etcd(seen).into_iter().chain(Self::of_control_plane(seen))
-    }
-
-    fn updated(self) -> impl Iterator<Item = &'a Seen<PodFact>> {
-        self.set.fact.updated(self.pods)
+    fn of(seen: &'a Observed, which: Set) -> Option<Self> {
+        Some(Self { seen, set: which.of(seen)?, pods: which.pods(seen) })
     }
 
     /// A template that has served may have written what the former one cannot read, such as encrypted Secrets.
@@ -224,26 +218,23 @@ impl<'a> Change<'a> {
         self.set.annotation(LAST_GOOD).or(self.set.annotation(LAST_GOOD_IMAGE)).is_some()
     }
 
-    /// Whether the present template has served. Its pods may be restarting or hibernated just now.
+    /// Whether the present template has served. Its pods may be restarting or hibernated just now, so the records decide.
     fn has_worked(self) -> bool {
-        let is_on_trial = self.has_record()
-            || self.seen.refusal_in(self.set).is_some()
-            || self.pods.len() > self.newest().count()
-            || self.newest().any(|pod| has_crashed(pod) || pod.fact.lacks_image());
         self.set.annotation(FAILED).is_some()
-            || self.updated().any(|pod| pod.fact.ready_since.or(pod.fact.unready_since).is_some())
-            || (self.seen.status.version.is_some() && !is_on_trial)
-    }
-
-    /// The pods of the last revision that Kubernetes has observed, including those that are ending.
-    fn newest(self) -> impl Iterator<Item = &'a Seen<PodFact>> {
-        self.pods.iter().filter(move |pod| pod.fact.revision == self.set.fact.update_revision)
+            || self
+                .set
+                .fact
+                .updated(self.pods)
+                .any(|pod| pod.fact.ready_since.or(pod.fact.unready_since).is_some())
+            || (self.seen.status.version.is_some() && !self.has_record())
     }
 
     /// Another minor version may write before it is Ready, and may have written a restored Snapshot.
     fn can_return(self, from: &Template, to: &LastGood) -> bool {
         let [wanted, version] = [&from.body, &to.body].map(|body| image(body).and_then(minor));
-        let mut started = self.newest().filter(|pod| pod.fact.running_since.is_some() || has_crashed(pod));
+        // Those that are ending count too.
+        let newest = self.pods.iter().filter(|pod| pod.fact.revision == self.set.fact.update_revision);
+        let mut started = newest.filter(|pod| pod.fact.running_since.is_some() || pod.fact.has_crashed());
         // A database on an emptyDir has gone with the former pod, so the former template would bring nothing back.
         self.seen.storage().location() != Location::Pod
             && !go_template::is_in(self.set)
@@ -252,58 +243,5 @@ impl<'a> Change<'a> {
             && config_secret(&to.body["spec"])
                 .is_none_or(|name| self.seen.secret(&name).is_some() && rotation::allows(self.seen, &to.body))
             && started.all(|pod| version.is_some() && minor(&pod.fact.image) == version)
-    }
-
-    /// A pod that fails where one of the `good` template would not, and how.
-    fn failure(self, good: &LastGood) -> Option<String> {
-        // A pod that is ending still counts against a quota.
-        let is_down = self.pods.iter().all(|pod| !pod.deleting && pod.fact.ready_since.is_none());
-        if let Some(why) = self.seen.refusal_in(self.set).filter(|_| is_down) {
-            return Some(format!("the next pod of {} is refused: {why}", self.set.name));
-        }
-        let (former, present) = (&good.body["spec"], &self.set.fact.template()["spec"]);
-        let is_placed_alike = PLACEMENT.iter().all(|field| former[field] == present[field]);
-        let is_held_up = |pod: &Seen<PodFact>| {
-            self.seen.placement.stranded_since(pod).is_some()
-                || (is_placed_alike && self.waits_for_node(&pod.fact))
-        };
-        let lacks_peers = self.set.name == self.seen.names().etcd()
-            && self.pods.iter().filter(|pod| !is_held_up(pod)).count() < quorum(self.pods.len());
-        let displaces_etcd = main_container(former)["resources"] != main_container(present)["resources"]
-            && self.etcd_lacks_room();
-        let deadline = SignedDuration::from_secs(self.seen.spec.progress_deadline_seconds().into());
-        let pod = self.updated().find(|pod| {
-            let timeout = if pod.fact.lacks_image() { START_TIMEOUT } else { deadline };
-            let is_late = pod.created.is_some_and(|at| self.seen.now.duration_since(at) >= timeout)
-                && !(lacks_peers && pod.fact.running_since.is_some());
-            let was_ready = |it: &Seen<PodFact>| {
-                it.fact.ready_since.is_some() && it.fact.ready_since <= pod.created.max(pod.fact.last_attempt)
-            };
-            (has_crashed(pod) || is_late)
-                && pod.fact.ready_since.is_none()
-                && !script::found_no_data(pod)
-                && !is_held_up(pod)
-                && (self.needs.is_empty()
-                    || pod.fact.lacks_image()
-                    || pod.fact.is_unschedulable()
-                    || (displaces_etcd && is_late)
-                    || self.needs.iter().any(was_ready))
-        })?;
-        let otherwise =
-            if displaces_etcd { "its requests leave no room for etcd" } else { "it is not Ready in time" };
-        let why = pod.fact.last_failure.as_deref().or(pod.fact.cause()).unwrap_or(otherwise);
-        Some(format!("{} cannot start: {why}", pod.name))
-    }
-
-    /// Whether a pod finds no node because some are down or cordoned, such as the one with its volume.
-    fn waits_for_node(self, pod: &PodFact) -> bool {
-        let is_down = self.seen.placement.down > 0 && pod.is_unschedulable_for("untolerated taint");
-        (is_down || pod.is_unschedulable_for(CORDONED)) && !pod.is_unschedulable_for(NO_ROOM)
-    }
-
-    fn etcd_lacks_room(self) -> bool {
-        let refusal = self.seen.etcd.as_ref().and_then(|etcd| self.seen.refusal_in(etcd));
-        refusal.and_then(Shortage::parse).is_some()
-            || self.needs.iter().any(|pod| pod.fact.is_unschedulable_for(NO_ROOM))
     }
 }

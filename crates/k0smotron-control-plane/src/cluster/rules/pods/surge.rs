@@ -5,7 +5,8 @@
 
 use serde_json::Value;
 
-use super::rollback::{self, LAST_GOOD, START_TIMEOUT};
+use super::failure::START_TIMEOUT;
+use super::rollback::{self, LAST_GOOD};
 use super::rollout::RESTART_AT_LATEST;
 use crate::cluster::model::facts::{PodFact, Seen, SetFact};
 use crate::cluster::model::observed::Observed;

@@ -1,7 +1,7 @@
 //! Control plane pods beyond the size of their StatefulSet. It removes them only while the pods before them are Ready, and
 //! not while two of them are not.
 
-use super::rollback::{CORDONED, NO_ROOM};
+use super::failure::NO_ROOM;
 use super::surge;
 use crate::cluster::model::facts::{PodFact, Seen};
 use crate::cluster::model::observed::Observed;
@@ -23,5 +23,5 @@ pub fn stuck(seen: &Observed) -> Vec<&Seen<PodFact>> {
 
 /// Room does not help on a cordoned node, or where the pod's volume cannot follow.
 fn fits_any_node_with_room(pod: &PodFact) -> bool {
-    !pod.has_claim && pod.is_unschedulable_for(NO_ROOM) && !pod.is_unschedulable_for(CORDONED)
+    !pod.has_claim && pod.is_unschedulable_for(NO_ROOM) && !pod.is_unschedulable_for("unschedulable")
 }

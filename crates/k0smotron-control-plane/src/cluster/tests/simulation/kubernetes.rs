@@ -268,6 +268,7 @@ impl World {
             }
             Some(node) => {
                 (process.node, process.starts, pod.fact.node) = (Some(node), starts, Some(node.to_string()));
+                pod.fact.started = Some(self.api.now);
                 None
             }
         };

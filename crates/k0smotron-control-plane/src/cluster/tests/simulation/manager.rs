@@ -38,7 +38,7 @@ pub struct Manager {
     pub space: Space,
     pub turns: Turns,
     missing_pods: Option<MissingPods>,
-    refused_successor: Option<RefusedSuccessor>,
+    refused_successors: Vec<RefusedSuccessor>,
     /// The errors of the spec with this generation, and until when they count.
     trial: Option<(Option<i64>, Vec<ValidationError>, Timestamp)>,
 }
@@ -144,7 +144,9 @@ impl World {
             });
         self.manager.missing_pods.clone_from(&seen.missing_pods);
         let host = |node: i32| {
-            (node.to_string(), Host { down_since: self.dead_nodes.get(&node).copied(), zone: None })
+            let down_since = self.dead_nodes.get(&node).copied();
+            let ready_since = self.returned_nodes.get(&node).copied().filter(|_| down_since.is_none());
+            (node.to_string(), Host { down_since, ready_since, zone: None })
         };
         seen.placement.hosts = (0..NODES).map(host).collect();
         (seen.placement.nodes, seen.placement.down) = (seen.placement.hosts.len(), self.dead_nodes.len());
@@ -152,13 +154,13 @@ impl World {
         if Situation::holds_address(&seen) {
             followed::hold_address(&mut seen, self.accepted_spec.clone().unwrap());
         }
-        seen.refused_successor = self.manager.refused_successor.take().filter(|it| it.still_counts(&seen));
-        if is_live && seen.refused_successor.is_none() {
-            seen.refused_successor = decide::successor(&seen).and_then(|pod| {
-                pod.lasting_refusal(&seen, &self.refusal(memory(&pod.object(&seen)?.data["spec"]))?)
-            });
-        }
-        self.manager.refused_successor.clone_from(&seen.refused_successor);
+        self.manager.refused_successors.retain(|it| it.still_counts(&seen));
+        seen.refused_successors.clone_from(&self.manager.refused_successors);
+        let refused = is_live.then(|| decide::successor(&seen)).flatten().and_then(|pod| {
+            pod.lasting_refusal(&seen, &self.refusal(memory(&pod.object(&seen)?.data["spec"]))?)
+        });
+        self.manager.refused_successors.extend(refused.clone());
+        seen.refused_successors.extend(refused);
         seen
     }
 

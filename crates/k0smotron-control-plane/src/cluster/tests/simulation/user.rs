@@ -168,7 +168,8 @@ impl World {
                 self.changed();
             }
             Event::NodesUp => {
-                self.dead_nodes.clear();
+                let returned = std::mem::take(&mut self.dead_nodes).into_keys();
+                self.returned_nodes.extend(returned.map(|node| (node, self.api.now)));
                 self.run_database();
                 self.changed();
             }

@@ -43,6 +43,7 @@ pub struct World {
     /// The PVCs in the management cluster that a move has left.
     pub left_behind: Vec<Seen<ClaimFact>>,
     pub dead_nodes: BTreeMap<i32, Timestamp>,
+    pub returned_nodes: BTreeMap<i32, Timestamp>,
     pub etcd: Etcd,
     pub bucket: Bucket,
     /// The last write that a client has been promised.

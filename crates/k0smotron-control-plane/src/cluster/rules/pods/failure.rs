@@ -1,0 +1,99 @@
+//! Whether a new pod template is the reason why its pods do not start, so that the former one would cure that (H-25).
+
+use jiff::{SignedDuration, Timestamp};
+use k0s::quorum;
+use serde_json::Value;
+
+use crate::cluster::model::facts::{PodFact, Seen, list};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::quantity::is_less;
+use crate::cluster::model::quota::Shortage;
+use crate::cluster::objects::script;
+use crate::cluster::rules::permits::Set;
+
+/// The kubelet has tried three times to pull an image by then, and the scheduler has found a node if one is free.
+pub const START_TIMEOUT: SignedDuration = SignedDuration::from_mins(1);
+/// The scheduler's word for a node that is full.
+pub const NO_ROOM: &str = "Insufficient";
+
+/// A pod that fails where one of the `former` template would not, and how.
+pub fn of(seen: &Observed, which: Set, former: &Value) -> Option<String> {
+    let (set, pods) = (which.of(seen)?, which.pods(seen));
+    let (former, present) = (&former["spec"], &set.fact.template()["spec"]);
+    let is_placed_alike = placement(former) == placement(present);
+    let has_grown = asks_for_more(former, present);
+    // A pod that is ending still counts against a quota.
+    let is_down = pods.iter().all(|pod| !pod.deleting && pod.fact.ready_since.is_none());
+    let is_own_refusal = |why: &&str| has_grown || !is_placed_alike || Shortage::parse(why).is_none();
+    if let Some(why) = seen.refusal_in(set).filter(|why| is_down && is_own_refusal(why)) {
+        return Some(format!("the next pod of {} is refused: {why}", set.name));
+    }
+    let is_held_up = |pod: &Seen<PodFact>| {
+        let is_too_large = has_grown && pod.fact.is_unschedulable_for(NO_ROOM);
+        seen.placement.stranded_since(pod).is_some()
+            || (is_placed_alike && !is_too_large && pod.fact.is_unschedulable())
+    };
+    let size = usize::try_from(set.fact.replicas).unwrap_or_default();
+    let lacks_peers = which == Set::Etcd && pods.iter().filter(|pod| !is_held_up(pod)).count() < quorum(size);
+    let needs_etcd = which == Set::ControlPlane && seen.storage().runs_etcd();
+    let displaces_etcd = needs_etcd && has_grown && etcd_lacks_room(seen);
+    let pod = set.fact.updated(pods).find(|pod| {
+        let is_late = deadline(seen, pods, pod).is_some_and(|at| at <= seen.now)
+            && !(lacks_peers && pod.fact.running_since.is_some());
+        let was_ready = |member: &Seen<PodFact>| {
+            member.fact.ready_since.is_some()
+                && member.fact.ready_since <= pod.created.max(pod.fact.last_attempt)
+        };
+        (pod.fact.has_crashed() || is_late)
+            && pod.fact.ready_since.is_none()
+            && !script::found_no_data(pod)
+            && !is_held_up(pod)
+            && (!needs_etcd
+                || pod.fact.lacks_image()
+                || pod.fact.is_unschedulable()
+                || (displaces_etcd && is_late)
+                || seen.etcd_pods.iter().any(was_ready))
+    })?;
+    let otherwise =
+        if displaces_etcd { "its requests leave no room for etcd" } else { "it is not Ready in time" };
+    let why = pod.fact.last_failure.as_deref().or(pod.fact.cause()).unwrap_or(otherwise);
+    Some(format!("{} cannot start: {why}", pod.name))
+}
+
+/// When a pod that is not Ready has had its time. That begins when it and its peers have nodes that work.
+pub fn deadline(seen: &Observed, peers: &[Seen<PodFact>], pod: &Seen<PodFact>) -> Option<Timestamp> {
+    let progress = SignedDuration::from_secs(seen.spec.progress_deadline_seconds().into());
+    let placed =
+        |it: &Seen<PodFact>| it.fact.started.max(seen.placement.host(it).and_then(|host| host.ready_since));
+    let since = peers.iter().filter_map(placed).chain(pod.created).max()?;
+    since.checked_add(if pod.fact.lacks_image() { START_TIMEOUT } else { progress }).ok()
+}
+
+/// A pod without its resources, and without what is known to matter to no scheduler.
+fn placement(spec: &Value) -> Value {
+    let is_local = |volume: &&Value| {
+        ["secret", "configMap", "projected", "emptyDir"].iter().any(|kind| volume[kind].is_object())
+    };
+    let ports = list(&spec["containers"]).flat_map(|container| list(&container["ports"]));
+    let mut rest = spec.clone();
+    rest["containers"] = ports.filter(|port| port["hostPort"].is_number()).cloned().collect();
+    rest["volumes"] = list(&spec["volumes"]).filter(|volume| !is_local(volume)).cloned().collect();
+    rest
+}
+
+/// Whether a container has a higher request or limit than before.
+fn asks_for_more(former: &Value, present: &Value) -> bool {
+    list(&present["containers"]).any(|new| {
+        let old = list(&former["containers"]).find(|old| old["name"] == new["name"]).unwrap_or(&Value::Null);
+        ["requests", "limits"].into_iter().any(|kind| {
+            let before = |name: &str| old["resources"][kind][name].as_str().unwrap_or("0");
+            let mut amounts = new["resources"][kind].as_object().into_iter().flatten();
+            amounts.any(|(name, amount)| is_less(before(name), amount.as_str().unwrap_or_default()))
+        })
+    })
+}
+
+fn etcd_lacks_room(seen: &Observed) -> bool {
+    seen.etcd.as_ref().and_then(|etcd| Shortage::parse(seen.refusal_in(etcd)?)).is_some()
+        || seen.etcd_pods.iter().any(|pod| pod.fact.is_unschedulable_for(NO_ROOM))
+}
