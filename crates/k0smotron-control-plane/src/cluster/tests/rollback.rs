@@ -205,3 +205,14 @@ fn requests_that_leave_no_room_for_etcd_are_rolled_back() {
         assert_eq!(returns(seen), is_rolled_back, "{change}");
     }
 }
+
+#[test]
+fn a_removed_request_may_be_larger_than_before_and_a_lower_one_is_not() {
+    let before = settled(&[IN_PLACE, LARGER].concat());
+    for (change, is_rolled_back) in [("", true), ("\nresources: {requests: {memory: 8Gi}}", false)] {
+        let mut seen = changed(before.clone(), &[IN_PLACE, change].concat());
+        seen.pods = vec![failing(&seen, set(&seen), "kmc-one-0", "3 Insufficient memory")];
+        seen.pods[0].fact.node = None;
+        assert_eq!(set(&reconciled(later(seen, 600))) == set(&before), is_rolled_back, "{change}");
+    }
+}

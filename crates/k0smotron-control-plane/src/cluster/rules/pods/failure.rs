@@ -2,7 +2,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 use k0s::quorum;
-use serde_json::Value;
+use serde_json::{Map, Value};
 
 use crate::cluster::model::facts::{PodFact, Seen, list};
 use crate::cluster::model::observed::Observed;
@@ -81,14 +81,18 @@ fn placement(spec: &Value) -> Value {
     rest
 }
 
-/// Whether a container has a higher request or limit than before.
+/// Whether a container may have a higher request or limit than before. A LimitRange can fill in any that is missing.
 fn asks_for_more(former: &Value, present: &Value) -> bool {
     list(&present["containers"]).any(|new| {
-        let old = list(&former["containers"]).find(|old| old["name"] == new["name"]).unwrap_or(&Value::Null);
+        let Some(old) = list(&former["containers"]).find(|old| old["name"] == new["name"]) else {
+            return true;
+        };
         ["requests", "limits"].into_iter().any(|kind| {
-            let before = |name: &str| old["resources"][kind][name].as_str().unwrap_or("0");
-            let mut amounts = new["resources"][kind].as_object().into_iter().flatten();
-            amounts.any(|(name, amount)| is_less(before(name), amount.as_str().unwrap_or_default()))
+            let [old, new] = [old, new].map(|container| &container["resources"][kind]);
+            let mut names = [old, new].into_iter().filter_map(Value::as_object).flat_map(Map::keys);
+            names.any(|name| {
+                old[name].as_str().zip(new[name].as_str()).is_none_or(|(old, new)| is_less(old, new))
+            })
         })
     })
 }

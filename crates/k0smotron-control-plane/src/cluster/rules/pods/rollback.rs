@@ -119,7 +119,7 @@ pub fn proven_image(seen: &Observed, set: &Seen<SetFact>) -> Option<String> {
     (!is_missing || seen.status.version.is_some()).then_some(image)
 }
 
-/// Whether a StatefulSet has such an image, and the next template another one.
+/// Whether the next template replaces an image that has never run and cannot be pulled.
 pub fn gives_up_image(seen: &Observed, set: &Seen<SetFact>, next: &Value) -> bool {
     seen.status.version.is_none()
         && proven_image(seen, set).is_none()
