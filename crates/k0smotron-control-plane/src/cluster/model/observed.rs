@@ -18,6 +18,7 @@ use super::labels::Origin;
 use super::members::{Database, MemberList};
 use super::names::Names;
 use super::placement::Placement;
+use super::record::Record;
 use super::recovery::RecoveryFacts;
 use super::routes::Routes;
 use super::space::Space;
@@ -276,6 +277,11 @@ impl Observed {
     /// The ConfigMap of this name.
     pub fn config_map(&self, name: &str) -> Option<&Seen<ConfigMapFact>> {
         self.config_maps.iter().find(|map| map.name == name)
+    }
+
+    /// The record of etcd's members, if there is one that can be read.
+    pub(crate) fn etcd_record(&self) -> Option<Record> {
+        Record::parse(self.config_map(&self.names().etcd_members())?.fact.members.as_ref()?)
     }
 
     /// The PVC of this etcd pod.

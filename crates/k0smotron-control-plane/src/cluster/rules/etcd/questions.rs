@@ -65,7 +65,9 @@ pub fn recall(seen: &mut Observed, space: Space) -> bool {
 pub fn to_measure(seen: &Observed) -> Vec<&Seen<PodFact>> {
     let mut pods = reachable(seen);
     if defragment::start(seen).is_none_or(|start| start > seen.now) && !space::needs_relief(seen) {
-        let has_answered = seen.status.etcd.iter().flat_map(|it| &it.members).any(|it| it.id.is_some());
+        // The status would tell that too, but writing it triggers no reconcile.
+        let has_answered =
+            seen.etcd_record().is_some_and(|record| record.members.iter().any(|it| !it.id.is_empty()));
         // If none is Ready, etcd may be full. Otherwise those that are not would only make the reconcile wait.
         let none_is_ready = pods.iter().all(|pod| pod.fact.ready_since.is_none());
         let is_due = has_answered && space::is_outdated(seen);

@@ -24,7 +24,6 @@ use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::script;
 use crate::cluster::rules::adoption::owners::is_restored;
-use crate::cluster::rules::etcd::membership::Membership;
 use crate::cluster::rules::pods::hibernation;
 use crate::cluster::rules::storage::{claims, deleted};
 
@@ -282,7 +281,7 @@ impl Rules<'_> {
         if !self.wanted.runs_etcd() {
             return true;
         }
-        let members = Membership::of(self.seen, self.wanted).record.unwrap_or_default().members;
+        let members = self.seen.etcd_record().unwrap_or_default().members;
         let ready = self.seen.etcd_pods.iter().filter(|pod| {
             pod.fact.ready_since.is_some_and(|since| since <= time)
                 && !pod.deleting

@@ -6,7 +6,6 @@ use super::claims;
 use crate::cluster::model::data_record::DataPhase;
 use crate::cluster::model::facts::{ClaimFact, PodFact, Seen};
 use crate::cluster::model::observed::Observed;
-use crate::cluster::model::record::Record;
 use crate::cluster::model::storage::Location;
 use crate::cluster::objects::script;
 
@@ -36,9 +35,7 @@ pub fn of(seen: &Observed) -> Option<Deleted<'_>> {
     } else {
         (&seen.control_plane, &seen.pods)
     };
-    let record = seen
-        .config_map(&seen.names().etcd_members())
-        .and_then(|map| Record::parse(map.fact.members.as_ref()?));
+    let record = seen.etcd_record();
     // Each pod with the uid of its PVC, as far as that is recorded.
     let voters: Vec<(&str, &str)> = match &record {
         Some(record) => record.members.iter().map(|it| (&*it.name, &*it.claim)).collect(),

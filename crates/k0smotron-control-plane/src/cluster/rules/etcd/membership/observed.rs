@@ -6,7 +6,6 @@ use super::{Claim, Membership, Pod};
 use crate::cluster::model::facts::{ClaimFact, Seen};
 use crate::cluster::model::names::ordinal;
 use crate::cluster::model::observed::{Observed, count};
-use crate::cluster::model::record::Record;
 use crate::cluster::model::wanted::Wanted;
 use crate::cluster::rules::from_go::go_template;
 use crate::cluster::rules::pods::window;
@@ -28,8 +27,7 @@ impl Membership {
             deleting: pod.deleting,
         });
         let prefix = "etcd-data-";
-        let text = seen.config_map(&wanted.names.etcd_members()).and_then(|map| map.fact.members.as_deref());
-        let record = text.and_then(Record::parse);
+        let record = seen.etcd_record();
         let is_foreign = |claim: &Seen<ClaimFact>| {
             record.as_ref().zip(seen.etcd.as_ref()).is_some_and(|(record, etcd)| {
                 ordinal(&claim.name) >= Some(record.pods())
