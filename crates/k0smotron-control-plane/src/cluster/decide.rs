@@ -211,8 +211,8 @@ fn proposals(situation: &Situation<'_>) -> impl Iterator<Item = Step> {
     let stranded = dead::to_force(seen, situation.record());
     let restarts = [
         stranded.map(|pod| Step::ForcePod(PodRestart::of(pod, "its node is down"))),
-        restart_etcd(situation).filter(|_| situation.etcd_restart.1 == Urgency::Repair),
-        restart_control_plane(situation).filter(|_| situation.restart.1 == Urgency::Repair),
+        restart_etcd(situation).filter(|_| situation.etcd_restart.1 >= Urgency::Repair),
+        restart_control_plane(situation).filter(|_| situation.restart.1 >= Urgency::Repair),
         change_members(member_step),
         restart_etcd(situation),
         restart_control_plane(situation),

@@ -22,13 +22,15 @@ impl Set {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd)]
 pub enum Urgency {
     Routine,
     /// The API has a new address, certificates expire within days, or etcd is full.
     Urgent,
     /// The pod does not work anyway.
     Repair,
+    /// The same, and no deleted PVC ends with it.
+    SafeRepair,
 }
 
 /// What can cost a pod, the quorum or data.
@@ -127,6 +129,7 @@ pub fn blocks(blocker: Blocker, disruption: Disruption) -> bool {
             is(&[CertificatesIncomplete, Down, UpgradeBlocked, KeysUnusable, DataSourceMissing])
         }
         // A new pod could not start, or would start with a CA that nobody trusts (H-9).
+        Restart(_, SafeRepair) => is(&[CertificatesUnusable]),
         Restart(set, Repair) => is(&[CertificatesUnusable, PvcsDeleted(set)]),
         Restart(Etcd, Urgent) => {
             like(Restart(Etcd, Repair))

@@ -13,7 +13,7 @@ use crate::cluster::rules::permits::{Disruption, Set, Urgency};
 use crate::cluster::rules::pods::rollout::{Expiry, Restart, Rollout};
 use crate::cluster::rules::pods::{hibernation, surge, window};
 use crate::cluster::rules::rotation;
-use crate::cluster::rules::storage::{database_in_pod, loss::Loss};
+use crate::cluster::rules::storage::{database_in_pod, deleted, loss::Loss};
 
 impl Situation<'_> {
     pub(super) fn derive_mode(&self) -> Mode {
@@ -65,9 +65,15 @@ impl Situation<'_> {
             pods.retain(|pod| pod.deleting || pod.ordinal() < Some(end));
             (self.control_plane_rollout(&pods), Urgency::Routine)
         };
-        let rollout = rollout.filter(|_| self.permit(Disruption::Restart(set, Urgency::Repair)).is_ok());
-        match rollout.as_ref().map_or(Restart::Nothing, Rollout::next) {
-            next @ Restart::Pod { repair: true, .. } => (next, Urgency::Repair),
+        let next = rollout.as_ref().map_or(Restart::Nothing, Rollout::next);
+        match next {
+            Restart::Pod { repair: true, ref name, .. } if !deleted::ends_with(seen, name) => {
+                (next, Urgency::SafeRepair)
+            }
+            _ if self.permit(Disruption::Restart(set, Urgency::Repair)).is_err() => {
+                (Restart::Nothing, urgency)
+            }
+            Restart::Pod { repair: true, .. } => (next, Urgency::Repair),
             next if rollout.as_ref().is_some_and(Rollout::is_urgent) => (next, Urgency::Urgent),
             next => (next, urgency),
         }

@@ -8,11 +8,11 @@ const PAGE: &str = "docs/architecture.md";
 const HEADER: &str = "| Disruption | Blocked by |\n|---|---|\n";
 
 fn disruptions() -> Vec<Disruption> {
-    use Urgency::{Repair, Routine, Urgent};
+    use Urgency::{Repair, Routine, SafeRepair, Urgent};
     let mut all = Vec::new();
     for (set, urgencies) in [(Set::ControlPlane, &[Routine][..]), (Set::Etcd, &[Routine, Urgent])] {
         all.extend(urgencies.iter().map(|urgency| Disruption::NewTemplate(set, *urgency)));
-        all.extend([Routine, Urgent, Repair].map(|urgency| Disruption::Restart(set, urgency)));
+        all.extend([Routine, Urgent, Repair, SafeRepair].map(|urgency| Disruption::Restart(set, urgency)));
         all.extend(urgencies.iter().map(|urgency| Disruption::Recreate(set, *urgency)));
         all.push(Disruption::ScaleToZero(set));
     }

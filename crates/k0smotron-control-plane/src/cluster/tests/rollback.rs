@@ -79,7 +79,7 @@ fn a_second_pod_tries_a_change_while_the_first_serves() {
 
 #[test]
 fn without_room_for_a_second_pod_the_first_restarts_in_place() {
-    let mut seen = with_second_pod("0/1 nodes are available");
+    let mut seen = with_second_pod("0/1 nodes are available: 1 Insufficient memory");
     seen.pods[1].fact.node = None;
     assert_eq!(set(&reconciled(seen.clone())).replicas, 2);
     let seen = reconciled(later(seen, 60));
@@ -215,4 +215,25 @@ fn a_removed_request_may_be_larger_than_before_and_a_lower_one_is_not() {
         seen.pods[0].fact.node = None;
         assert_eq!(set(&reconciled(later(seen, 600))) == set(&before), is_rolled_back, "{change}");
     }
+}
+
+#[test]
+fn the_first_pod_stays_if_its_room_would_not_help_the_second() {
+    let mut seen = with_second_pod("3 node(s) didn't match Pod's node affinity/selector");
+    seen.pods[1].fact.node = None;
+    let next = plan(&reconciled(later(seen, 3600)));
+    assert!(!next.disruptive && condition(&next, "ControlPlaneUpToDate").message.contains("selector"));
+}
+
+#[test]
+fn h98_a_typo_that_is_taken_back_heals_beside_deleted_pvcs_unless_the_pod_has_one() {
+    let mut seen = settled(ONE);
+    let mistyped = changed(seen.clone(), &ONE.replace("replicas: 3", "replicas: 3, args: [--mistyped]"));
+    seen.etcd_pods[2] = failing(&seen, &mistyped.etcd.unwrap().fact, "kmc-one-etcd-2", CRASH);
+    seen.claims[0].deleting = true;
+    assert!(condition(&plan(&seen), "Resilient").message.ends_with("until kmc-one-etcd-2 is Ready"));
+    seen.claims[1].deleting = true;
+    assert_eq!(effects(&plan(&seen)), ["delete Pod kmc-one-etcd-2"]);
+    seen.claims[2].deleting = true;
+    assert!(!plan(&seen).disruptive);
 }

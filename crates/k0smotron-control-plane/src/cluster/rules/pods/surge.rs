@@ -5,7 +5,7 @@
 
 use serde_json::Value;
 
-use super::failure::START_TIMEOUT;
+use super::failure::{NO_ROOM, START_TIMEOUT};
 use super::rollback::{self, LAST_GOOD};
 use super::rollout::RESTART_AT_LATEST;
 use crate::cluster::model::facts::{PodFact, Seen, SetFact};
@@ -63,9 +63,11 @@ pub fn with_check(seen: &Observed, mut template: Template) -> Template {
     template
 }
 
-/// Whether the scheduler has found no node for a pod in time.
+/// Whether the scheduler has found no node for a pod in time, for a reason that can end with another pod.
 pub fn lacks_node(seen: &Observed, pod: &Seen<PodFact>) -> bool {
-    pod.fact.is_unschedulable() && pod.created.is_some_and(|at| seen.now >= at + START_TIMEOUT)
+    let reasons = [NO_ROOM, "Too many pods", "anti-affinity", "topology spread", "free ports"];
+    reasons.iter().any(|reason| pod.fact.is_unschedulable_for(reason))
+        && pod.created.is_some_and(|at| seen.now >= at + START_TIMEOUT)
 }
 
 /// Whether this template follows one that is still being checked, for the same address and database.

@@ -21,6 +21,11 @@ pub fn needed(seen: &Observed) -> Option<Deleted<'_>> {
     of(seen).filter(|deleted| deleted.are_needed)
 }
 
+/// Whether a deleted PVC would end with this pod.
+pub fn ends_with(seen: &Observed, pod: &str) -> bool {
+    claims::with_data(seen).any(|claim| claim.deleting && claim.name.ends_with(pod))
+}
+
 /// The deleted PVCs, unless a final Snapshot has their data.
 pub fn of(seen: &Observed) -> Option<Deleted<'_>> {
     let is_saved = seen.data_phase() == DataPhase::Stopped && seen.saved_as().is_some();
@@ -64,9 +69,13 @@ impl Deleted<'_> {
     pub fn message(&self) -> String {
         let names = self.in_use.iter().map(|(claim, _)| &*claim.name).collect::<Vec<_>>().join(", ");
         if !self.are_needed {
+            let is_down =
+                |pod: &&Seen<PodFact>| pod.fact.ready_since.is_none() && !ends_with(self.seen, &pod.name);
+            let down = self.seen.etcd_pods.iter().find(is_down);
+            let next = down
+                .map_or_else(|| self.command(), |pod| format!("delete no pod until {} is Ready", pod.name));
             return format!(
-                "PVCs {names} have been deleted; replace their members while the others are healthy: {}",
-                self.command()
+                "PVCs {names} have been deleted; replace their members while the others are healthy: {next}"
             );
         }
         // The Job that saves sqlite would have to mount the deleted PVC, which the scheduler refuses.
