@@ -139,7 +139,7 @@ async fn h104_a_requested_restart_waits_while_the_next_pod_would_be_refused() ->
     let refused = world
         .until("one", "held back", has("Reconciled", "PodRefused", "kmc-one-0 is not restarted"))
         .await?;
-    ensure!(available(&refused) && pod().await? == before);
+    ensure!(has("Available", "Available", "")(&refused) && pod().await? == before);
 
     // Another template is tried at once, and the same one only after a minute.
     label("pod-security.kubernetes.io/enforce-")?;
