@@ -142,6 +142,9 @@ impl World {
             self.user.etcd_image = Some(ETCD_MIRROR);
         }
         self.happens(Event::TakeBack);
+        if self.api.generation == before && self.reads("set spec.version back") {
+            self.upgrade("v1.36", "v1.35");
+        }
         if self.api.generation == before && self.reads(RESTART_AT) {
             let of_etcd = self
                 .complaints()

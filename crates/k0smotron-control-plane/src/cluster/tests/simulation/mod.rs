@@ -66,6 +66,9 @@ const REGRESSIONS: &[u64] = &[
     903_661_936_238,
     903_661_936_448,
     903_661_938_971,
+    947_788_862_195,
+    947_788_863_128,
+    947_788_863_816,
 ];
 
 fn run(story: &Story, bug: Option<Bug>, is_traced: bool) -> World {

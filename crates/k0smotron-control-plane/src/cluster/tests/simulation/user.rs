@@ -70,7 +70,9 @@ impl World {
 
     pub fn happens(&mut self, event: Event) {
         self.trace(|| format!("{event:?}"));
-        self.user.has_no_way_back &= !self.serves() || !self.unfinished().is_empty();
+        // The pods of a deleted StatefulSet serve until they have ended.
+        self.user.has_no_way_back &=
+            !self.serves() || !self.unfinished().is_empty() || self.api.pods.iter().any(|pod| pod.deleting);
         self.user.has_no_way_back |= matches!(
             event,
             Event::MinorUpgrade
@@ -190,7 +192,7 @@ impl World {
         }
     }
 
-    fn upgrade(&mut self, from: &str, to: &str) {
+    pub fn upgrade(&mut self, from: &str, to: &str) {
         self.edit(&json!({"version": self.user.spec["version"].as_str().unwrap().replace(from, to)}));
     }
 
