@@ -1,5 +1,5 @@
-//! Deletes what is no longer needed (H-8): config Secrets that no pod uses, the record of a StatefulSet that has been
-//! replaced, the Service of a former type, and the objects of what has been switched off.
+//! Deletes what is no longer needed (H-8): config Secrets that no pod or rollback needs, the record of a StatefulSet that
+//! has been replaced, the Service of a former type, and the objects of what has been switched off.
 
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{Secret, Service};
@@ -11,8 +11,8 @@ use crate::cluster::model::facts::{SecretFact, Seen, ServiceFact, SetFact};
 use crate::cluster::objects::inventory::{self, AnyObject, Item, Kind, Part};
 use crate::cluster::rules::address::exposure::FORMER_SERVICE;
 use crate::cluster::rules::from_go::go_template;
-use crate::cluster::rules::storage::growth::Growth;
-use crate::cluster::rules::storage::replacement;
+use crate::cluster::rules::pods::rollback::LAST_GOOD;
+use crate::cluster::rules::storage::{growth::Growth, replacement};
 use crate::cluster::situation::Situation;
 
 pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
@@ -23,8 +23,10 @@ pub(super) fn prune(situation: &Situation<'_>) -> Vec<Effect<Action>> {
         && seen.ready() >= wanted.spec.effective_replicas()
         && seen.pods.iter().all(|pod| pod.fact.ready_since.is_some());
     if rolled_out {
+        let last_good = seen.control_plane.as_ref().and_then(|set| set.annotation(LAST_GOOD));
         let in_use = |name: &str| {
             situation.config_secret.as_deref() == Some(name)
+                || last_good.is_some_and(|template| template.contains(name))
                 || seen.pods.iter().any(|pod| pod.fact.config.as_deref() == Some(name))
         };
         let ours = |&secret: &&Seen<SecretFact>| {

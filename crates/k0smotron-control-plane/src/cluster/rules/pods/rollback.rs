@@ -128,15 +128,13 @@ pub fn gives_up_image(seen: &Observed, set: &Seen<SetFact>, next: &Value) -> boo
 
 /// Whether the spec still asks for a template that was rolled back.
 pub fn hides_a_mistake(seen: &Observed, wanted: &Wanted<'_>) -> bool {
-    let of_control_plane = inputs::control_plane(wanted, seen.source.digest());
-    [(&seen.etcd, inputs::etcd(wanted)), (&seen.control_plane, of_control_plane)].into_iter().any(
-        |(set, inputs)| {
-            let Some(set) = set else { return false };
-            let mut asked = Template::of(set);
-            asked.annotations.insert(INPUTS.to_owned(), inputs);
-            read::<Failed>(set, FAILED).is_some_and(|failed| failed.digest == digest(&asked))
-        },
-    )
+    let inputs = [inputs::etcd(wanted), inputs::control_plane(wanted, seen.source.digest())];
+    Set::BOTH.into_iter().zip(inputs).any(|(which, inputs)| {
+        let Some(set) = which.of(seen) else { return false };
+        let mut asked = Template::of(set);
+        asked.annotations.insert(INPUTS.to_owned(), inputs);
+        read::<Failed>(set, FAILED).is_some_and(|failed| failed.digest == digest(&asked))
+    })
 }
 
 /// Whether a quota admits the present pods once one of them has the template of this StatefulSet.
