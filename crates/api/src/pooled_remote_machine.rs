@@ -72,7 +72,8 @@ pub struct PooledHost {
     pub ssh_key_ref: SshKeyRef,
     /// Commands that run on the host when its RemoteMachine is deleted, instead of the built-in clean-up. If they
     /// leave k0s installed, or if the list is empty, the host stays out of the pool until this object gets the
-    /// annotation `k0smotron.io/mark-clean: "true"`.
+    /// annotation `k0smotron.io/mark-clean: "true"`. Commands that are added while the host is reserved run too, unless
+    /// its RemoteMachine has some.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub clean_up_commands: Option<Vec<String>>,
     /// How the host key of the SSH server is checked. `TrustOnFirstUse` (default): the first key is accepted, and a

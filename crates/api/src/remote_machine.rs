@@ -68,7 +68,8 @@ pub struct RemoteMachineSpec {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub ssh_key_ref: Option<SshKeyRef>,
     /// Commands that run on the host when this object is deleted, instead of the built-in clean-up. With an empty
-    /// list nothing is done on the host. If absent, the built-in clean-up runs.
+    /// list nothing is done on the host. If absent, those of its PooledRemoteMachine run, or else the built-in
+    /// clean-up, which undoes only k0s.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub clean_up_commands: Option<Vec<String>>,
     /// Provisions the host by a Job instead of the built-in SSH client.

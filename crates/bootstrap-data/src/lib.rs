@@ -29,4 +29,5 @@ pub use parse::{ParseError, parse};
 pub use posix::{quote_expanding, quote_posix, quote_systemd, shell};
 pub use script::{Phase, SCRIPT_NAME, SENTINEL, ScriptOptions, Step, with_bootstrap_script};
 pub use setup::{Argv, Command, Custom, File, NodeSetup, Permissions, PermissionsError, Rendering};
+pub use user_text::user_data_flaw;
 pub use variables::{uses_variables, with_variables};

@@ -2,6 +2,7 @@
 //! a MIME message, which the providers for Docker and KubeVirt cannot read.
 
 mod config;
+mod flaw;
 mod merged;
 
 use base64::Engine as _;
@@ -10,6 +11,7 @@ use pki::SecretBytes;
 
 use crate::{RenderError, jinja};
 pub(crate) use config::List;
+pub use flaw::user_data_flaw;
 pub(crate) use merged::Merged;
 
 /// The line between the parts. No line of our YAML begins like this, and the part of the user is base64 or was checked.

@@ -126,6 +126,18 @@ impl ClusterConfig {
         extra.map(|(name, value)| Flag { name, value: value.as_str() }).chain(raw)
     }
 
+    /// The value that the component of such a section gets for a flag. `rawArgs` come last, so they win.
+    pub fn flag(&self, section: &str, name: &str) -> Option<&str> {
+        let raw = self.get(&format!("{section}.rawArgs")).and_then(Value::as_array).map_or(&[][..], |it| it);
+        let of_raw = raw.iter().enumerate().rev().find_map(|(at, word)| {
+            match word.as_str()?.strip_prefix("--")?.strip_prefix(name)? {
+                "" => raw.get(at + 1)?.as_str().filter(|it| !it.starts_with('-')),
+                rest => rest.strip_prefix('='),
+            }
+        });
+        of_raw.or_else(|| self.get(&format!("{section}.extraArgs"))?.get(name)?.as_str())
+    }
+
     /// Sets the value at a dotted path under `spec`, and creates missing objects on the way.
     pub fn set(&mut self, path: &str, value: Value) {
         let nested = path.rsplit('.').fold(value, |inner, key| json!({ key: inner }));

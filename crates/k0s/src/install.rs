@@ -105,7 +105,7 @@ fn node_words(args: &NodeArgs<'_>, given: &[String], node: bool) -> Vec<String> 
 
 /// The value without a pair of quotes around it. Users needed such quotes for the Go implementation, where a shell
 /// reads the arguments.
-fn unquoted(value: &str) -> &str {
+pub(crate) fn unquoted(value: &str) -> &str {
     ['"', '\''].into_iter().find_map(|quote| value.strip_prefix(quote)?.strip_suffix(quote)).unwrap_or(value)
 }
 

@@ -5,8 +5,8 @@ use std::net::IpAddr;
 use cluster_api::cluster::ClusterNetwork;
 use serde_json::{Map, Value, json};
 
-use crate::ClusterConfig;
 use crate::config_fields::range;
+use crate::{ClusterConfig, ConfigError};
 
 /// The fields of `spec.network` that follow from the ranges of a Cluster.
 const FIELDS: [&str; 4] = ["podCIDR", "serviceCIDR", "dualStack", "primaryAddressFamily"];
@@ -71,6 +71,28 @@ impl Ranges {
         )
     }
 
+    /// A warning about the ranges of a Cluster that have no place among these. Replacing one in the k0s configuration is
+    /// the user's choice.
+    pub fn unused(&self, network: &ClusterNetwork) -> Option<String> {
+        let mut unused = Vec::new();
+        for (given, used) in [&network.pods, &network.services].into_iter().zip(self.effective()) {
+            let blocks = given.as_ref().map_or(&[][..], |it| &it.cidr_blocks);
+            unused.extend(blocks.iter().map(String::as_str).filter(|block| {
+                let is_alike = |other: &&String| other.contains(':') == block.contains(':');
+                let is_first = blocks.iter().find(is_alike).is_some_and(|it| it == block);
+                !used.iter().filter(is_alike).any(|it| is_first || it == block)
+            }));
+        }
+        (!unused.is_empty()).then(|| {
+            format!(
+                "the cluster does not use {} from spec.clusterNetwork of the Cluster, because k0s takes one range of each \
+                 IP family, and two families only if both pods and Services have them; remove that, or create the Cluster \
+                 with one IPv4 and one IPv6 range in each list",
+                unused.join(", ")
+            )
+        })
+    }
+
     /// A warning if `address`, which belongs to `owner`, is inside a range. Names are not resolved.
     pub fn overlap(&self, owner: &str, address: &str) -> Option<String> {
         let address = address.trim_matches(['[', ']']).parse().ok()?;
@@ -89,6 +111,15 @@ impl ClusterConfig {
     pub fn ranges(&self) -> Ranges {
         let found = |field: &str| Some((field.to_owned(), self.get(&format!("network.{field}"))?.clone()));
         Ranges(FIELDS.into_iter().filter_map(found).collect())
+    }
+
+    /// A warning if it has ranges for dual stack, and does not say whether that is enabled.
+    pub fn unused_second_family(&self) -> Option<ConfigError> {
+        let has = |field: &str| self.get(&format!("network.dualStack.{field}")).is_some_and(|it| *it != "");
+        ((has("IPv6podCIDR") || has("IPv6serviceCIDR")) && !has("enabled")).then(|| ConfigError {
+            path: "spec.network.dualStack.enabled".to_owned(),
+            why: "is not set, so the IPv6 ranges beside it are not used; remove them, or create the cluster with true".to_owned(),
+        })
     }
 
     /// See [`Ranges::keep_in`].
@@ -119,6 +150,25 @@ mod tests {
         let mut config = ranges(json!({"podCIDR": "10.244.0.0/16"})).as_config();
         assert!(config.keep_ranges(&running, &ranges(json!({})), &network));
         assert_eq!(config.ranges(), running);
+    }
+
+    #[test]
+    fn k0s41_a_range_without_a_place_is_named_but_not_one_that_the_user_replaces() {
+        let unused = |pods: Value, services: Value, own: Value| {
+            let network = json!({"pods": {"cidrBlocks": pods}, "services": {"cidrBlocks": services}});
+            let network = serde_json::from_value(network).unwrap();
+            let config =
+                crate::with_network(json!({"spec": {"network": own}}).as_object().unwrap(), &network);
+            Some(Ranges::of(&config.unwrap()).unused(&network)?.split(' ').nth(5)?.to_owned())
+        };
+        let (dual, single) = (|| json!(["10.1.0.0/16", "fd00::/108"]), || json!(["10.2.0.0/16"]));
+        assert_eq!(unused(dual(), single(), json!({})).unwrap(), "fd00::/108");
+        assert_eq!(unused(json!([]), dual(), json!({})).unwrap(), "fd00::/108");
+        assert_eq!(
+            unused(json!(["10.1.0.0/16", "10.3.0.0/16"]), single(), json!({})).unwrap(),
+            "10.3.0.0/16"
+        );
+        assert_eq!(unused(dual(), dual(), json!({"podCIDR": "10.9.0.0/16"})), None);
     }
 
     #[test]

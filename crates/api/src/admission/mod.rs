@@ -6,6 +6,7 @@
 mod backup;
 mod data_loss;
 mod limits;
+mod mounted_files;
 mod rules;
 
 use cluster_api::{Validate, ValidationError, shortened};
@@ -239,6 +240,86 @@ mod tests {
             let named =
                 ["args[0]", "args[1]", "downloadURL: $", "shellExpansion"].map(|it| warnings.contains(it));
             assert_eq!(named, [false, true, true, true], "{kind}: {warnings}");
+        }
+    }
+
+    /// What the object itself and its template are told.
+    fn warnings(kind: &str, spec: &serde_json::Value) -> [String; 2] {
+        [(kind.to_owned(), spec.clone()), (format!("{kind}Template"), json!({"template": {"spec": spec}}))]
+            .map(|(kind, spec)| {
+                let object = to_raw_value(&json!({"metadata": {"name": "c"}, "spec": spec})).unwrap();
+                let entry = ENTRIES.iter().find(|entry| entry.kind == kind).unwrap();
+                let verdict = entry.review(&object, None, Version::V1Beta2);
+                assert_eq!(verdict.refusals, []);
+                verdict.warnings.concat()
+            })
+    }
+
+    fn on_machines(config: &serde_json::Value) -> serde_json::Value {
+        let reference = json!({"apiGroup": "a", "kind": "ATemplate", "name": "a"});
+        json!({"k0sConfigSpec": config, "machineTemplate": {"infrastructureRef": reference}})
+    }
+
+    #[test]
+    fn c92_a_role_label_gets_a_warning_wherever_a_kubelet_runs() {
+        let label = "--labels=topology.kubernetes.io/zone=a,node-role.kubernetes.io/oven=true";
+        for (kind, spec, expected) in [
+            ("K0sWorkerConfig", json!({"args": [label]}), "spec.template.metadata.labels"),
+            (
+                "K0sControlPlane",
+                on_machines(&json!({"args": [label, "--enable-worker"]})),
+                "spec.machineTemplate.metadata",
+            ),
+        ] {
+            for text in warnings(kind, &spec) {
+                let named =
+                    ["\"node-role.kubernetes.io/oven\"", expected, "zone"].map(|it| text.contains(it));
+                assert_eq!(named, [true, true, false], "{text}");
+            }
+        }
+        assert_eq!(warnings("K0sControlPlane", &on_machines(&json!({"args": [label]}))), ["", ""]);
+    }
+
+    #[test]
+    fn h110_a_mounted_file_that_is_read_once_gets_a_warning() {
+        let mounts =
+            json!([{"path": "/etc/a/", "configMap": {"name": "a"}}, {"path": "/etc/a/b", "emptyDir": {}}]);
+        for (api, is_stale) in [
+            (json!({"extraArgs": {"audit-policy-file": "/etc/a/rules.yaml"}}), true),
+            (json!({"rawArgs": ["--token-auth-file", "/etc/a/tokens"]}), true),
+            (json!({"extraArgs": {"audit-policy-file": "/etc/a/b/rules.yaml"}}), false),
+            (json!({"extraArgs": {"audit-policy-file": "/etc/ab/rules.yaml"}}), false),
+            (json!({"extraArgs": {"authorization-config": "/etc/a/rules.yaml"}}), false),
+        ] {
+            let spec = json!({"mounts": mounts, "k0sConfig": {"spec": {"api": api}}});
+            let alone =
+                review_of_cluster(&json!({"metadata": {"name": "c"}, "spec": spec})).warnings.concat();
+            for text in warnings("K0smotronControlPlane", &spec).into_iter().chain([alone]) {
+                assert_eq!(
+                    text.contains("mounts[0]") && text.contains("restart-at"),
+                    is_stale,
+                    "{api}: {text}"
+                );
+            }
+        }
+    }
+
+    #[test]
+    fn k0s40_admission_names_the_node_mask_only_where_it_is_sure_and_not_set_right() {
+        let dual = |range| json!({"dualStack": {"enabled": true, "IPv6podCIDR": range, "IPv6serviceCIDR": "fd01::/108"}});
+        for (spec, is_named) in [
+            (json!({"network": {"podCIDR": "10.1.0.0/25"}}), true),
+            (json!({"network": dual("fd00::/120")}), true),
+            (json!({"network": dual("fd00::/56")}), false),
+            (json!({"controllerManager": {"extraArgs": {"node-cidr-mask-size-ipv6": "64"}}}), false),
+        ] {
+            let hosted = warnings("K0smotronControlPlane", &json!({"k0sConfig": {"spec": spec}}));
+            for text in hosted
+                .into_iter()
+                .chain(warnings("K0sControlPlane", &on_machines(&json!({"k0s": {"spec": spec}}))))
+            {
+                assert_eq!(text.contains("extraArgs.node-cidr-mask-size"), is_named, "{spec}: {text}");
+            }
         }
     }
 

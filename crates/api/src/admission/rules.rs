@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use cluster_api::{Validate, ValidationError};
-use k0s::{UpgradeBlocked, UpgradeFacts, Version};
+use k0s::{Role, UpgradeBlocked, UpgradeFacts, Version};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::ResourceExt as _;
 
-use super::{Admitted, data_loss};
+use super::{Admitted, data_loss, mounted_files};
 use crate::defaults::{K0S_VERSION, KineSource, PersistenceType};
 use crate::hosted::{HostedControlPlaneSpec, StorageType};
 use crate::join_token_request::JoinRole;
@@ -54,6 +54,7 @@ fn hosted(
     let mut all = Vec::from_iter(without_suffix(spec.wanted_version(), '-'));
     all.extend(spec.former_service_advice(annotations));
     all.extend(spec.config_advice(stage));
+    all.extend(mounted_files::warnings(spec));
     match spec.kine_source() {
         _ if spec.storage_type() != StorageType::Kine => {}
         KineSource::Inline(_) => all.push(
@@ -111,8 +112,11 @@ impl Admitted for K0sWorkerConfig {
             self.spec.host().ignored_field("spec"),
             self.spec.host().experimental("spec"),
         ];
-        let all = all.iter().flatten().map(ToString::to_string).chain(self.spec.host().unexpanded("spec"));
-        all.chain(self.spec.host().drop_in_advice("spec")).collect()
+        all.iter()
+            .flatten()
+            .map(ToString::to_string)
+            .chain(self.spec.host().advice("spec", Role::Worker))
+            .collect()
     }
 }
 
@@ -132,8 +136,7 @@ impl Admitted for K0sControlPlane {
         let ignored = spec.k0s_config_spec.host().ignored_field("spec.k0sConfigSpec");
         let others =
             [spec.warning(), from_registry, ignored].into_iter().flatten().map(|advice| advice.to_string());
-        let others = others.chain(spec.k0s_config_spec.host().unexpanded("spec.k0sConfigSpec"));
-        let others = others.chain(spec.k0s_config_spec.host().drop_in_advice("spec.k0sConfigSpec"));
+        let others = others.chain(spec.k0s_config_spec.host().advice("spec.k0sConfigSpec", Role::Controller));
         without_suffix(spec.wanted_version(), '+')
             .into_iter()
             .chain(spec.config_warnings().iter().map(ToString::to_string))
@@ -213,8 +216,7 @@ impl Admitted for K0sControlPlaneTemplate {
         let security = template_advice(&spec.into());
         let (spec, path) = (&spec.k0s_config_spec, "spec.template.spec.k0sConfigSpec");
         let mut all = spec.check_config(path, version, ConfigStage::Template).advice();
-        all.extend(spec.host().unexpanded(path));
-        all.extend(spec.host().drop_in_advice(path));
+        all.extend(spec.host().advice(path, Role::Controller));
         all.extend(security);
         all
     }
@@ -228,7 +230,8 @@ impl Admitted for K0smotronControlPlaneTemplate {
             return Vec::new();
         };
         spec.config_advice(ConfigStage::Template)
-            .iter()
+            .into_iter()
+            .chain(mounted_files::warnings(spec))
             .map(|advice| format!("spec.template.{advice}"))
             .chain(template_advice(&spec.into()))
             .collect()
@@ -245,7 +248,7 @@ impl Admitted for crate::K0sWorkerConfigTemplate {
         let experimental = spec.clone().filter_map(|spec| Some(spec.host().experimental(path)?.to_string()));
         let addresses =
             spec.clone().flat_map(|spec| crate::validation::node_address::errors(path, spec.host()));
-        spec.flat_map(|spec| spec.host().unexpanded(path).into_iter().chain(spec.host().drop_in_advice(path)))
+        spec.flat_map(|spec| spec.host().advice(path, Role::Worker))
             .chain(experimental)
             .chain(addresses.map(|it| it.to_string()))
             .collect()

@@ -2,6 +2,7 @@
 
 use bootstrap_data::IgnitionOptions;
 use cluster_api::ValidationError;
+use k0s::RefusedLabel;
 
 use crate::{
     controller_config::K0sConfigSpec,
@@ -105,6 +106,50 @@ impl<'a> HostSpec<'a> {
             .map(warning)
             .chain(unsplit)
             .collect()
+    }
+
+    /// The advice of admission about `args`, `downloadURL` and `files`. `spec` is the path of the spec.
+    pub(crate) fn advice(&self, spec: &str, role: k0s::Role) -> Vec<String> {
+        let labels = Self::label_advice(spec, role, &self.words());
+        self.unexpanded(spec).into_iter().chain(self.drop_in_advice(spec)).chain(labels).collect()
+    }
+
+    /// A warning for each label among these arguments on which the kubelet exits. `spec` is the path of the spec.
+    pub fn label_advice(spec: &str, role: k0s::Role, words: &[String]) -> Vec<String> {
+        let is_worker = role == k0s::Role::Worker;
+        let labels = if is_worker {
+            "spec.template.metadata.labels of the MachineDeployment"
+        } else {
+            "spec.machineTemplate.metadata.labels of the K0sControlPlane"
+        };
+        let advice = |label| {
+            let (name, why) = match label {
+                RefusedLabel::OfMachine(name) => (
+                    name,
+                    format!(
+                        "which it may not set itself; move it to the Machine's labels ({labels}), from which Cluster API \
+                         copies it to the Node"
+                    ),
+                ),
+                RefusedLabel::Reserved(name) => (
+                    name,
+                    "whose domain Kubernetes reserves; use a domain of your own, or node.kubernetes.io".to_owned(),
+                ),
+                RefusedLabel::Malformed(name) => (
+                    name,
+                    "whose name or value is invalid; use up to 63 letters, digits, '-', '_' and '.', with a letter or \
+                     digit at both ends"
+                        .to_owned(),
+                ),
+            };
+            format!(
+                "{spec}.args: the kubelet exits on the label {:?}, {why}",
+                cluster_api::shortened(&name, 320)
+            )
+        };
+        let refused =
+            if is_worker || k0s::is_workerish(words) { k0s::refused_labels(words) } else { Vec::new() };
+        refused.into_iter().take(ValidationError::MOST).map(advice).collect()
     }
 
     /// What the arguments and the inline files tell about a host.

@@ -70,7 +70,9 @@ pub struct HostedControlPlaneSpec {
     /// Volumes with manifests that k0s applies in the cluster. They are mounted at `/var/lib/k0s/manifests/<name>`.
     #[serde(default, deserialize_with = "decode::quantities", skip_serializing_if = "Vec::is_empty")]
     pub manifests: Vec<Volume>,
-    /// Additional volumes of the control plane pods.
+    /// Additional volumes of the control plane pods. A changed ConfigMap or Secret restarts no pod, and the API server
+    /// reads most files only when it starts, so set the annotation `k0smotron.io/restart-at` afterwards. For an audit
+    /// policy, use `audit`.
     #[serde(default, deserialize_with = "decode::quantities", skip_serializing_if = "Vec::is_empty")]
     pub mounts: Vec<Mount>,
     /// Additional flags of `k0s controller`. Each item is split into words as a shell does it, but nothing is

@@ -202,6 +202,11 @@ reasons! {
             next: "The running ranges stay, and the rest of the spec is followed.",
             remedy: "Put the ranges from the message into spec.clusterNetwork of the Cluster.",
         }
+        RANGE_NOT_USED "RangeNotUsed" {
+            meaning: "The Cluster has a pod or Service range that k0s cannot take.",
+            next: "The cluster runs without that range.",
+            remedy: "Remove it, or create the Cluster with one IPv4 and one IPv6 range for both pods and Services.",
+        }
         ADDRESS_IN_RANGE "AddressInRange" {
             meaning: "The endpoint has an address inside the pod or Service range.",
             next: "Nothing is held back, but nodes may lose their route to that address.",

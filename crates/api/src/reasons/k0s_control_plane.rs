@@ -689,6 +689,11 @@ reasons! {
             next: "The Machines keep their label.",
             remedy: "Select by the existence of the label, or set it in spec.machineTemplate.metadata.labels.",
         }
+        RANGE_NOT_USED "RangeNotUsed" {
+            meaning: "The Cluster has a pod or Service range that k0s cannot take.",
+            next: "The cluster runs without that range.",
+            remedy: "Remove it, or create the Cluster with one IPv4 and one IPv6 range for both pods and Services.",
+        }
         ADDRESS_IN_RANGE "AddressInRange" {
             meaning: "The endpoint or a controller has an address inside the pod or Service range.",
             next: "Nothing is held back, but nodes may lose their route to that address.",

@@ -58,6 +58,12 @@ reasons! {
             remedy: "Clean the host, for example with `sh /var/lib/k0smotron/clean-up.sh` as root, then set \
                      the annotation k0smotron.io/mark-clean: \"true\".",
         }
+        BOOTSTRAP_NOT_UNDONE "BootstrapNotUndone" {
+            meaning: "The host has run bootstrap data without k0s, such as kubeadm's, and no cleanUpCommands have undone that.",
+            next: "The host stays in the pool, and the next RemoteMachine gets it as it is.",
+            remedy: "Reset the host, set the annotation k0smotron.io/mark-clean: \"true\", and add \
+                     spec.machine.cleanUpCommands for the next time.",
+        }
         UNVERIFIED "Unverified" {
             meaning: "No clean-up has failed, but k0s may still be on the host; the message tells why.",
             next: "No RemoteMachine gets the host.",

@@ -116,6 +116,11 @@ reasons! {
             next: "The controller extends the token as soon as the workload cluster answers.",
             remedy: "",
         }
+        ENDPOINT_CHANGED "EndpointChanged" {
+            meaning: "The token of a worker leads to a former endpoint of the Cluster, and the worker has not joined.",
+            next: "The data stays as it is, so the host joins only if that address works.",
+            remedy: "Replace the Machine. For a MachinePool, have the data made again, as the message says.",
+        }
     }
 
     condition version_matches "VersionMatches" {
@@ -158,6 +163,16 @@ reasons! {
             meaning: "An item of args, or downloadURL, has a variable or a command substitution that stays text.",
             next: "The host gets the text as it is.",
             remedy: "Set shellExpansion to true and replace the Machine, or set it to false if you mean the text.",
+        }
+        LABEL_REFUSED "LabelRefused" {
+            meaning: "The field args gives the kubelet a label that it may not set, or a malformed one.",
+            next: "The kubelet exits, so no Node appears.",
+            remedy: "Move a role to the labels of the Machine, or correct the label. Then replace the Machine.",
+        }
+        USER_DATA_INVALID "UserDataInvalid" {
+            meaning: "The cloud-config in customUserDataRef is not YAML that the host can read.",
+            next: "A host with cloud-init skips it, and a RemoteMachine refuses the bootstrap data.",
+            remedy: "Correct the line that the message names, and replace the Machine.",
         }
         NODE_ADDRESS_MISSING "NodeAddressMissing" {
             meaning: "The Cluster has two address families, and nothing gives the kubelet an address of each.",

@@ -40,6 +40,24 @@ impl ConfigFindings {
         }
     }
 
+    /// `field` is the path of the configuration. What the manager sets right is not reported.
+    fn add_ranges(
+        &mut self,
+        stage: ConfigStage,
+        field: &str,
+        config: &ClusterConfig,
+        version: &Version,
+        arguments: &[String],
+    ) {
+        let mut fitted = config.clone();
+        fitted.fit_node_ranges(version, arguments);
+        let is_complete = stage == ConfigStage::Complete;
+        let problem = fitted.node_range_problem(version, arguments, is_complete);
+        for error in problem.into_iter().chain(config.unused_second_family().filter(|_| is_complete)) {
+            self.add(stage, Flaw::Doubt, format!("{field}.{}", error.path), &error.why);
+        }
+    }
+
     /// All of them as warnings of admission.
     pub(crate) fn advice(&self) -> Vec<String> {
         let errors = self.errors.iter().map(|error| format!("{error}; otherwise this spec is not followed"));
@@ -75,6 +93,7 @@ impl HostedControlPlaneSpec {
                 found.add(stage, flaw, format!("spec.k0sConfig.{}", error.path), &error.why);
             }
         }
+        found.add_ranges(stage, "spec.k0sConfig", config, version, &flags);
         found.errors.extend(Secured::from(self).errors_in_patched(config));
         for (path, remedy) in replaced {
             found.add(
@@ -198,6 +217,7 @@ impl K0sConfigSpec {
                 _ => found.add(stage, flaw, path, &error.why),
             }
         }
+        found.add_ranges(stage, &format!("{spec}.k0s"), &config, &version.completed(), &self.words());
         if self.k0s.is_some() && reads_another {
             let why =
                 format!("is written to {ours}, but k0s starts with the file that --config names in args");
