@@ -17,7 +17,9 @@ pub use steps::{of_step, of_trouble};
 use crate::model::annotations::{PAUSE_ROLLOUT, RETRY_JOIN, SKIP_LEAVE};
 use crate::model::{Observed, OwnMachine, annotations};
 use crate::rules::outage::why_unknown;
-use crate::rules::{certificates, endpoint, health_paths, in_place, obstacles, refused, up_to_date};
+use crate::rules::{
+    certificates, endpoint, health_paths, in_place, late_endpoint, obstacles, refused, up_to_date,
+};
 
 /// k0s gives up a join after four minutes, so after this time users are told what may have happened.
 pub const SLOW_JOIN: SignedDuration = SignedDuration::from_mins(5);
@@ -77,6 +79,8 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
              if nobody needs that data, replace the Cluster with a new one"
                 .to_owned(),
         ),
+        Cause::Joining(name) if let Some(why) = corrected_too_late(observed, name) => (reasons::WAITING_FOR_JOIN, why),
+        Cause::NeverJoined(name) if let Some(why) = corrected_too_late(observed, name) => (reasons::NEVER_JOINED, why),
         Cause::Joining(name) => {
             let mut parts = vec![format!("waiting for Machine {name} to join{}", about(name, &|it| start(observed, it)))];
             if let Some(machine) = observed.machine(name) {
@@ -294,6 +298,23 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
 fn differences(observed: &Observed, name: &str) -> String {
     let mut all = observed.machines.iter().zip(up_to_date::compare(observed));
     all.find(|(it, _)| it.name() == name).map(|(_, found)| found.differences().join("; ")).unwrap_or_default()
+}
+
+/// A first controller that may have started gets its time to join, although the user may have corrected what keeps it
+/// from that (I-40).
+fn corrected_too_late(observed: &Observed, name: &str) -> Option<String> {
+    let machine = observed
+        .machine(name)
+        .filter(|it| !observed.is_founded() && it.can_join() && observed.machines.len() == 1)?;
+    let why = late_endpoint::advice(observed).or_else(|| {
+        let changes = Some(differences(observed, name)).filter(|it| !it.is_empty())?;
+        Some(format!(
+            "Machine {name} got its bootstrap data before the spec changed, and keeps the former values ({changes}); \
+             delete the Machine if it cannot start with them, which discards whatever was stored in it"
+        ))
+    })?;
+    let state = start(observed, machine).map(|it| format!("; it has not joined: {it}")).unwrap_or_default();
+    Some(why + &state)
 }
 
 /// Whether a Machine should have joined by now.

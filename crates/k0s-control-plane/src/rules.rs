@@ -11,6 +11,7 @@ pub mod health_paths;
 pub mod in_place;
 pub mod keyring;
 pub mod label;
+pub mod late_endpoint;
 pub mod machine_template;
 pub mod objects;
 pub mod obstacles;

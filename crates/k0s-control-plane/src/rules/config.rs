@@ -18,12 +18,24 @@ impl Desired {
         let machines = &observed.machines;
         let gets_settings = machines.is_empty() || machines.iter().any(|it| it.has(ENDPOINT_SETTINGS));
         Self::with(observed, observed.object.spec.k0s_version().filter(|_| gets_settings))
+            .map(|it| it.with_node_mask(observed))
     }
 
     /// For a Machine that exists. It is not outdated just because a newer k0s or manager would give it more settings.
     pub fn of_existing(observed: &Observed, machine: &OwnMachine) -> Option<Self> {
         observed.desired.as_ref()?;
-        Self::with(observed, machine.annotation(ENDPOINT_SETTINGS).and_then(|version| version.parse().ok()))
+        let plain = Self::with(
+            observed,
+            machine.annotation(ENDPOINT_SETTINGS).and_then(|version| version.parse().ok()),
+        )?;
+        let flags = |config: &ClusterConfig| config.get("controllerManager").cloned();
+        let lacks_mask = machine.k0s_config().is_some_and(|it| flags(it) == flags(&plain.config));
+        Some(if lacks_mask { plain } else { plain.with_node_mask(observed) })
+    }
+
+    fn with_node_mask(mut self, observed: &Observed) -> Self {
+        self.config.fit_node_ranges(&self.version, &observed.object.spec.k0s_config_spec.words());
+        self
     }
 
     fn with(observed: &Observed, settings_for: Option<Version>) -> Option<Self> {
@@ -139,6 +151,6 @@ pub fn port_warning(observed: &Observed) -> Option<Event> {
 
 /// Settings that have no effect, or that could not be checked.
 pub fn doubts(observed: &Observed) -> Option<Event> {
-    let warnings = observed.object.spec.config_warnings();
+    let warnings = ValidationError::merge(observed.object.spec.config_warnings(), ranges::problems(observed));
     (!warnings.is_empty()).then(|| Event::warning(events::CONFIG_WARNING, ValidationError::join(&warnings)))
 }

@@ -116,7 +116,7 @@ pub fn advice(observed: &Observed) -> Option<String> {
 }
 
 /// The host of `host`, `host:port` or `[host]:port`, in one spelling.
-fn host_of(address: &str) -> String {
+pub fn host_of(address: &str) -> String {
     let bare = |text: &str| Some(text.trim_matches(['[', ']']).parse::<IpAddr>().ok()?.to_string());
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host);
     bare(address).or_else(|| bare(host)).unwrap_or_else(|| host.to_ascii_lowercase())

@@ -11,7 +11,7 @@ use serde_json::json;
 
 use crate::model::annotations::{CONFIG, CONFIG_HASH, CREATED_FROM, TUNNEL};
 use crate::model::{Desired, Observed, OwnMachine, annotations, kept};
-use crate::rules::{content, in_place, keyring, server_files, tunnel};
+use crate::rules::{content, in_place, keyring, late_endpoint, server_files, tunnel};
 
 /// A later release that compares in another way uses another prefix, and then the two do not misread each other.
 const HASH_FORMAT: &str = "v1:";
@@ -125,6 +125,7 @@ fn with_spec(observed: &Observed, machine: &OwnMachine, hash: &str, has_other_tu
     if !found.unknown && has_other_tunnel {
         found.others.push("spec.k0sConfigSpec.tunneling has changed".to_owned());
     }
+    found.others.extend(late_endpoint::change(observed, machine));
     found.others.extend(server_files::audit_change(observed, machine));
     let includes_local = spec.rollout.as_ref().and_then(|it| it.include_node_local_config) == Some(true);
     if includes_local && has_drifted(observed, machine) {

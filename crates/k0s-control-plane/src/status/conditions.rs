@@ -14,7 +14,9 @@ use super::{Report, problem, works};
 use crate::messages::{is_slow, lost_quorum, of_cause, restoring};
 use crate::model::OwnMachine;
 use crate::rules::outage::why_unknown;
-use crate::rules::{adoption, endpoint, keyring, ranges, recovery, refused, tunnel, up_to_date};
+use crate::rules::{
+    adoption, endpoint, keyring, late_endpoint, ranges, recovery, refused, tunnel, up_to_date,
+};
 use crate::upkeep;
 
 /// A condition that has the `usual` status and reason unless there is a message.
@@ -202,8 +204,10 @@ impl Report<'_> {
 
     fn synced(&self) -> Condition {
         let observed = self.observed;
-        if let Some(advice) = endpoint::advice(observed) {
-            return Condition::new(synced::TYPE, false, synced::ENDPOINT_MOVED, advice);
+        let moved = |advice| Condition::new(synced::TYPE, false, synced::ENDPOINT_MOVED, advice);
+        let late = late_endpoint::advice(observed);
+        if let Some(advice) = endpoint::advice(observed).or(late.clone().filter(|_| !observed.is_founded())) {
+            return moved(advice);
         }
         let notice = ranges::kept(observed).map(k0s::Ranges::notice);
         let in_sync = unless(synced::TYPE, (true, synced::SYNCED), (true, synced::RANGES_KEPT), notice);
@@ -220,6 +224,9 @@ impl Report<'_> {
         }
         if up_to_date::is_dynamic(observed) && !observed.push.is_applied(&digest) {
             return Condition::new(synced::TYPE, false, synced::PENDING, "");
+        }
+        if let Some(advice) = late {
+            return moved(advice);
         }
         let drifted = self.those(|machine| up_to_date::has_drifted(observed, machine)).map(|names| {
             format!(

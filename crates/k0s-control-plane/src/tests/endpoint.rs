@@ -185,3 +185,59 @@ fn k0s7_a_virtual_address_is_never_combined_with_what_k0s_refuses() {
         assert!(errors.contains(part), "{errors}");
     }
 }
+
+/// The first controller has its data, and perhaps a host, and has never answered.
+fn founding(has_started: bool) -> Observed {
+    let mut observed = with_spec(1, json!({"replicas": 1}));
+    observed.workload = Reach::No("refused".into());
+    let now = observed.now.to_string();
+    let first = machine(&mut observed, 0);
+    first.annotations_mut().remove(JOINED_AT);
+    first.spec.bootstrap.data_secret_name = Some("m0".into());
+    if has_started {
+        first.annotations_mut().insert(crate::model::annotations::JOINING_SINCE.into(), now);
+        set_address(&mut observed, 0, "192.0.2.5");
+    }
+    observed
+}
+
+#[test]
+fn i40_a_first_controller_for_a_former_endpoint_is_replaced_only_if_it_cannot_have_started() {
+    let mut idle = founding(false);
+    assert_eq!(plan(&idle).effects, []);
+    move_to(&mut idle, "192.0.2.1");
+    assert!(matches!(plan(&idle).effects[..], [Effect::Delete { .. }]), "{}", plan(&idle).message);
+
+    let mut started = founding(true);
+    assert_eq!(warning(&started, "EndpointMoved"), None);
+    move_to(&mut started, "192.0.2.1");
+    for _ in ["at once", "after its time to join"] {
+        assert_eq!(plan(&started).effects, []);
+        assert!(warning(&started, "EndpointMoved").unwrap().contains("delete the Machine"));
+        assert_says(&started, "set up for lb and keeps that, but the endpoint is now 192.0.2.1:6443");
+        started.now += jiff::SignedDuration::from_hours(1);
+    }
+    move_to(&mut started, "lb");
+    assert_eq!(warning(&started, "EndpointMoved"), None);
+}
+
+#[test]
+fn i40_a_first_controller_that_answers_at_the_corrected_endpoint_is_reported_and_stays() {
+    for (host, remedy) in [("192.0.2.1", "spec.rollout.after"), ("192.0.2.5", "create the Cluster again")] {
+        let mut observed = with_spec(1, json!({"replicas": 1}));
+        set_address(&mut observed, 0, "192.0.2.5");
+        move_to(&mut observed, host);
+        observed.push.applied = crate::upkeep::config_digest(&observed);
+        assert_eq!(plan(&observed).effects, []);
+        assert!(warning(&observed, "EndpointMoved").unwrap().contains(remedy));
+    }
+    assert_eq!(crate::rules::late_endpoint::advice(&moving(1)), None, "a move has other steps");
+}
+
+#[test]
+fn i40_a_first_controller_is_said_to_keep_a_former_node_address() {
+    let mut observed = founding(true);
+    edit(&mut observed, json!({"k0sConfigSpec": {"nodeAddress": {"ipv4": ["eth1"]}}}));
+    assert_eq!(plan(&observed).effects, []);
+    assert_says(&observed, "keeps the former values (spec.k0sConfigSpec has changed); delete the Machine");
+}

@@ -57,3 +57,44 @@ fn k0s32_an_endpoint_inside_a_range_is_named_and_holds_nothing_up() {
     assert!(warning(&observed, "AddressInRange").unwrap().contains("192.168.1.5 of the endpoint"));
     assert!(plan(&observed).message.starts_with("creating Machine"));
 }
+
+fn with_ranges(mut observed: Observed, pods: &Value, services: &Value) -> Observed {
+    let network = json!({"pods": {"cidrBlocks": pods}, "services": {"cidrBlocks": services}});
+    edit_cluster(&mut observed, json!({ "clusterNetwork": network }));
+    observed
+}
+
+#[test]
+fn k0s40_the_ranges_of_the_cluster_get_a_node_mask_or_a_warning() {
+    let (wide, services) = (json!(["10.244.0.0/16", "fd4b:e::/56"]), json!(["10.96.0.0/12", "fd4b:f::/112"]));
+    let observed = with_ranges(with_controllers(0), &wide, &services);
+    let flags = &next_config(&observed)["k0s"]["spec"]["controllerManager"]["extraArgs"];
+    assert_eq!(*flags, json!({"node-cidr-mask-size-ipv6": "64"}));
+    assert_eq!((warning(&observed, "ConfigWarning"), warning(&observed, "RangeNotUsed")), (None, None));
+    let narrow = with_ranges(with_controllers(0), &json!(["10.244.0.0/25"]), &json!([]));
+    assert!(warning(&narrow, "ConfigWarning").unwrap().contains("extraArgs.node-cidr-mask-size: "));
+    let dropped = with_ranges(with_controllers(0), &wide, &json!([]));
+    assert!(warning(&dropped, "RangeNotUsed").unwrap().contains("does not use fd4b:e::/56 from"));
+}
+
+#[test]
+fn k0s40_a_controller_without_the_node_mask_gets_it_dynamically_and_is_never_replaced_for_it() {
+    let dual = json!({"enabled": true, "IPv6podCIDR": "fd00::/56", "IPv6serviceCIDR": "fd01::/108"});
+    for is_dynamic in [true, false] {
+        let spec = json!({"args": [format!("--enable-dynamic-config={is_dynamic}")], "k0s": {"spec": {"network": {"dualStack": dual}}}});
+        let mut observed =
+            with_spec(3, json!({"rollout": {"includeNodeLocalConfig": true}, "k0sConfigSpec": spec}));
+        for machine in &mut observed.machines {
+            let file = &mut Arc::make_mut(machine.config.as_mut().unwrap()).fact.k0s;
+            let mut former = file.take().unwrap().to_value();
+            former["spec"].as_object_mut().unwrap().shift_remove("controllerManager").unwrap();
+            *file = k0s::ClusterConfig::from_user(Some(&former)).ok();
+        }
+        assert_eq!(plan(&observed).step, "Settled");
+        assert!(observed.desired.as_ref().unwrap().config.dynamic_part()["controllerManager"].is_object());
+        assert_eq!(
+            warning(&observed, "ConfigWarning").is_some_and(|it| it.contains("mask-size-ipv6")),
+            !is_dynamic
+        );
+    }
+}

@@ -1,4 +1,5 @@
-//! A running cluster keeps its ranges (K0S-31), and an endpoint inside them gets a warning (K0S-32).
+//! A running cluster keeps its ranges (K0S-31). An endpoint inside them gets a warning (K0S-32), and so does a range
+//! that is not used (K0S-41).
 
 use api::reasons::cluster::reconciled;
 use api::reasons::control_plane::events;
@@ -42,7 +43,13 @@ pub fn warnings(observed: &Observed) -> impl Iterator<Item = Event> {
     let (config, kept) = config(observed);
     let ranges = Ranges::of(&config.unwrap_or_default());
     let overlap = observed.endpoint().and_then(|it| ranges.overlap("the endpoint", &it.host));
-    [(events::RANGES_KEPT, kept.map(Ranges::notice)), (events::ADDRESS_IN_RANGE, overlap)]
-        .into_iter()
-        .filter_map(|(reason, why)| Some(Event { publish: PublishWhen::New, ..Event::warning(reason, why?) }))
+    let network = observed.cluster.as_ref().and_then(|it| it.network.as_ref());
+    let unused = network.filter(|_| kept.is_none()).and_then(|it| ranges.unused(it));
+    [
+        (events::RANGES_KEPT, kept.map(Ranges::notice)),
+        (events::RANGE_NOT_USED, unused),
+        (events::ADDRESS_IN_RANGE, overlap),
+    ]
+    .into_iter()
+    .filter_map(|(reason, why)| Some(Event { publish: PublishWhen::New, ..Event::warning(reason, why?) }))
 }

@@ -453,6 +453,7 @@ fn k0s31_other_ranges_of_the_cluster_change_nothing_that_runs() {
         (hosted.spec, warnings.concat())
     };
     assert_eq!(apply(&["10.0.0.0/16"], &["wrong"], "InvalidSpec").1, "AddressInRange");
+    assert_eq!(apply(&["10.244.0.0/16", "fd00::/56"], &["10.96.0.0/12"], "InvalidSpec").1, "RangeNotUsed");
     let (pods, services) = (["192.168.0.0/16", "fd00::/56"], ["10.128.0.0/12", "fd01::/108"]);
     let first = apply(&pods, &services, "Reconciled");
     assert_eq!(first.1, "", "a refused range can be corrected");

@@ -112,7 +112,7 @@ pub struct Wanted<'a> {
     pub script: Option<String>,
     /// The stamp of the encryption keys. It follows their Secret, so that no former spec brings back former keys.
     pub keys: Option<String>,
-    /// The user's k0s configuration.
+    /// The user's k0s configuration, with a node mask if its pod range needs one.
     pub config: k0s::ClusterConfig,
     /// The name of the data volume, which is also that of its PVC.
     pub data_name: String,
@@ -185,7 +185,8 @@ impl<'a> Wanted<'a> {
         let config = config(spec).map_err(|error| errors.push(error)).ok();
         let source = if running.source_in_pod { Source::InPod(String::new()) } else { Source::None };
         let data_name = data_name(spec, &names);
-        let Some(config) = config.filter(|_| errors.is_empty()) else { return Err(errors) };
+        let Some(mut config) = config.filter(|_| errors.is_empty()) else { return Err(errors) };
+        config.fit_node_ranges(&version, &flags);
         let own_proxy = routing.and_then(|routing| routing.proxy?.image.clone()).filter(|it| !it.is_empty());
         let proxy_image = own_proxy.unwrap_or_else(|| config.in_repository(&operator.image(PROXY_IMAGE)));
         let monitoring_images = spec.monitoring_images().map(|[prometheus, proxy]| {

@@ -73,7 +73,13 @@ pub fn patched(
         k0s::ClusterConfig::from_user(Some(&patched)).map_err(|error| invalid(error.to_string()))?;
     // k0s takes the rest from the workload cluster, where it follows `k0sConfig`.
     let (own, theirs) = (wanted.config.cut(&k0s::STATIC).rest, patched.cut(&k0s::STATIC).rest);
-    if let Some((field, _)) = theirs.iter().find(|(field, value)| own.get(*field) != Some(value)) {
+    // A patch that repeats `k0sConfig` lacks the node mask that `own` may have got.
+    let given = k0s::ClusterConfig::from_user(Some(&json!(wanted.spec.k0s_config)))
+        .map(|it| it.spec())
+        .unwrap_or_default();
+    let is_changed =
+        |(field, value): &(&String, &Value)| [&own, &given].iter().all(|it| it.get(*field) != Some(value));
+    if let Some((field, _)) = theirs.iter().find(is_changed) {
         return Err(error(format!("cannot change spec.{field} of k0s; use spec.k0sConfig")));
     }
     // The probes of the pod depend on these flags.

@@ -306,3 +306,22 @@ fn h41_the_audit_sidecar_can_be_resized_but_the_log_cannot_be_bypassed() {
         assert_eq!(message.contains("--config must stay"), is_refused, "{message}");
     }
 }
+
+#[test]
+fn k0s40_the_node_mask_restarts_no_pod_and_survives_a_patch_that_lacks_it() {
+    use crate::cluster::objects::config::dynamic_part;
+    let dual = json!({"enabled": true, "IPv6podCIDR": "fd00::/56", "IPv6serviceCIDR": "fd01::/108"});
+    let spec =
+        |flags: Value| json!({"network": {"dualStack": dual}, "controllerManager": {"extraArgs": flags}});
+    let with = |flags| new(&format!("k0sConfig: {}", json!({"spec": spec(flags)})));
+    let seen = with(json!({"v": "2"}));
+    let (pushed, _) = dynamic_part(&super::world::wanted(&seen));
+    assert_eq!(pushed["controllerManager"]["extraArgs"], json!({"v": "2", "node-cidr-mask-size-ipv6": "64"}));
+    let unfitted = with(json!({"v": "2", "allocate-node-cidrs": "false"}));
+    assert_eq!(applied(&seen, SET), applied(&unfitted, SET));
+
+    let text = json!({"spec": spec(json!({"v": "2"}))}).to_string();
+    let content = json!({"data": {"K0SMOTRON_K0S_YAML": text}});
+    let seen = patched(seen, ("ConfigMap", "cluster-config"), "merge", &content);
+    assert_eq!(crate::cluster::validation::errors(&seen), []);
+}
