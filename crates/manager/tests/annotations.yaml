@@ -266,6 +266,7 @@ records:
 - k0smotron.io/authorities
 - k0smotron.io/authority-digests
 - k0smotron.io/bootstrap-inputs
+- k0smotron.io/bootstrap-not-undone
 - k0smotron.io/clean-up
 - k0smotron.io/cluster
 - k0smotron.io/cluster-spec-hash
@@ -292,6 +293,7 @@ records:
 - k0smotron.io/host-owner
 - k0smotron.io/hosted-as
 - k0smotron.io/issued-for
+- k0smotron.io/join-token-endpoint
 - k0smotron.io/join-token-expires
 - k0smotron.io/join-token-id
 - k0smotron.io/join-token-inputs

@@ -3,6 +3,7 @@
 use api::ConfigStatus;
 use api::reasons::cluster::control_plane_functional::HIBERNATED;
 use api::records::KUBECONFIG_CA_KEY;
+use api::worker_config::ProvisionerType;
 use cluster_api::names::{
     ANNOTATION_CONTROL_PLANE_HOOK, ANNOTATION_UPDATE_IN_PROGRESS, SECRET_KEY_CERTIFICATE, SECRET_KEY_VALUE,
     ca_secret,
@@ -16,7 +17,8 @@ use serde::{Deserialize, Serialize};
 use workload::SecretFact;
 
 use super::content::{self, Missing};
-use super::secret::{INPUTS_ANNOTATION, SETUP_KEY, as_owner};
+use super::secret::{ENDPOINT_ANNOTATION, INPUTS_ANNOTATION, SETUP_KEY, as_owner};
+use super::setup::CUSTOM;
 use super::token::TokenRecord;
 use super::{Hosts, Spec};
 
@@ -49,6 +51,9 @@ pub struct HostFacts<S: Default> {
     /// A message, if that content exceeds its limit.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub too_large: Option<String>,
+    /// The line of `customUserDataRef` that the host cannot read, and why.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub user_data_flaw: Option<String>,
     /// The manager's default of `shellExpansion`. It is no input of the data, so a change replaces nothing.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub shell_expansion: bool,
@@ -157,6 +162,9 @@ pub struct DataFacts {
     /// The value of [`INPUTS_ANNOTATION`].
     #[serde(skip_serializing_if = "Option::is_none")]
     pub inputs: Option<String>,
+    /// The value of [`ENDPOINT_ANNOTATION`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub endpoint: Option<String>,
     /// The token in it, if we created that.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub token: Option<TokenRecord>,
@@ -224,6 +232,7 @@ impl DataFacts {
             complete: secret.fact.digests.contains_key(SECRET_KEY_VALUE),
             size: secret.fact.value_size,
             inputs: secret.annotation(INPUTS_ANNOTATION).map(str::to_owned),
+            endpoint: secret.annotation(ENDPOINT_ANNOTATION).map(str::to_owned),
             token: TokenRecord::from_annotations(Some(&secret.annotations().to_map())),
         }
     }
@@ -280,6 +289,7 @@ impl Hosts {
             data,
             missing: None,
             too_large: None,
+            user_data_flaw: None,
             shell_expansion: self.shell_expansion || shell_arguments,
         };
         self.tokens.remember(&reconcile.key, &facts);
@@ -289,7 +299,15 @@ impl Hosts {
     /// Adds which content is missing.
     pub async fn observe_content<S: Spec>(&self, facts: &mut HostFacts<S>) -> anyhow::Result<()> {
         let ConfigFacts { namespace, spec, .. } = &facts.config;
-        let found = content::read(&self.client, namespace, spec.common()).await?;
+        let mut found = content::read(&self.client, namespace, spec.common()).await?;
+        // These have other readers than cloud-init.
+        let is_lenient = facts.owner.as_ref().is_some_and(|it| it.remote)
+            || facts.cluster.as_ref().is_some_and(|it| it.legacy_jinja);
+        let custom = found
+            .contents
+            .remove(CUSTOM)
+            .filter(|_| spec.common().provisioner_type() == ProvisionerType::CloudConfig);
+        facts.user_data_flaw = custom.and_then(|it| bootstrap_data::user_data_flaw(&it.into(), !is_lenient));
         facts.missing =
             Some(found.missing.into_iter().map(|(field, what)| Missing { field, what }).collect());
         facts.too_large = found.too_large;

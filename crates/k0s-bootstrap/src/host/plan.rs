@@ -3,12 +3,15 @@
 use std::time::Duration;
 
 use api::ConfigStatus;
+use api::defaults::HostSpec;
 use api::reasons::worker_config::events;
 use reconcile::{Condition, Effect, Event, Next, Plan};
 
 use super::act::Action;
 use super::decide::{HostStep, Wait};
 use super::observe::HostFacts;
+use super::parts::Parts;
+use super::setup::CUSTOM;
 use super::{Spec, secret, status};
 
 /// When a missing CA or missing content is looked for again: Secrets without the label of a Cluster are not watched,
@@ -87,7 +90,15 @@ pub fn make_data<S: Spec, How>(facts: &HostFacts<S>, how: How) -> HostPlan<How> 
     let warnings = unexpanded.take(MOST_WARNINGS).map(|why| Event::warning(events::NOT_EXPANDED, why));
     let drop_ins = facts.config.spec.common().drop_in_advice("spec");
     let drop_ins = drop_ins.map(|advice| Event::warning(events::OLD_DROP_IN, advice));
-    let warnings = warnings.chain(super::node_address::warning(facts)).chain(drop_ins);
+    let parts = facts.owner.as_ref().and_then(|owner| Parts::of(facts, owner).ok());
+    let labels = parts.map(|it| HostSpec::label_advice("spec", S::ROLE, &it.words)).unwrap_or_default();
+    let labels = labels.into_iter().take(MOST_WARNINGS).map(|why| Event::warning(events::LABEL_REFUSED, why));
+    let user_data = facts.user_data_flaw.as_ref().map(|flaw| {
+        let why = format!("{CUSTOM}: {flaw}, so the host cannot apply this cloud-config; correct it, and replace the Machine");
+        Event::warning(events::USER_DATA_INVALID, why)
+    });
+    let warnings =
+        warnings.chain(super::node_address::warning(facts)).chain(drop_ins).chain(labels).chain(user_data);
     Plan {
         effects: vec![Effect::Act(Action::MakeData(how))],
         events: [Event::normal(events::DATA_SECRET_CREATED, message)].into_iter().chain(warnings).collect(),
@@ -110,6 +121,7 @@ pub fn report<S: Spec, How>(facts: &HostFacts<S>, step: &'static str, data: Cond
     Plan {
         status: Some(status::status(facts, &data)),
         conditions: status::conditions(facts, &data),
+        events: Vec::from_iter(status::changed_endpoint(facts).map(|it| Event::of(&it, true))),
         ..Plan::nothing(step, data.message)
     }
 }

@@ -27,6 +27,9 @@ pub const SETUP_KEY: &str = "setup";
 /// Annotation on the Secret of a MachinePool: a digest of the version and the spec that its data stands for.
 pub const INPUTS_ANNOTATION: &str = "k0smotron.io/bootstrap-inputs";
 
+/// Annotation on the Secret of a worker: the endpoint to which its join token leads.
+pub const ENDPOINT_ANNOTATION: &str = "k0smotron.io/join-token-endpoint";
+
 /// Data that is ready to be stored.
 pub struct Rendered {
     pub setup: NodeSetup,
@@ -132,6 +135,8 @@ fn data_secret<S: Spec>(
         annotations.extend(metadata.annotations.clone());
     }
     annotations.extend(facts.shell_arguments().then(|| (takeover::args::MARK.to_owned(), "true".to_owned())));
+    let endpoint = facts.endpoint().filter(|_| S::ROLE == k0s::Role::Worker);
+    annotations.extend(endpoint.map(|it| (ENDPOINT_ANNOTATION.to_owned(), it.to_owned())));
     annotations.extend(data.inputs.clone().map(|inputs| (INPUTS_ANNOTATION.to_owned(), inputs)));
     annotations.extend(
         data.content.as_ref().map(|it| (workload::REFERENCED_CONTENT.to_owned(), json!(it).to_string())),

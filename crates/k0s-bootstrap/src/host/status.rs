@@ -10,6 +10,7 @@ use reconcile::{Condition, ConditionStatus};
 use super::Spec;
 use super::decide::Wait;
 use super::observe::{DataFacts, HostFacts};
+use super::secret::INPUTS_ANNOTATION;
 
 /// The most user data that EC2 accepts. Other clouds accept more.
 const EC2_LIMIT: usize = 16 * 1024;
@@ -88,7 +89,9 @@ pub fn conditions<S: Spec>(facts: &HostFacts<S>, data: &Condition) -> Vec<Condit
 /// Whether the join token is valid, if there is one.
 fn token<S: Spec>(facts: &HostFacts<S>) -> Option<Condition> {
     let expires = facts.data.as_ref()?.token.as_ref()?.expires?;
-    Some(if expires > facts.now {
+    Some(if let Some(changed) = changed_endpoint(facts) {
+        changed
+    } else if expires > facts.now {
         Condition::new(join_token_valid::TYPE, true, join_token_valid::VALID, "")
     } else {
         let message = format!(
@@ -96,6 +99,26 @@ fn token<S: Spec>(facts: &HostFacts<S>) -> Option<Condition> {
         );
         Condition::new(join_token_valid::TYPE, false, join_token_valid::EXPIRED, message)
     })
+}
+
+/// The address is a part of the token, and the host may have that already (I-40).
+pub fn changed_endpoint<S: Spec>(facts: &HostFacts<S>) -> Option<Condition> {
+    let (data, present) = (facts.data.as_ref()?, facts.endpoint()?);
+    let owner = facts.owner.as_ref().filter(|it| !it.joined && !it.deleting)?;
+    data.token.as_ref()?.expires?;
+    let former = data.endpoint.as_ref().filter(|it| *it != present)?;
+    let remedy = if owner.pool {
+        format!(
+            "annotate Secret {} with {INPUTS_ANNOTATION}=outdated to have the data made again",
+            facts.config.name
+        )
+    } else {
+        format!("replace Machine {}", owner.name)
+    };
+    let message = format!(
+        "the join token leads to {former}, but the endpoint of the Cluster is now {present}; {remedy}"
+    );
+    Some(Condition::new(join_token_valid::TYPE, false, join_token_valid::ENDPOINT_CHANGED, message))
 }
 
 /// The status without conditions. It always has both the name of the Secret and `dataSecretCreated`, or neither,

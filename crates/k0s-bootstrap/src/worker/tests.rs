@@ -486,3 +486,29 @@ fn the_user_data_of_a_worker() {
     let text = cloud_config(&setup).unwrap();
     insta::assert_snapshot!(text.expose_str().unwrap());
 }
+
+#[test]
+fn c93_user_data_that_cannot_be_read_gets_a_warning_and_holds_nothing_up() {
+    let observed = with(json!({"userDataFlaw": "line 5 is not valid YAML"}));
+    assert_eq!(decide(&observed), Step::MakeData);
+    let events = plan(&observed).events;
+    assert!(
+        events.iter().any(|it| it.warning && it.reason == "UserDataInvalid" && it.message.contains("line 5"))
+    );
+}
+
+#[test]
+fn i40_a_worker_that_has_not_joined_is_said_to_keep_a_former_endpoint() {
+    for (endpoint, joined, expected) in [
+        (json!("typo:6443"), false, "EndpointChanged"),
+        (json!("typo:6443"), true, "Valid"),
+        (json!("10.0.0.1:6443"), false, "Valid"),
+        (Value::Null, false, "Valid"),
+    ] {
+        let mut changes = data(json!({"id": "abcdef", "expires": "2026-01-01T01:00:00Z"}));
+        merge(&mut changes, json!({"data": {"endpoint": endpoint}, "owner": {"joined": joined}}));
+        let plan = plan(&with(changes));
+        assert_eq!(plan.conditions.iter().find(|it| it.type_ == "JoinTokenValid").unwrap().reason, expected);
+        assert_eq!(plan.events.iter().any(|it| it.warning), expected != "Valid");
+    }
+}

@@ -219,3 +219,28 @@ async fn a_worker_with_ignition_gets_data_of_that_format_once_its_butane_documen
     process.stop().await;
     Ok(())
 }
+
+#[tokio::test]
+async fn c92_c93_i40_a_config_says_what_its_data_will_not_achieve() -> Result<()> {
+    let world = World::new().await?;
+    world.complete("default").await?;
+    world.apply(&[secret("default", "own", "data", "#cloud-config\npackages:\n\t- curl\n")]).await?;
+    let custom = json!({"customUserDataRef": {"secretRef": {"name": "own", "key": "data"}}});
+    let spec = json!({"args": ["--labels=node-role.kubernetes.io/oven=true"], "provisioner": custom});
+    world.patch("default", "K0sWorkerConfig", "w1", json!({ "spec": spec })).await?;
+    let process = World::start(world.client.clone(), "default");
+    world.reason("default", "JoinTokenValid", "Valid").await?;
+    let moved = json!({"spec": {"controlPlaneEndpoint": {"host": "192.0.2.1"}}});
+    world.patch("default", "Cluster", "c1", moved).await?;
+    world.reason("default", "JoinTokenValid", "EndpointChanged").await?;
+    let events = Api::<k8s_openapi::api::core::v1::Event>::namespaced(world.client.clone(), "default");
+    until(async || {
+        let all = events.list(&kube::api::ListParams::default().fields("type=Warning")).await?;
+        let text: String = all.into_iter().filter_map(|it| it.message).collect();
+        let expected = ["node-role.kubernetes.io/oven", "line 3 has a tab", "is now 192.0.2.1"];
+        Ok(expected.iter().all(|it| text.contains(it)).then_some(()))
+    })
+    .await?;
+    process.stop().await;
+    Ok(())
+}

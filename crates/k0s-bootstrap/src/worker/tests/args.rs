@@ -107,3 +107,20 @@ fn what_would_fail_on_the_host_is_reported_with_its_field() {
         assert!(found.2.contains(message), "{found:?}");
     }
 }
+
+#[test]
+fn c92_the_config_names_a_label_on_which_its_kubelet_exits() {
+    let warnings = |label: &str| {
+        let events = plan(&observed(json!({"args": [format!("--labels={label}=a")]}), false)).events;
+        events
+            .into_iter()
+            .filter(|it| it.warning)
+            .map(|it| format!("{}: {}", it.reason, it.message))
+            .collect::<Vec<_>>()
+            .concat()
+    };
+    assert!(
+        warnings("node-role.kubernetes.io/oven").starts_with("LabelRefused: spec.args: the kubelet exits")
+    );
+    assert_eq!(warnings("topology.kubernetes.io/zone"), "");
+}
