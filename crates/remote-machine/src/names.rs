@@ -29,6 +29,9 @@ pub(crate) const POOLED_MACHINE: &str = "k0smotron.io/pooled-machine";
 /// On a PooledRemoteMachine: why its host stays out of the pool. In the status this would not survive `clusterctl move`
 /// or the restore of a backup.
 pub(crate) const NOT_CLEAN: &str = "k0smotron.io/not-clean";
+/// On a PooledRemoteMachine: the RemoteMachine whose bootstrap nothing has undone. The host stays in the pool, because
+/// the bootstrap data of its next user may reset it.
+pub(crate) const NOT_UNDONE: &str = "k0smotron.io/bootstrap-not-undone";
 /// On a PooledRemoteMachine: the cleanup that its last RemoteMachine gave up, see [`crate::pool::late::Pending`].
 pub(crate) const PENDING_CLEAN_UP: &str = "k0smotron.io/pending-clean-up";
 /// Set to `true` by the user on a PooledRemoteMachine: the host is clean again.

@@ -187,7 +187,7 @@ pub(super) fn clean_up_job(observed: &Observed) -> CleanUp {
         begun: observed.remote.status.as_ref().and_then(|status| status.run.as_ref()?.step).is_some(),
         working_dir: spec.effective_working_dir().to_owned(),
         facts,
-        commands: spec.clean_up_commands.clone(),
+        commands: super::pooled::clean_up_commands(observed).cloned(),
         pooled: super::pooled::uses_pool(&observed.remote),
         must_remove_k0s: is_unseen_founder(observed),
         leave: leave(observed),

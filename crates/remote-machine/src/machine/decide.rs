@@ -34,6 +34,13 @@ pub enum Step {
         /// What has happened.
         why: String,
     },
+    /// Deletion: record whether a pooled host keeps what another provider's bootstrap has done.
+    SetNotUndone {
+        /// The host.
+        host: Box<PooledRemoteMachine>,
+        /// The RemoteMachine of that bootstrap; `None` removes the record.
+        by: Option<String>,
+    },
     /// Deletion: record whether a pooled host has let this machine log in.
     SetLastFailure {
         /// The host.

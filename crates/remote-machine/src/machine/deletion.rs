@@ -10,9 +10,10 @@ use cluster_api::names::{
 use super::decide::{Step, longest_wait, missing_access};
 use super::observe::{MachineFacts, Observed};
 use super::{host_keys, pooled, retry};
+use crate::facts::{CleanUpFacts, Role};
 use crate::failure::{Failure, Reason};
 use crate::host::Leave;
-use crate::names::SKIP_CLEAN_UP;
+use crate::names::{CLEAN_UP, SKIP_CLEAN_UP};
 use crate::pool::late::{Pending, is_silence};
 use crate::tasks::{State, Task, Work};
 
@@ -24,10 +25,35 @@ pub(super) fn deletion(observed: &Observed) -> Step {
         return remove_finalizer("the RemoteMachine was moved to another management cluster", false);
     }
     let step = on_host(observed);
-    match &step {
-        Step::RemoveFinalizer { why, dirty } => pooled::return_host(observed, why, *dirty).unwrap_or(step),
-        _ => step,
+    let Step::RemoveFinalizer { why, dirty } = &step else { return step };
+    match pooled::return_host(observed, why, *dirty) {
+        Some(step) => step,
+        None if !dirty && leaves_foreign_bootstrap(observed) => remove_finalizer(
+            "the host has run bootstrap data of another provider, and the built-in cleanup undoes only k0s; reset the \
+             host, and set cleanUpCommands for the next time",
+            true,
+        ),
+        None => step,
     }
+}
+
+/// Whether bootstrap data without k0s has run, and no commands of the user undo it (R-60). This follows from records
+/// alone, because a restart of the manager forgets how a cleanup has ended.
+pub(super) fn leaves_foreign_bootstrap(observed: &Observed) -> bool {
+    let is_foreign = match observed.annotation(CLEAN_UP).and_then(CleanUpFacts::read) {
+        Some(facts) => facts.role.is_none(),
+        None => observed
+            .machine
+            .as_ref()
+            .and_then(|it| it.config_kind.as_deref())
+            .is_some_and(|it| Role::of_config(it).is_none()),
+    };
+    let has_begun = observed
+        .remote
+        .status
+        .as_ref()
+        .is_some_and(|it| it.run.as_ref().is_some_and(|run| run.step.is_some()));
+    is_foreign && (observed.provisioned() || has_begun) && pooled::clean_up_commands(observed).is_none()
 }
 
 fn on_host(observed: &Observed) -> Step {
@@ -68,7 +94,7 @@ fn on_host(observed: &Observed) -> Step {
             "the host is not cleaned, because of annotation k0smotron.io/skip-clean-up or cleanUpPolicy Skip";
         return leave_k0s(observed, why, true);
     }
-    if spec.clean_up_commands.as_ref().is_some_and(Vec::is_empty) {
+    if pooled::clean_up_commands(observed).is_some_and(Vec::is_empty) {
         return leave_k0s(
             observed,
             "the host is not cleaned, because spec.cleanUpCommands is an empty list",
@@ -204,7 +230,7 @@ pub(super) fn left_to_pool(observed: &Observed, host: &PooledRemoteMachine) -> O
         spec.effective_clean_up_policy() == CleanUpPolicy::BestEffort && !observed.requested(SKIP_CLEAN_UP);
     let is_possible = spec.provision_job.is_none()
         && observed.annotation(crate::names::HOST_OWNER).is_some()
-        && spec.clean_up_commands == host.spec.machine.clean_up_commands;
+        && pooled::clean_up_commands(observed) == host.spec.machine.clean_up_commands.as_ref();
     // Unless a working cluster has let it go, a controller may have the newest or the only copy of the data.
     let is_dispensable = observed.machine.as_ref().is_some_and(|it| {
         !it.of_control_plane

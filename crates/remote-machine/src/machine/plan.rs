@@ -42,6 +42,10 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
             ));
             ("MarkHostDirty", why.clone())
         }
+        Step::SetNotUndone { host, by } => {
+            effects.push(writes::set_not_undone(host, by.as_deref()));
+            ("SetNotUndone", format!("the outcome is recorded on host {}", host.name_any()))
+        }
         Step::SetLastFailure { host, time } => {
             effects.push(writes::set_last_failure(host, time.as_deref()));
             ("SetLastFailure", format!("the outcome is recorded on host {}", host.name_any()))

@@ -9,10 +9,11 @@ use serde::{Deserialize, Serialize};
 
 use super::choice::choose;
 use super::decide::Step;
+use super::deletion::leaves_foreign_bootstrap;
 use super::namesakes;
 use super::observe::Observed;
 use crate::failure::{Failure, Reason};
-use crate::names::{CLEAN_UP, LAST_FAILURE, POOLED_MACHINE};
+use crate::names::{CLEAN_UP, LAST_FAILURE, NOT_UNDONE, POOLED_MACHINE};
 use crate::pool::inventory::{
     Endpoint, HostState, Inventory, is_bound, is_bound_to, is_dirty, is_reserved, is_reserved_for, is_surplus,
 };
@@ -110,6 +111,12 @@ pub(super) fn host(observed: &Observed) -> Option<&PooledRemoteMachine> {
     observed.pool.own.iter().find(|host| !is_surplus(host, &observed.remote))
 }
 
+/// The user's own cleanup. Commands that the pooled host got after its fields were copied count too.
+pub(super) fn clean_up_commands(observed: &Observed) -> Option<&Vec<String>> {
+    let own = observed.remote.spec.clean_up_commands.as_ref();
+    own.or_else(|| host(observed)?.spec.machine.clean_up_commands.as_ref())
+}
+
 /// The next step towards a host of the pool; `None` if none is needed. The fields of a host are copied only when its
 /// reservation has been observed, because a patch of a PooledRemoteMachine that has just been deleted does not fail.
 pub(super) fn take_host(observed: &Observed) -> Option<Step> {
@@ -136,7 +143,7 @@ pub(super) fn return_host(observed: &Observed, why: &str, dirty: bool) -> Option
         .task
         .as_ref()
         .is_some_and(|task| matches!(task.state, State::NotOurs { in_use: true, .. } | State::K0sLeft));
-    let no_commands = remote.spec.clean_up_commands.as_ref().is_some_and(Vec::is_empty);
+    let no_commands = clean_up_commands(observed).is_some_and(Vec::is_empty);
     observed.pool.own.iter().find_map(|host| {
         if (dirty || still_used) && !is_dirty(host) && !is_surplus(host, remote) {
             return Some(Step::MarkHostDirty {
@@ -145,12 +152,29 @@ pub(super) fn return_host(observed: &Observed, why: &str, dirty: bool) -> Option
                 why: format!("RemoteMachine {} was deleted, but {why}", remote.name_any()),
             });
         }
+        let by = not_undone_by(observed, host);
+        if by.as_ref() != host.annotations().get(NOT_UNDONE) && !is_surplus(host, remote) {
+            return Some(Step::SetNotUndone { host: Box::new(host.clone()), by });
+        }
         let time = last_failure(observed, host);
         if time.as_ref() != host.annotations().get(LAST_FAILURE) && !is_surplus(host, remote) {
             return Some(Step::SetLastFailure { host: Box::new(host.clone()), time });
         }
         is_reserved(host).then(|| Step::ReleaseHost(Box::new(host.clone())))
     })
+}
+
+/// The value that the annotation `bootstrap-not-undone` of a host must have when its RemoteMachine is gone.
+fn not_undone_by(observed: &Observed, host: &PooledRemoteMachine) -> Option<String> {
+    let is_cleaned = observed.task.as_ref().is_some_and(|task| matches!(task.state, State::Cleaned { .. }));
+    if leaves_foreign_bootstrap(observed) {
+        Some(observed.remote.name_any())
+    } else {
+        host.annotations()
+            .get(NOT_UNDONE)
+            .filter(|_| !is_cleaned || clean_up_commands(observed).is_none())
+            .cloned()
+    }
 }
 
 /// The value that the annotation `last-failure` of a host must have when its RemoteMachine is gone.

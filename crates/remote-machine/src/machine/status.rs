@@ -182,9 +182,10 @@ fn deleting(step: &Step) -> Condition {
         Step::WaitForControlPlane => in_progress(
             "the host may still be a member of etcd, so it is cleaned only when the control plane has released its Machine; delete the Machine if that has not been done",
         ),
-        Step::SetLastFailure { .. } | Step::MarkHostDirty { .. } | Step::ReleaseHost(_) => {
-            in_progress("ending the reservation of the host")
-        }
+        Step::SetLastFailure { .. }
+        | Step::SetNotUndone { .. }
+        | Step::MarkHostDirty { .. }
+        | Step::ReleaseHost(_) => in_progress("ending the reservation of the host"),
         Step::WaitForHook(hook) => in_progress(&format!(
             "the host is cleaned once the annotation {hook} is removed from its Machine"
         )),

@@ -37,7 +37,7 @@ pub(super) fn of_reservation<A>(observed: &Observed) -> Plan<PooledRemoteMachine
             let event = is_dirty(host).then(|| Event::normal(events::MARKED_CLEAN, &*message));
             Plan {
                 events: event.into_iter().collect(),
-                ..write("MarkClean", &message, writes::mark_clean(host))
+                ..write("MarkClean", &message, writes::mark_clean(host, false))
             }
         }
         // The driver writes the status without a guard, which could undo a reservation that has just been made.

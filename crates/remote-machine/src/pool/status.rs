@@ -7,7 +7,7 @@ use reconcile::{Condition, ConditionStatus};
 
 use super::inventory::HostState;
 use super::observe::Observed;
-use crate::names::{MARK_CLEAN, NOT_CLEAN};
+use crate::names::{MARK_CLEAN, NOT_CLEAN, NOT_UNDONE};
 
 pub(super) fn ready(observed: &Observed) -> Condition {
     let (is_ready, reason) = match observed.state {
@@ -35,6 +35,13 @@ pub(super) fn clean(observed: &Observed) -> Condition {
     match observed.state {
         HostState::Reserved(_) | HostState::Awaits(_) | HostState::InUse(_) => {
             Condition::new(clean::TYPE, ConditionStatus::Unknown, clean::IN_USE, "")
+        }
+        _ if let Some(name) = observed.host.annotations().get(NOT_UNDONE) => {
+            let message = format!(
+                "RemoteMachine {name} has run bootstrap data of another provider here, and no cleanUpCommands have undone \
+                 that; the host stays in the pool, so reset it, then set annotation {MARK_CLEAN}: \"true\""
+            );
+            Condition::new(clean::TYPE, false, clean::BOOTSTRAP_NOT_UNDONE, message)
         }
         _ => Condition::new(clean::TYPE, true, clean::CLEAN, ""),
     }

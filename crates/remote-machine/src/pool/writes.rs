@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use super::inventory::awaited;
 use super::late::Pending;
 use crate::hop::Hop;
-use crate::names::{LAST_FAILURE, MARK_CLEAN, NOT_CLEAN, PENDING_CLEAN_UP, USED_BY};
+use crate::names::{LAST_FAILURE, MARK_CLEAN, NOT_CLEAN, NOT_UNDONE, PENDING_CLEAN_UP, USED_BY};
 
 pub(crate) fn reserve<A>(host: &PooledRemoteMachine, remote: &RemoteMachine) -> Effect<A> {
     let to = json!({"name": remote.name_any(), "namespace": remote.namespace(), "uid": remote.uid()});
@@ -38,8 +38,12 @@ pub(crate) fn mark_dirty<A>(
     )
 }
 
-pub(super) fn mark_clean<A>(host: &PooledRemoteMachine) -> Effect<A> {
-    let none = json!({NOT_CLEAN: null, MARK_CLEAN: null, USED_BY: null, PENDING_CLEAN_UP: null});
+/// `only_of_k0s`: the built-in cleanup has run, which undoes no other provider's bootstrap.
+pub(super) fn mark_clean<A>(host: &PooledRemoteMachine, only_of_k0s: bool) -> Effect<A> {
+    let mut none = json!({NOT_CLEAN: null, MARK_CLEAN: null, USED_BY: null, PENDING_CLEAN_UP: null});
+    if !only_of_k0s {
+        none[NOT_UNDONE] = Value::Null;
+    }
     annotate(host, Guard::Version(version(host)), &none)
 }
 
@@ -58,6 +62,10 @@ pub(crate) fn record_host_key<A>(host: &PooledRemoteMachine, hop: Hop, fingerpri
 
 pub(crate) fn set_last_failure<A>(host: &PooledRemoteMachine, time: Option<&str>) -> Effect<A> {
     annotate(host, Guard::Version(version(host)), &json!({LAST_FAILURE: time}))
+}
+
+pub(crate) fn set_not_undone<A>(host: &PooledRemoteMachine, by: Option<&str>) -> Effect<A> {
+    annotate(host, Guard::Version(version(host)), &json!({NOT_UNDONE: by}))
 }
 
 fn set_status<A>(host: &PooledRemoteMachine, status: &Value) -> Effect<A> {

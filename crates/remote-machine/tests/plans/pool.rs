@@ -305,3 +305,45 @@ fn r36_a_restored_host_waits_for_its_machine_until_the_user_calls_it_clean() {
     // An earlier release returns a host without removing the annotation.
     assert!(course(used("old", json!({})), &[]).contains("Free"));
 }
+
+#[test]
+fn r60_the_commands_of_the_pool_count_unless_the_remote_machine_has_some() {
+    let mut late = reserved("m", Some("u"));
+    merge(&mut late, json!({"spec": {"machine": {"cleanUpCommands": []}}}));
+    let step = |spec| plan(&among(deleting(bound(spec)), &[host(1, late.clone())], &[])).step;
+    assert_eq!((step(json!({})), step(json!({"cleanUpCommands": ["true"]}))), ("MarkHostDirty", "CleanUp"));
+}
+
+#[test]
+fn r60_a_host_of_another_provider_returns_but_is_clean_only_after_commands() {
+    let end = |mut host: PooledRemoteMachine, facts: &str, state: &Value| {
+        let mut changes = bound(json!({"providerID": "x"}));
+        merge(&mut changes, annotated("k0smotron.io/clean-up", &json!(facts)));
+        let observed = task(deleting(changes), "CleanUp", state.clone(), 0);
+        host.status = self::host(1, reserved("m", Some("u"))).status;
+        for _ in 0..3 {
+            let plan = plan(&among(observed.clone(), std::slice::from_ref(&host), &[]));
+            if plan.step == "RemoveFinalizer" {
+                return (host, plan.events[0].warning);
+            }
+            host = after(&host, &plan.effects);
+        }
+        panic!("the deletion does not end");
+    };
+    let (foreign, cleaned) = (r#"{"files":["/run/kubeadm/join.yaml"]}"#, json!({"Cleaned": {"remarks": []}}));
+    let outcome = |(host, warns)| (course(host, &[]), warns);
+    let after_restart = json!({"NotOurs": {"why": "nothing is there", "in_use": false}});
+    for state in [&cleaned, &after_restart] {
+        assert_eq!(
+            outcome(end(host(1, json!({})), foreign, state)),
+            ("Free/BootstrapNotUndone".into(), true)
+        );
+    }
+    let (mut used, _) = end(host(1, json!({})), foreign, &cleaned);
+    assert_eq!(outcome(end(used.clone(), crate::FACTS, &cleaned)), ("Free/BootstrapNotUndone".into(), false));
+    let mut marked = used.clone();
+    marked.metadata.annotations.as_mut().unwrap().insert("k0smotron.io/mark-clean".into(), "true".into());
+    assert_eq!(course(marked, &[]), "MarkClean, Free/Clean");
+    used.spec.machine.clean_up_commands = Some(vec!["kubeadm reset -f".into()]);
+    assert_eq!(outcome(end(used, foreign, &cleaned)), ("Free/Clean".into(), false));
+}

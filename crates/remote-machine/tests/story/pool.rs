@@ -38,6 +38,38 @@ async fn r3_r4_a_pooled_host_serves_one_machine_after_another_and_returns_only_w
     }
 }
 
+#[tokio::test]
+async fn r60_only_commands_undo_another_provider_and_those_added_to_a_reserved_host_run() {
+    let (world, host) = (World::new().await, Host::start());
+    world.secret("h", "value", &host.key()).await;
+    world.pooled_host("h", host.port).await;
+    let machines: Api<cluster_api::Machine> = Api::namespaced(world.client.clone(), NS);
+    let how = PatchParams::default();
+    for (name, commands, reason) in
+        [("m1", json!(null), "BootstrapNotUndone"), ("m2", json!(["rm /var/tmp/joined"]), "Clean")]
+    {
+        world
+            .machine_with(name, &["touch /var/tmp/joined", join().last().unwrap()], json!({"pool": "p"}))
+            .await;
+        let of_kubeadm = json!({"spec": {"bootstrap": {"configRef": {"kind": "KubeadmConfig"}}}});
+        machines.patch(name, &how, &Patch::Merge(of_kubeadm)).await.unwrap();
+        let process = Process::start(world.manager().await);
+        world.ready(name).await;
+        let late = json!({"spec": {"machine": {"cleanUpCommands": commands}}});
+        world.hosts().patch("h", &how, &Patch::Merge(late)).await.unwrap();
+        // The manager must have seen the edit before the deletion, which another watch shows.
+        process.end().await;
+        world.delete(name).await;
+        let process = Process::start(world.manager().await);
+        world.gone(name).await;
+        let conditions = world.host_is("h", "Free").await.status.unwrap().conditions;
+        assert_eq!(conditions.iter().find(|it| it.type_ == "Clean").unwrap().reason, reason);
+        assert_eq!(host.test("[ -e /var/tmp/joined ]"), commands.is_null());
+        process.end().await;
+    }
+    assert!(world.events().await.contains("HostNotCleaned"));
+}
+
 async fn the_first_machine_gets_the_host_and_the_second_waits(world: &World, host: &Host) {
     let steps = [vec!["touch /var/tmp/begun; until [ -e /var/tmp/go ]; do sleep 0.1; done"], join()].concat();
     world.machine_with("m1", &steps, json!({"pool": "p"})).await;

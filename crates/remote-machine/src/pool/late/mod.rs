@@ -100,10 +100,14 @@ pub(super) fn plan(seen: &Seen) -> Plan<PooledRemoteMachineStatus, Action> {
             return only("CleanUp", "the host is back", Effect::Act(Action::CleanUp));
         }
         Some((State::Cleaned { .. } | State::NotOurs { in_use: false, .. }, _)) => {
-            let why = "the host is back, and is clean now";
+            let why = "the host is back, and its cleanup has run";
             return Plan {
                 events: vec![Event::normal(events::CLEANED, why)],
-                ..only("MarkClean", why, writes::mark_clean(host))
+                ..only(
+                    "MarkClean",
+                    why,
+                    writes::mark_clean(host, host.spec.machine.clean_up_commands.is_none()),
+                )
             };
         }
         Some((State::K0sLeft | State::NotOurs { .. }, _)) => {
