@@ -249,6 +249,14 @@ fn answer(place: &Place, method: &str, path: &str) -> (&'static str, Value) {
             let metadata = json!({"name": "kube-system", "uid": format!("simulated-{name}")});
             ("200 OK", json!({"apiVersion": "v1", "kind": "Namespace", "metadata": metadata}))
         }
+        (_, "/api/v1/componentstatuses") => {
+            let item = |name| json!({"metadata": {"name": name}, "conditions": [{"type": "Healthy", "status": "True"}]});
+            ("200 OK", json!({"items": (["scheduler", "controller-manager", "etcd-0"].map(item))}))
+        }
+        (_, "/api/v1/nodes") => ("200 OK", json!({"metadata": {}, "items": []})),
+        (_, "/api/v1/namespaces/kube-system/events") => {
+            ("200 OK", json!({"items": [{"reason": "SuccessfulReconcile"}]}))
+        }
         // The Go manager discovers the resources first, and writes the ClusterConfig.
         (_, "/api") => ("200 OK", json!({"kind": "APIVersions", "versions": ["v1"]})),
         (_, "/api/v1") => ("200 OK", resources("v1", "namespaces", "Namespace")),
@@ -262,7 +270,7 @@ fn answer(place: &Place, method: &str, path: &str) -> (&'static str, Value) {
             ("200 OK", resources(K0S, "clusterconfigs", "ClusterConfig"))
         }
         (_, "/apis/k0s.k0sproject.io/v1beta1/namespaces/kube-system/clusterconfigs/k0s") => {
-            let metadata = json!({"name": "k0s", "namespace": "kube-system"});
+            let metadata = json!({"name": "k0s", "namespace": "kube-system", "resourceVersion": "1"});
             ("200 OK", json!({"apiVersion": K0S, "kind": "ClusterConfig", "metadata": metadata, "spec": {}}))
         }
         (_, "/v3/cluster/member/list") => {

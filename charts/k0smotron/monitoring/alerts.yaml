@@ -62,6 +62,36 @@ groups:
       summary: The API of {{ $labels.namespace }}/{{ $labels.cluster }} is unavailable.
       runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotroncontrolplaneunavailable
 
+  - alert: K0smotronComponentUnhealthy
+    expr: |
+      max by (namespace, cluster) (k0smotron_object_condition{reason=~"(Scheduler|ControllerManager|Konnectivity)Unhealthy"})
+      unless on (namespace, cluster) cluster:k0smotron_resting:max
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: The scheduler, controller manager or konnectivity of {{ $labels.namespace }}/{{ $labels.cluster }} does not work.
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotroncomponentunhealthy
+
+  - alert: K0smotronConfigWithoutEffect
+    expr: |
+      max by (namespace, cluster) (k0smotron_object_condition{reason=~"ConfigRolledBack|ConfigIgnored"})
+      unless on (namespace, cluster) cluster:k0smotron_resting:max
+    for: 5m
+    labels: {severity: warning}
+    annotations:
+      summary: A change to the k0s configuration of {{ $labels.namespace }}/{{ $labels.cluster }} was taken back or is ignored.
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronconfigwithouteffect
+
+  - alert: K0smotronEndpointLost
+    expr: |
+      max by (namespace, cluster) (k0smotron_object_condition{reason="EndpointLost"})
+      unless on (namespace, cluster) cluster:k0smotron_resting:max
+    for: 5m
+    labels: {severity: critical}
+    annotations:
+      summary: The published address of {{ $labels.namespace }}/{{ $labels.cluster }} no longer leads to its API.
+      runbook_url: https://github.com/example.invalid/k0smotron/blob/main/docs/runbook.md#k0smotronendpointlost
+
   - alert: K0smotronRolloutStuck
     expr: |
       max by (namespace, cluster) (

@@ -19,6 +19,7 @@ pub mod defaults;
 mod duration;
 pub mod first_answer;
 mod free_form;
+pub mod health;
 pub mod hosted;
 mod image;
 pub mod join_token_request;

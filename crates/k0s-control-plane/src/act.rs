@@ -15,7 +15,7 @@ use workload::WorkloadCluster;
 
 use crate::ControlPlanes;
 use crate::model::{Action, Observed};
-use crate::rules::{certificates, endpoint, in_place, objects};
+use crate::rules::{certificates, components, endpoint, in_place, objects};
 
 pub async fn act(
     controller: &ControlPlanes,
@@ -64,7 +64,7 @@ pub async fn act(
             return reconcile.apply(&part).await;
         }
         Action::PushConfig => {
-            let part = observed.desired.as_ref().context("the spec is invalid")?.config.dynamic_part();
+            let part = components::in_force(observed).context("the spec is invalid")?;
             controller.pushes.push(&reconcile.key, &workload().await?, part, reconcile.now).await;
         }
         Action::SetLeave(name, leave) => {

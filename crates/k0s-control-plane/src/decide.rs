@@ -12,7 +12,8 @@ use crate::model::{FINALIZER, Observed};
 use crate::rules::obstacles::{creation_obstacle, spec_obstacle, topology_obstacle};
 use crate::rules::repair::{self, Repair};
 use crate::rules::{
-    adoption, endpoint, keyring, objects, recovery, refused, restore, tunnel, update_checks, version,
+    adoption, components, endpoint, keyring, objects, recovery, refused, restore, tunnel, update_checks,
+    version,
 };
 
 /// What is done next.
@@ -50,6 +51,7 @@ pub enum Step<'a> {
 /// 7. Do what the rules for members say, but neither create a Machine that could not work, nor delete one for it, nor
 ///    delete the one through whose tunnel client the cluster is managed. Do neither while a new endpoint is silent,
 ///    or while the hosts may have the only copies of the keyring. An update in place waits for the surveys of the hosts.
+///    A rollout waits for the components of its new controllers.
 pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     let has_finalizer = |name| observed.object.finalizers().iter().any(|one| one == name);
     if observed.is_paused() {
@@ -96,7 +98,10 @@ pub fn decide<'a>(observed: &'a Observed, facts: &Facts) -> Step<'a> {
     if let Some(step) = repair(observed, facts) {
         return step;
     }
-    let step = membership::decide(facts);
+    let step = match components::unless_halted(observed, facts, membership::decide(facts)) {
+        Ok(step) => step,
+        Err((reason, message)) => return Step::Wait(reason, message),
+    };
     let obstacle = match step {
         membership::Step::Wait(Cause::NoSpec) => obstacle,
         membership::Step::Wait(_) if !observed.errors.is_empty() => obstacle,

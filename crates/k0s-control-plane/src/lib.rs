@@ -72,6 +72,7 @@ struct ControlPlanes {
     tunnels: tunnel::Watches,
     expiries: gauges::Expiries,
     pushes: ConfigPushes,
+    monitors: health::Monitors,
     workloads: WorkloadClusters,
     wake: UnboundedSender<Key>,
 }
@@ -114,6 +115,7 @@ pub async fn run_with_etcd_image(
         tunnels,
         expiries: gauges::Expiries::register(context.metrics()),
         pushes: ConfigPushes::default(),
+        monitors: health::Monitors::new(&context, &workloads, wake.clone()),
         workloads,
         wake,
     });
@@ -209,6 +211,7 @@ impl Controller for ControlPlanes {
         self.keys.forget(key);
         self.rewrites.forget(key);
         self.pushes.forget(key);
+        self.monitors.forget(key);
     }
 }
 

@@ -29,7 +29,7 @@ use crate::model::{Desired, GROUP, KIND, Observed, OwnMachine};
 use crate::rules::adoption::needed_keys;
 use crate::rules::recovery::hide_strangers;
 use crate::rules::tunnel::for_users;
-use crate::rules::{endpoint, objects, repair, update_checks};
+use crate::rules::{components, endpoint, objects, repair, update_checks};
 
 /// Every read of a reconcile.
 pub async fn observe(
@@ -51,6 +51,7 @@ pub async fn observe(
     Box::pin(keyring::observe(controller, reconcile, &mut observed)).await?;
     let Some(cluster) = observed.cluster.clone().filter(|_| !observed.is_deleting()) else {
         controller.workloads.forget(&reconcile.key, &controller.wake);
+        controller.monitors.forget(&reconcile.key);
         return Ok(observed);
     };
     let key = Key::of(&cluster);
@@ -83,6 +84,8 @@ pub async fn observe(
     } else {
         observed.init_lock = creation::lock(&controller.client, &key.namespace, &key.name).await?;
     }
+    observed.health =
+        controller.monitors.follow(&reconcile.key, components::subject(&observed), reconcile.now);
     observed.tunnel.clients_have_moved = tunnel::clients_have_moved(controller, &observed).await?;
     observed.new_endpoint_problem = Box::pin(new_endpoint::problem(controller, &observed, &cluster)).await?;
     read_keys(controller, reconcile, &mut observed, &cluster).await?;

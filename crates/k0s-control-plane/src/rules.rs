@@ -2,6 +2,7 @@
 
 pub mod adoption;
 pub mod certificates;
+pub mod components;
 pub mod config;
 pub mod content;
 pub mod copy;

@@ -28,7 +28,7 @@ use reconcile::{Condition, Event, PublishWhen};
 
 use crate::model::{Observed, OwnMachine, annotations};
 use crate::rules::up_to_date::Comparison;
-use crate::rules::{in_place, tunnel};
+use crate::rules::{components, in_place, tunnel};
 
 /// A controller without a Node counts as available when it has been a member for this long.
 pub const AVAILABLE_AFTER: SignedDuration = SignedDuration::from_mins(1);
@@ -128,6 +128,7 @@ impl Report<'_> {
                 workload_uid: None,
                 agent_port: None,
             }),
+            health: components::next_record(self.observed),
             last_remediation: self.last_remediation(),
             restore: self.observed.cluster.as_ref().and_then(|_| {
                 crate::messages::restoring::status(
@@ -174,7 +175,7 @@ impl Report<'_> {
                 Some(Event::of(condition, needs_user.iter().any(|it| it.name == condition.reason)))
             }
             tunnel_ready::TYPE if tunnel::needs_user(condition) => Some(Event::of(condition, true)),
-            _ => None,
+            _ => health::is_warning(condition).then(|| Event::of(condition, true)),
         });
         let object = &self.observed.object;
         let edited = object.status.as_ref().and_then(|status| status.observed_generation)

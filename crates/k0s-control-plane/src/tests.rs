@@ -3,6 +3,7 @@
 mod adoption;
 mod certificates;
 mod changes;
+mod components;
 mod content;
 mod endpoint;
 mod layers;

@@ -12,7 +12,7 @@ use workload::keys;
 
 use crate::messages::SLOW_JOIN;
 use crate::model::{Action, Observed};
-use crate::rules::{adoption, certificates, refused, tunnel, up_to_date, update_checks};
+use crate::rules::{adoption, certificates, components, refused, tunnel, up_to_date, update_checks};
 use crate::status::AVAILABLE_AFTER;
 
 /// Referenced Secrets, ConfigMaps and pools are not watched, because they matter only before a Machine is created.
@@ -25,8 +25,9 @@ const LONGEST_TIMER: Duration = Duration::from_hours(30 * 24);
 
 /// The digest of the k0s configuration that the running cluster should have.
 pub fn config_digest(observed: &Observed) -> Option<String> {
-    let desired = observed.desired.as_ref().filter(|_| refused::refused_config(observed).is_none())?;
-    Some(k0s::digest(&desired.config.dynamic_part()))
+    Some(k0s::digest(
+        &components::in_force(observed).filter(|_| refused::refused_config(observed).is_none())?,
+    ))
 }
 
 /// The kubeconfig, the k0s configuration, the id of the cluster, the owner of the template and the tunnel.
@@ -89,6 +90,7 @@ pub fn next(observed: &Observed, facts: &Facts) -> Next {
         observed.new_endpoint_problem.as_ref().map(|_| LOOK_AT_OUTAGE),
         is_out.then_some(LOOK_AT_OUTAGE),
         tunnel::next(observed, facts),
+        components::next(observed),
     ];
     let times =
         of_messages.chain([observed.keys.timer, observed.push.failed.as_ref().map(|it| it.again)]).flatten();

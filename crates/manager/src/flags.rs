@@ -175,6 +175,13 @@ pub struct Flags {
     /// Allow a proxy for hosting clusters: `proxy-url` in their kubeconfigs, or that of --workload-proxy.
     #[arg(long, env = "K0SMOTRON_ALLOW_HOSTING_PROXY", default_value = "false", num_args = 0..=1, default_missing_value = "true", require_equals = true, action = ArgAction::Set)]
     pub allow_hosting_proxy: bool,
+    /// Ask each API server once a minute whether its scheduler, controller manager and konnectivity work. Without this,
+    /// no setting is taken back and no rollout halts because of them.
+    #[arg(long, env = "K0SMOTRON_CHECK_COMPONENTS", default_value = "true", num_args = 0..=1, default_missing_value = "true", require_equals = true, action = ArgAction::Set)]
+    pub check_components: bool,
+    /// Try a TLS handshake with the published address of each cluster once a minute.
+    #[arg(long, env = "K0SMOTRON_CHECK_ENDPOINTS", default_value = "true", num_args = 0..=1, default_missing_value = "true", require_equals = true, action = ArgAction::Set)]
+    pub check_endpoints: bool,
     /// Combine the commands of bootstrap data into one script, which stops at a failure and can be run again.
     #[arg(long, env = "K0SMOTRON_BOOTSTRAP_SCRIPT", default_value = "true", num_args = 0..=1, default_missing_value = "true", require_equals = true, action = ArgAction::Set)]
     pub bootstrap_script: bool,

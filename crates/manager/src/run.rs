@@ -161,7 +161,8 @@ async fn start(context: &Context, flags: &Flags, core_present: &Gauge) {
     if with_core && core.serves(CLUSTERS) {
         context.watch_clusters();
     }
-    let workloads = WorkloadClusters::new(context, in_a_pod());
+    let checks = workload::Checks { components: flags.check_components, endpoints: flags.check_endpoints };
+    let workloads = WorkloadClusters::new(context, in_a_pod()).with_checks(checks);
     let backups = mode.hosted().then(|| start_backups(context, flags, &workloads));
     let mut started = 0;
     if mode.hosted() {

@@ -77,6 +77,10 @@ sections:
       Restarts the control plane pods, or the etcd pods if the value starts with `etcd/`. Removing the annotation restarts
       those pods again, and switching between the two forms restarts both sets. The restart waits for the
       [rollout window](../availability.md). **With sqlite on an emptyDir, a restart loses all data.**
+  - name: k0smotron.io/check-endpoint
+    place: Annotation on a `k0smotron.io` Cluster, a K0smotronControlPlane or a K0sControlPlane
+    value: '`"false"`'
+    effect: Turns off the [check of its published address](../health.md#the-published-address).
   - name: k0smotron.io/replace-etcd-member
     place: *hosted
     value: an etcd pod name or member ID

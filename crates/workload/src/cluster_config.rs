@@ -22,6 +22,7 @@ impl WorkloadCluster {
         let mut object =
             DynamicObject::new("k0s", &resource()).within(KUBE_SYSTEM).data(json!({"spec": spec}));
         avoid_empty_maps(&mut object.data);
+        reveal_raw_args(&mut object.data);
         let done = self.ask("apply the k0s configuration", |client| async move {
             let api: Api<DynamicObject> = Api::namespaced_with(client, KUBE_SYSTEM, &resource());
             let applied = Box::pin(async {
@@ -64,6 +65,20 @@ fn verdict(result: kube::Result<()>, config: &Value) -> kube::Result<Result<(), 
     }
 }
 
+/// k0s restarts a component only if its `extraArgs` have changed, so `rawArgs` get a trace there: some nanoseconds on top
+/// of the default interval at which the log is flushed.
+fn reveal_raw_args(config: &mut Value) {
+    const FLAG: &str = "log-flush-frequency";
+    for section in ["scheduler", "controllerManager"] {
+        let Some(Value::Object(settings)) = config["spec"].get_mut(section) else { continue };
+        let Some(raw) = settings.get("rawArgs").filter(|raw| raw.get(0).is_some()) else { continue };
+        let nanoseconds = u32::from_str_radix(&k0s::digest(raw)[..7], 16).unwrap_or_default();
+        if let Value::Object(extra) = settings.entry("extraArgs").or_insert_with(|| json!({})) {
+            extra.entry(FLAG).or_insert_with(|| format!("5.{nanoseconds:09}s").into());
+        }
+    }
+}
+
 /// When an applied map loses its last key, the API server turns it into `null` and rejects that.
 fn avoid_empty_maps(config: &mut Value) {
     remove_empty_maps(config);
@@ -84,6 +99,19 @@ fn remove_empty_maps(value: &mut Value) {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn h16_a_change_of_raw_args_alone_changes_the_extra_args() {
+        let extra_args = |scheduler: Value| {
+            let mut config = json!({"spec": {"scheduler": scheduler}});
+            reveal_raw_args(&mut config);
+            config["spec"]["scheduler"]["extraArgs"].take()
+        };
+        assert_ne!(extra_args(json!({"rawArgs": ["--v=2"]})), extra_args(json!({"rawArgs": ["--v=3"]})));
+        assert_eq!(extra_args(json!({"rawArgs": []})), Value::Null);
+        let own = json!({"log-flush-frequency": "1s"});
+        assert_eq!(extra_args(json!({"rawArgs": ["--v=2"], "extraArgs": own})), own);
+    }
 
     #[test]
     fn h16_no_map_that_the_schema_knows_is_applied_empty() {

@@ -5,7 +5,7 @@ mod detour;
 
 use std::collections::HashMap;
 use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use k0s::Controllers;
@@ -13,6 +13,7 @@ use k8s_openapi::ByteString;
 use reconcile::{Cache, Context, Key, clock};
 use tokio::sync::mpsc::UnboundedSender;
 
+use crate::access::{Access, Checks};
 use crate::cluster::WorkloadCluster;
 use crate::connect;
 use crate::controllers::{self, Seen};
@@ -38,6 +39,7 @@ struct Inner {
     context: Context,
     secrets: Cache<SecretFact>,
     inside: bool,
+    checks: OnceLock<Checks>,
     open: Mutex<Open>,
     nodes: Watches<Nodes>,
     controllers: Watches<Seen>,
@@ -74,6 +76,7 @@ impl WorkloadClusters {
             context: context.clone(),
             secrets: secrets(context),
             inside,
+            checks: OnceLock::new(),
             open: Mutex::default(),
             nodes: Watches::default(),
             controllers: Watches::default(),
@@ -87,21 +90,64 @@ impl WorkloadClusters {
     /// open, the Secret has not changed and the workload cluster answers. After a failure the Service is looked up
     /// again, because it has another name if its type was changed. An error comes from the management cluster.
     pub async fn of(&self, cluster: &Key, hosted: bool) -> anyhow::Result<Reach<WorkloadCluster>> {
-        let name = match crate::kept_tunnel(&self.0.secrets, cluster) {
-            Some(tunnel) if tunnel.for_managers => tunnel.kubeconfig_secret(&cluster.name),
-            _ => format!("{}-kubeconfig", cluster.name),
-        };
-        let secret = Key::new(&*cluster.namespace, &*name);
-        let watched =
-            self.0.secrets.get(&secret).and_then(|entry| entry.fact.digests.get("value").map(str::to_owned));
         let by_service = hosted && self.0.inside;
-        if let Some(digest) = watched
+        if let Some(digest) = self.kubeconfig_digest(cluster)
             && let Some(workload) = self.opened(cluster, &digest)
             && !((by_service || self.is_on_detour(cluster)) && workload.was_lost())
         {
             return Ok(Reach::Yes(workload));
         }
-        let found = reconcile::read_secret(self.0.context.client(), &cluster.namespace, &name).await?;
+        let kubeconfig = match self.read_kubeconfig(cluster).await? {
+            Reach::Yes(kubeconfig) => kubeconfig,
+            Reach::No(why) => return Ok(Reach::No(why)),
+        };
+        let way =
+            if by_service { way::of_hosted(self.0.context.client(), cluster).await? } else { Way::AsWritten };
+        Ok(self.open_with(cluster, &kubeconfig, way).await)
+    }
+
+    /// Turns on health checks, for all clones. Only the first call counts.
+    #[must_use]
+    pub fn with_checks(self, checks: Checks) -> Self {
+        self.0.checks.get_or_init(|| checks);
+        self
+    }
+
+    /// What is checked regularly.
+    pub fn checks(&self) -> Checks {
+        self.0.checks.get().copied().unwrap_or_default()
+    }
+
+    /// Whether this process can reach the Services and pods of the management cluster.
+    pub fn is_inside(&self) -> bool {
+        self.0.inside
+    }
+
+    /// The credentials for a cluster. This sends no request while `former` has those of the present kubeconfig.
+    pub async fn access(&self, cluster: &Key, former: Option<Access>) -> Option<Access> {
+        let digest = self.kubeconfig_digest(cluster)?;
+        if let Some(former) = former.filter(|former| former.digest == digest) {
+            return Some(former);
+        }
+        let kubeconfig = self.read_kubeconfig(cluster).await.ok()?.required().ok()?;
+        Some(Access::new(digest, &kubeconfig, self.0.context.fence()).await)
+    }
+
+    fn kubeconfig_secret(&self, cluster: &Key) -> Key {
+        let name = match crate::kept_tunnel(&self.0.secrets, cluster) {
+            Some(tunnel) if tunnel.for_managers => tunnel.kubeconfig_secret(&cluster.name),
+            _ => format!("{}-kubeconfig", cluster.name),
+        };
+        Key::new(&*cluster.namespace, name)
+    }
+
+    fn kubeconfig_digest(&self, cluster: &Key) -> Option<String> {
+        self.0.secrets.get(&self.kubeconfig_secret(cluster))?.fact.digests.get("value").map(str::to_owned)
+    }
+
+    async fn read_kubeconfig(&self, cluster: &Key) -> anyhow::Result<Reach<Vec<u8>>> {
+        let secret = self.kubeconfig_secret(cluster);
+        let found = reconcile::read_secret(self.0.context.client(), &secret.namespace, &secret.name).await?;
         let Some(found) = found else {
             return Ok(Reach::No(format!("Secret {secret} does not exist yet")));
         };
@@ -111,13 +157,10 @@ impl WorkloadClusters {
         {
             return Ok(Reach::No(format!("Secret {secret} belongs to Cluster {other}")));
         }
-        let data = found.data.as_ref().and_then(|data| data.get("value"));
-        let Some(ByteString(kubeconfig)) = data else {
-            return Ok(Reach::No(format!("Secret {secret} has no key value")));
-        };
-        let way =
-            if by_service { way::of_hosted(self.0.context.client(), cluster).await? } else { Way::AsWritten };
-        Ok(self.open_with(cluster, kubeconfig, way).await)
+        Ok(match found.data.and_then(|mut data| data.remove("value")) {
+            Some(ByteString(kubeconfig)) => Reach::Yes(kubeconfig),
+            None => Reach::No(format!("Secret {secret} has no key value")),
+        })
     }
 
     /// The workload cluster of this kubeconfig, reached in this way.

@@ -22,11 +22,15 @@ pub(crate) const SILENCE: Duration = Duration::from_secs(30);
 
 /// A client for one workload cluster. It only writes while this process is the leader (P-7).
 pub(crate) async fn client(kubeconfig: &[u8], way: &Way, fence: &Fence) -> Result<Client, KubeconfigError> {
-    let mut config: Config = kubeconfig::config(kubeconfig).await?;
+    by_way(kubeconfig::config(kubeconfig).await?, way, fence)
+}
+
+/// The same from a kubeconfig that has been read.
+pub(crate) fn by_way(mut config: Config, way: &Way, fence: &Fence) -> Result<Client, KubeconfigError> {
     let url = match way {
         Way::AsWritten => None,
         Way::Service { host, port } => Some(format!("https://{host}:{port}")),
-        Way::Controller(address) => Some(format!("https://{address}")),
+        Way::Controller(address) | Way::Pod(address) => Some(format!("https://{address}")),
     };
     if let Some(url) = url {
         config.cluster_url =
@@ -34,7 +38,7 @@ pub(crate) async fn client(kubeconfig: &[u8], way: &Way, fence: &Fence) -> Resul
         config.tls_server_name = Some(SERVER_NAME.to_owned());
         config.proxy_url = None;
     }
-    bounded(crate::proxy::routed(config), SILENCE, fence)
+    bounded(if matches!(way, Way::Pod(_)) { config } else { crate::proxy::routed(config) }, SILENCE, fence)
 }
 
 /// A client with limits for the time to connect, the time without data and the size of answers.

@@ -38,6 +38,15 @@ pub enum Handshake {
 /// Shakes hands with `host`, and sends nothing else. The names in the certificate do not count, because pods get a new
 /// host name only after it has been tried. `ca` is in PEM.
 pub async fn handshake(host: &str, port: u16, ca: &[u8]) -> anyhow::Result<Handshake> {
+    over(Box::pin(crate::proxy::dial(host, port, ca)), host, ca).await
+}
+
+/// The same over this connection.
+pub(crate) async fn over(
+    connect: impl Future<Output = anyhow::Result<Box<dyn crate::proxy::Stream>>>,
+    host: &str,
+    ca: &[u8],
+) -> anyhow::Result<Handshake> {
     let provider = Arc::new(crypto::aws_lc_rs::default_provider());
     let algorithms = provider.signature_verification_algorithms;
     let config = ClientConfig::builder_with_provider(provider)
@@ -46,9 +55,7 @@ pub async fn handshake(host: &str, port: u16, ca: &[u8]) -> anyhow::Result<Hands
         .with_custom_certificate_verifier(Arc::new(AnyCertificate(algorithms)))
         .with_no_client_auth();
     let name = ServerName::try_from(host.to_owned()).with_context(|| format!("host name {host}"))?;
-    let Ok(Ok(stream)) =
-        without_permit(timeout(PATIENCE, Box::pin(crate::proxy::dial(host, port, ca)))).await
-    else {
+    let Ok(Ok(stream)) = without_permit(timeout(PATIENCE, connect)).await else {
         return Ok(Handshake::Unreachable);
     };
     let connect = Box::pin(TlsConnector::from(Arc::new(config)).connect(name, stream));

@@ -7,6 +7,7 @@
 //!
 //! Does not know the kinds of k0smotron. A workload cluster is identified by namespace and name of its Cluster.
 
+mod access;
 mod answers;
 mod cluster;
 mod cluster_config;
@@ -38,6 +39,7 @@ mod tunnel;
 mod way;
 mod worker_config;
 
+pub use access::{Access, Checks, is_local};
 pub use answers::Bounded;
 pub use cluster::{Applied, WorkloadCluster};
 pub use clusters::WorkloadClusters;
@@ -48,6 +50,7 @@ pub use handshake::{Handshake, handshake};
 pub use hosting::{HostingAccess, ProbeFailure};
 pub use join_api::first_join_api;
 pub use kubeconfig::KubeconfigError;
+pub use messages::one_line;
 pub use node_ports::{node_port_holder, taken_node_port};
 pub use nodes::{NodeAddress, NodeFact, Nodes};
 pub use outage::etcd_listens;

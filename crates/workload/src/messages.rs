@@ -35,7 +35,7 @@ pub(crate) fn refusal(status: &Status) -> String {
 }
 
 /// A text from a workload cluster as one line of limited length, without characters that control a terminal.
-pub(crate) fn one_line(text: &str) -> String {
+pub fn one_line(text: &str) -> String {
     cluster_api::shortened(text, LONGEST_TEXT).replace(char::is_control, " ")
 }
 

@@ -42,10 +42,19 @@ pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
+fn server(host: &str, port: u16) -> anyhow::Result<Uri> {
+    let name = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
+    Ok(format!("https://{name}:{port}").parse()?)
+}
+
+/// Whether [`dial`] leaves it to a proxy to resolve this host.
+pub(crate) fn is_proxied(host: &str, port: u16) -> bool {
+    server(host, port).is_ok_and(|server| routed(Config::new(server)).proxy_url.is_some())
+}
+
 /// A connection that takes the same route as a client with this CA.
 pub(crate) async fn dial(host: &str, port: u16, ca: &[u8]) -> anyhow::Result<Box<dyn Stream>> {
-    let name = if host.contains(':') { format!("[{host}]") } else { host.to_owned() };
-    let server: Uri = format!("https://{name}:{port}").parse()?;
+    let server = server(host, port)?;
     let mut config = routed(Config::new(server.clone()));
     let Some(proxy) = config.proxy_url.take() else {
         return Ok(Box::new(TcpStream::connect((host, port)).await?));

@@ -23,6 +23,8 @@ pub enum Way {
     },
     /// The API server of one controller, while the load balancer leads to none.
     Controller(SocketAddr),
+    /// The API server in one pod of this management cluster.
+    Pod(SocketAddr),
 }
 
 /// Finds the Service of a hosted control plane by its labels. Its name depends on the type of the Service, and for long

@@ -40,6 +40,12 @@ const NOT_EXERCISED: &[(&str, &str, &str, &str)] = &[
         "/persistentvolumes",
         "a replaced node; used in the long run, by bench recovery",
     ),
+    (
+        "control-plane",
+        "get",
+        "/pods/log",
+        "a failing component; used in the long run, by the scenario catalogue",
+    ),
     ("control-plane", "get", "batch/jobs", SNAPSHOTS),
     ("control-plane", "create", "batch/jobs", SNAPSHOTS),
     ("control-plane", "delete", "batch/jobs", SNAPSHOTS),

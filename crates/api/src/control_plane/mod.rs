@@ -192,6 +192,9 @@ pub struct K0sControlPlaneStatus {
     /// The part of the k0s configuration that was applied in the running cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub dynamic_config: Option<DynamicConfigStatus>,
+    /// What the health checks remember.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub health: Option<crate::health::HealthStatus>,
     /// The latest replacement of an unhealthy Machine, as long as its successor exists.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_remediation: Option<LastRemediation>,

@@ -52,6 +52,9 @@ pub struct HostedClusterStatus {
     /// The part of the k0s configuration that was applied in the running cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub dynamic_config: Option<DynamicConfigStatus>,
+    /// What the health checks remember.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub health: Option<crate::health::HealthStatus>,
     /// A change of the size of volumes that is in progress.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub volume_resize: Option<VolumeResizeStatus>,

@@ -178,8 +178,18 @@ reasons! {
 
         APPLIED "Applied" {
             meaning: "The workload cluster has stored the current configuration.",
-            next: "Then k0s applies it, or reports FailedReconciling in an event in kube-system.",
+            next: "The controller watches whether k0s accepts it and the components keep running.",
             remedy: "",
+        }
+        CONFIG_ROLLED_BACK "ConfigRolledBack" {
+            meaning: "New settings stopped the scheduler or the controller manager, so the former ones are back.",
+            next: "The controller applies the rest of the configuration, and tries again when these settings change.",
+            remedy: "Correct or remove the setting that the message names.",
+        }
+        CONFIG_IGNORED "ConfigIgnored" {
+            meaning: "The workload cluster has stored the configuration, but k0s rejects it.",
+            next: "Running components keep their former settings, and a controller that restarts may not start them.",
+            remedy: "Correct the setting that the message names.",
         }
         REJECTED "Rejected" {
             meaning: "The workload cluster refuses the configuration.",
@@ -191,6 +201,67 @@ reasons! {
                       does not answer.",
             next: "The controller tries again, at least every five minutes.",
             remedy: "If it goes on, remove the cause that the message names.",
+        }
+    }
+
+    condition components_healthy "ControlPlaneComponentsHealthy" {
+        tells: "Whether the scheduler, the controller manager and konnectivity work; it is present while a replica is Ready.",
+
+        HEALTHY "Healthy" {
+            meaning: "No component that could be checked is failing.",
+            next: "The controller checks again every minute.",
+            remedy: "",
+        }
+        SCHEDULER_UNHEALTHY "SchedulerUnhealthy" {
+            meaning: "The scheduler does not run, so new pods may get no node.",
+            next: "If new settings caused this, the controller brings back the former ones.",
+            remedy: "Correct the scheduler's settings in the k0s configuration.",
+        }
+        CONTROLLER_MANAGER_UNHEALTHY "ControllerManagerUnhealthy" {
+            meaning: "The controller manager does not run, so Deployments may get no pods and Nodes no pod range.",
+            next: "If new settings caused this, the controller brings back the former ones.",
+            remedy: "Correct the controller manager's settings or the network ranges in the k0s configuration.",
+        }
+        KONNECTIVITY_UNHEALTHY "KonnectivityUnhealthy" {
+            meaning: "The API server cannot reach Ready Nodes, so logs, exec and webhooks fail.",
+            next: "The controller checks again every minute.",
+            remedy: "Remove the cause that the message names.",
+        }
+        INSPECTION_FAILED "InspectionFailed" {
+            meaning: "No API server reports on its components.",
+            next: "The controller keeps asking, and holds up nothing meanwhile.",
+            remedy: "If it goes on, let the manager reach the API server.",
+        }
+    }
+
+    condition endpoint_reachable "EndpointReachable" {
+        tells: "Whether a TLS handshake from the manager reaches this cluster at its published address; it holds up nothing.",
+
+        REACHABLE "Reachable" {
+            meaning: "The address answers with a certificate of the cluster's CA.",
+            next: "The controller checks again every minute.",
+            remedy: "",
+        }
+        ENDPOINT_UNREACHABLE "EndpointUnreachable" {
+            meaning: "The address has never answered the manager.",
+            next: "The controller checks again every minute.",
+            remedy: "Correct the address, its DNS record or its load balancer; if only the manager has no route to it, set \
+                     the annotation k0smotron.io/check-endpoint to false.",
+        }
+        ENDPOINT_FOREIGN "EndpointForeign" {
+            meaning: "Another server answers at the address.",
+            next: "The controller checks again every minute.",
+            remedy: "Correct the address or its DNS record, or make its load balancer pass TLS through.",
+        }
+        ENDPOINT_LOST "EndpointLost" {
+            meaning: "The address has led to this cluster before, and no longer does.",
+            next: "The controller checks again every minute.",
+            remedy: "Repair the load balancer or the DNS record of the address.",
+        }
+        NOT_CHECKED "NotChecked" {
+            meaning: "The address is a loopback or link-local one, which the manager does not dial.",
+            next: "There is nothing to do.",
+            remedy: "",
         }
     }
 

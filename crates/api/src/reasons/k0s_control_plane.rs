@@ -170,6 +170,11 @@ reasons! {
             next: "The controller only scales and repairs.",
             remedy: "Remove the annotation k0smotron.io/pause-rollout.",
         }
+        ROLLOUT_HALTED "RolloutHalted" {
+            meaning: "A component fails on a new or updated controller, and works on an older one.",
+            next: "The controller replaces and updates no more Machines; repairs go on.",
+            remedy: "Correct the cause in the condition ControlPlaneComponentsHealthy, or take the change back.",
+        }
         ROLLOUT_LOOP "RolloutLoop" {
             meaning: "A Machine that was made from the present spec is outdated already.",
             next: "The controller replaces no outdated Machine.",
@@ -353,7 +358,8 @@ reasons! {
     }
 
     condition control_plane_components_healthy "ControlPlaneComponentsHealthy" {
-        tells: "Whether k0s runs on all controllers that have joined.",
+        tells: "Whether k0s and its components run on all controllers that have joined; a failing component has the same \
+                reason as in a k0smotron.io Cluster.",
 
         HEALTHY "Healthy" {
             meaning: "It does.",
@@ -403,7 +409,8 @@ reasons! {
     }
 
     condition k0s_config_synced "K0sConfigSynced" {
-        tells: "Whether the running cluster has the configuration in spec.k0sConfigSpec.k0s.",
+        tells: "Whether the running cluster has the configuration in spec.k0sConfigSpec.k0s; it can also have the reasons \
+                ConfigRolledBack and ConfigIgnored of a k0smotron.io Cluster.",
 
         SYNCED "Synced" {
             meaning: "It has.",

@@ -69,6 +69,22 @@ reasons! {
         }
     }
 
+    condition scheduler_healthy "SchedulerHealthy" {
+        tells: "Whether the scheduler runs on a Machine of a K0sControlPlane that the manager can reach; \
+                ControllerManagerHealthy says the same of the controller manager.",
+
+        HEALTHY "Healthy" {
+            meaning: "It runs.",
+            next: "There is nothing to do.",
+            remedy: "",
+        }
+        NOT_HEALTHY "NotHealthy" {
+            meaning: "It does not start, or keeps exiting.",
+            next: "The controller does not replace the Machine for this.",
+            remedy: "Follow the condition ControlPlaneComponentsHealthy of the control plane.",
+        }
+    }
+
     condition owner_remediated "OwnerRemediated" {
         tells: "What a K0sControlPlane does about a Machine that has failed its MachineHealthCheck.",
 

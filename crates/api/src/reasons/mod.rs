@@ -127,8 +127,9 @@ pub fn find(kind: &str, type_: &str, reason: &str) -> Option<Reason> {
         _ => kind,
     };
     let of_kind = |kind| ALL.iter().filter(move |it| it.kind == kind).flat_map(|it| it.conditions);
-    // Some conditions repeat the reason of another one, and a K0smotronControlPlane those of its `k0smotron.io` Cluster.
-    let repeated = if kind == control_plane::KIND.kind { cluster::KIND.kind } else { kind };
+    // Some conditions repeat the reason of another one, and control planes those of a `k0smotron.io` Cluster.
+    let is_control_plane = [control_plane::KIND.kind, k0s_control_plane::KIND.kind].contains(&kind);
+    let repeated = if is_control_plane { cluster::KIND.kind } else { kind };
     let all = || of_kind(kind).chain(of_kind(repeated)).chain(EVERY_KIND.conditions);
     let same_type_first = all().filter(|it| it.name == type_).chain(all());
     same_type_first.flat_map(|it| it.reasons).find(|it| it.name == reason).copied()

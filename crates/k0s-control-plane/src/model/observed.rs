@@ -58,6 +58,8 @@ pub struct Observed {
     /// The kubelets of the workload cluster. They are read only when a step raises the minor version.
     pub kubelets: Vec<k0s::Kubelet>,
     pub push: PushState,
+    /// What the health checks have found, while they run.
+    pub health: Option<health::Findings>,
     /// What a lost controller is replaced by while the spec is unusable. It is read only when that is due.
     pub original: Option<Result<Original, String>>,
     /// Why this manager takes nothing over now.
@@ -95,6 +97,7 @@ impl Observed {
             lost_quorum: None,
             kubelets: Vec::new(),
             push: PushState::default(),
+            health: None,
             original: None,
             take_over_obstacle: None,
         }
@@ -136,12 +139,12 @@ impl Observed {
     }
 
     /// The Machines that have joined and not left, also those that were released without a leave.
-    pub fn voters(&self) -> impl Iterator<Item = &OwnMachine> {
+    pub fn voters(&self) -> impl Iterator<Item = &OwnMachine> + Clone {
         self.machines.iter().filter(|machine| matches!(machine.record(), Record::Joined(_)))
     }
 
     /// The voters whose hosts stay.
-    pub fn joined(&self) -> impl Iterator<Item = &OwnMachine> {
+    pub fn joined(&self) -> impl Iterator<Item = &OwnMachine> + Clone {
         self.voters().filter(|machine| !machine.is_released())
     }
 

@@ -13,6 +13,7 @@ use reconcile::{Condition, ConditionStatus};
 use super::{Report, problem, works};
 use crate::messages::{is_slow, lost_quorum, of_cause, restoring};
 use crate::model::OwnMachine;
+use crate::rules::components::Verdicts;
 use crate::rules::outage::why_unknown;
 use crate::rules::{
     adoption, endpoint, keyring, late_endpoint, ranges, recovery, refused, tunnel, up_to_date,
@@ -37,9 +38,9 @@ fn failed<'a>(members: &'a Members) -> Option<&'a Controller<'a>> {
 impl Report<'_> {
     pub fn conditions(&self) -> Vec<Condition> {
         let Self { observed, facts, .. } = self;
-        let step = self.step();
+        let (step, verdicts) = (self.step(), Verdicts::of(observed));
         let mut all = vec![
-            self.available(),
+            self.available(verdicts.failing_component.as_ref()),
             Condition::new(reconciled::TYPE, self.reason == reconciled::RECONCILED, self.reason, &step),
             unless(
                 initialized::TYPE,
@@ -59,14 +60,15 @@ impl Report<'_> {
         let unready = self.those(|it| !self.is_ready(it)).map(|names| format!("not ready: {names}"));
         all.push(self.certificates());
         all.extend(tunnel::condition(observed));
+        all.extend(verdicts.endpoint);
         all.extend(
             (facts.storage.is_etcd() && (facts.initialized || !observed.is_adopting())).then(|| self.etcd()),
         );
         all.extend([
-            self.components(),
+            self.components(verdicts.failing_component),
             unless(ready::TYPE, (true, ready::READY), (false, ready::NOT_READY), unready),
             self.machines_up_to_date(),
-            self.synced(),
+            self.synced(verdicts.config_without_effect),
             unless(
                 up::TYPE,
                 (false, up::NOT_SCALING_UP),
@@ -115,7 +117,7 @@ impl Report<'_> {
         (!names.is_empty()).then(|| names.join(", "))
     }
 
-    fn available(&self) -> Condition {
+    fn available(&self, failing: Option<&Condition>) -> Condition {
         let problem = match &self.members {
             _ if self.facts.deleting => Some("the control plane is being deleted".to_owned()),
             _ if !self.facts.initialized => Some(self.message.clone()),
@@ -135,6 +137,10 @@ impl Report<'_> {
                 few.or_else(|| self.observed.keys.problem.clone())
             }
         };
+        // Cluster API copies only this condition to its Cluster.
+        if let Some(failing) = failing.filter(|_| problem.is_none()) {
+            return Condition::new(available::TYPE, true, available::AVAILABLE, &*failing.message);
+        }
         unless(available::TYPE, (true, available::AVAILABLE), (false, available::NOT_AVAILABLE), problem)
     }
 
@@ -188,7 +194,7 @@ impl Report<'_> {
         }
     }
 
-    fn components(&self) -> Condition {
+    fn components(&self, failing: Option<Condition>) -> Condition {
         let Some(members) = &self.members else {
             let why = why_unknown(self.observed);
             return Condition::new(
@@ -199,10 +205,12 @@ impl Report<'_> {
             );
         };
         let why = failed(members).map(|one| of_cause(self.observed, &problem(one)).1);
-        unless(components::TYPE, (true, components::HEALTHY), (false, components::NOT_HEALTHY), why)
+        failing.filter(|_| why.is_none()).unwrap_or_else(|| {
+            unless(components::TYPE, (true, components::HEALTHY), (false, components::NOT_HEALTHY), why)
+        })
     }
 
-    fn synced(&self) -> Condition {
+    fn synced(&self, without_effect: Option<Condition>) -> Condition {
         let observed = self.observed;
         let moved = |advice| Condition::new(synced::TYPE, false, synced::ENDPOINT_MOVED, advice);
         let late = late_endpoint::advice(observed);
@@ -221,6 +229,9 @@ impl Report<'_> {
         });
         if let Some(why) = refused::refused_config(observed).or(failure) {
             return Condition::new(synced::TYPE, false, synced::FAILED, why);
+        }
+        if let Some(without_effect) = without_effect {
+            return without_effect;
         }
         if up_to_date::is_dynamic(observed) && !observed.push.is_applied(&digest) {
             return Condition::new(synced::TYPE, false, synced::PENDING, "");

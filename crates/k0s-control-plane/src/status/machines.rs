@@ -1,7 +1,9 @@
 //! Our conditions on the Machines.
 
+use ::health::{Component, State};
 use api::reasons::machine::{
-    api_server_healthy as health, owner_remediated as remediated, up_to_date as current,
+    api_server_healthy as health, owner_remediated as remediated, scheduler_healthy as scheduler,
+    up_to_date as current,
 };
 use cluster_api::conditions::{HEALTH_CHECK_SUCCEEDED, OWNER_REMEDIATED};
 use cluster_api::{Machine, MachineDeprecated, conditions};
@@ -18,6 +20,10 @@ use crate::rules::up_to_date::Comparison;
 
 /// k0s shows no more of a member than that it has joined and that its controller runs, so this repeats `APIServerHealthy`.
 pub const ETCD_MEMBER_HEALTHY: &str = "EtcdMemberHealthy";
+
+fn type_of(component: Component) -> &'static str {
+    if component == Component::Scheduler { scheduler::TYPE } else { "ControllerManagerHealthy" }
+}
 
 impl Report<'_> {
     /// A Machine without our hook may be gone at any moment, and gets no more conditions.
@@ -93,6 +99,7 @@ impl Report<'_> {
         wanted.extend(
             self.facts.storage.is_etcd().then_some(Condition { type_: ETCD_MEMBER_HEALTHY, ..health }),
         );
+        wanted.extend(Component::ALL.into_iter().filter_map(|component| self.component(machine, component)));
 
         let old = machine.object.conditions();
         // Cluster API sorts the list, so the driver cannot tell whether an apply would change it.
@@ -101,13 +108,38 @@ impl Report<'_> {
                 old.status == new.status.as_str() && old.reason == new.reason && old.message == new.message
             })
         };
-        if wanted.iter().all(is_set) {
+        let is_obsolete = |component| {
+            conditions::find(old, type_of(component)).is_some()
+                && wanted.iter().all(|it| it.type_ != type_of(component))
+        };
+        if wanted.iter().all(is_set) && !Component::ALL.into_iter().any(is_obsolete) {
             return None;
         }
         let list = reconcile::stored_conditions(&wanted, &json!({ "conditions": old }), None, self.facts.now);
         let what = ObjectId::of::<Machine>(self.observed.namespace(), machine.name());
         let part = part_of(&what, &machine.object.uid()?, json!({ "status": { "conditions": list } }));
         Some(Effect::ApplyStatus(Box::new(part)))
+    }
+
+    fn component(&self, machine: &OwnMachine, component: Component) -> Option<Condition> {
+        let type_ = type_of(component);
+        let works = match self.observed.health.as_ref()?.state(component, machine.name()) {
+            State::Working => true,
+            State::Failing(_) => false,
+            // A restarted manager keeps the last verdict until it has its own.
+            State::Starting => conditions::find(machine.object.conditions(), type_)?.status == "True",
+            State::Unknown => return None,
+        };
+        Some(if works {
+            Condition::new(type_, true, scheduler::HEALTHY, "")
+        } else {
+            Condition::new(
+                type_,
+                false,
+                scheduler::NOT_HEALTHY,
+                format!("{} does not run", component.binary()),
+            )
+        })
     }
 
     fn health(&self, machine: &OwnMachine) -> Condition {

@@ -26,7 +26,7 @@
 //! 8. Pods of etcd are due for a restart: restart one, the leader last (H-31).
 //! 9. Pods of the control plane are due for a restart: restart one, if etcd is healthy (H-12, H-23). With
 //!    surge, the only one gets a second one first (H-26).
-//! 10. The dynamic configuration has changed: apply it in the workload cluster (H-16).
+//! 10. The dynamic configuration has changed, or a part of it is taken back: apply it in the workload cluster (H-16, H-106).
 //! 11. The volumes of a StatefulSet have grown, and nothing else changes in it: replace it (H-35).
 //! 12. The defragmentation of etcd is due or space is short, and no member is changing: take its next step (H-68).
 //! 13. Something is not ready yet: wait for it.
@@ -44,6 +44,7 @@ use api::reasons::cluster::{
     control_plane_functional, control_plane_up_to_date, etcd_healthy, kubeconfig_secret_available, reconciled,
 };
 use cluster_api::Reason;
+use health::Halt;
 use jiff::{SignedDuration, Timestamp};
 use workload::keys::KubeconfigState;
 
@@ -62,6 +63,7 @@ use super::rules::pods::missing::Missing;
 use super::rules::pods::rollout::Restart;
 use super::rules::pods::{hibernation, surge};
 use super::rules::recovery::phases::DataStep;
+use super::rules::spec::dynamic_config;
 use super::rules::storage::claims::{former_claims, other_size_of_nats};
 use super::rules::storage::growth::{Growth, Stage};
 use super::rules::storage::loss::{self, Loss};
@@ -342,7 +344,7 @@ fn changed_config(situation: &Situation<'_>) -> Option<DynamicConfigStatus> {
     if !k0s::dynamic_config_enabled(&situation.wanted.flags) {
         return None;
     }
-    let (_, digest) = dynamic_part(&situation.wanted);
+    let (_, digest) = dynamic_config::in_force(seen, &situation.wanted);
     let agent_port = chosen_agent_port(seen, &situation.wanted);
     let wanted = DynamicConfigStatus { digest, workload_uid: Some(workload.uid.clone()), agent_port };
     if seen.push_waits(&wanted.digest) || (situation.wanted.node_ports_are_chosen() && agent_port.is_none()) {
@@ -351,9 +353,12 @@ fn changed_config(situation: &Situation<'_>) -> Option<DynamicConfigStatus> {
     let known = seen.known_config();
     // The last valid spec may be older than the configuration in the workload cluster. k0s would uninstall the Helm
     // charts that it does not contain.
-    if !seen.followed.is_current()
-        && known.as_ref().is_some_and(|known| known.workload_uid == wanted.workload_uid)
-    {
+    let may_be_newer = |known: &DynamicConfigStatus| {
+        let is_taken_back =
+            known.digest != wanted.digest && known.digest == dynamic_part(&situation.wanted).1;
+        known.workload_uid == wanted.workload_uid && !is_taken_back
+    };
+    if !seen.followed.is_current() && known.as_ref().is_some_and(may_be_newer) {
         return None;
     }
     (known.as_ref() != Some(&wanted)).then_some(wanted)
@@ -419,6 +424,13 @@ fn wait(situation: &Situation<'_>) -> Step {
             }
             Restart::Nothing | Restart::Pod { .. } => {}
         }
+    }
+    match situation.halt() {
+        Some(Halt::Regression(message)) => {
+            return wait(control_plane_up_to_date::ROLLOUT_STALLED.name, &message);
+        }
+        Some(Halt::Starting(message)) => return wait("RollingOut", &message),
+        None => {}
     }
     if let Some(message) = &situation.blocked {
         return wait(control_plane_up_to_date::UPGRADE_BLOCKED.name, message);

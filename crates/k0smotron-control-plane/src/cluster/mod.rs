@@ -63,7 +63,9 @@ pub async fn run(context: Context, options: Options) {
     let (kubeconfigs, changed_kubeconfigs) = References::new(&context);
     let (snapshots, triggers) =
         snapshot_access::Snapshots::for_control_planes(&context, &primary, Triggers::new());
+    let (wake_for_health, changed_health) = mpsc::unbounded_channel();
     let management = Arc::new(Management {
+        monitors: health::Monitors::new(&context, &workloads, wake_for_health),
         context: context.clone(),
         operator,
         clusters: primary.clone(),
@@ -85,6 +87,7 @@ pub async fn run(context: Context, options: Options) {
     let triggers = triggers
         .by(&primary, lookups::rivals(primary.clone()))
         .signal(woken)
+        .signal(changed_health)
         .signal(changed_references)
         .signal(changed_kubeconfigs);
     reconcile::run(context, Arc::new(controller), primary, triggers, concurrency).await;
@@ -188,6 +191,7 @@ impl Controller for Clusters {
         management.memory.lock().unwrap_or_else(PoisonError::into_inner).remove(key);
         management.references.forget(key);
         management.rewrites.forget(key);
+        management.monitors.forget(key);
         self.elsewhere.forget(key);
     }
 }

@@ -9,6 +9,7 @@ mod defragmentation;
 mod expansion;
 mod foreign_objects;
 mod from_go;
+mod health;
 mod members;
 mod placement;
 mod records;
@@ -81,6 +82,7 @@ pub(super) async fn observe(
     match Extent::of(&seen) {
         Extent::Obstructed(_) => {}
         Extent::Deletion => {
+            hosted.management.monitors.forget(&reconcile.key);
             // A StatefulSet of somebody else must not be deleted.
             seen.control_plane.take_if(|set| !seen.origin.ownership(set).is_own());
             seen.etcd.take_if(|set| !seen.origin.ownership(set).is_own());
@@ -125,6 +127,7 @@ impl Reader<'_> {
         self.read_databases(seen).await?;
         seen.budgets = read_budgets(&self.hosted.budgets, seen);
         self.read_workload_cluster(seen).await?;
+        self.read_health(seen);
         self.keep_address_of_held_back_pods(seen).await?;
         self.try_routes(seen).await?;
         self.find_forbidden_hosts(seen);

@@ -77,6 +77,11 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
     plan.events = events::of_conditions(&plan.conditions);
     plan.events.extend(events::of_changes(situation, &plan.conditions));
     plan.next = next_timer(situation);
+    // Settings are taken back once the status records that, and a change of the status alone triggers no reconcile.
+    let rolled_back = |status: &HostedClusterStatus| status.health.clone().and_then(|it| it.rolled_back);
+    if plan.status.as_ref().and_then(rolled_back) != rolled_back(&seen.status) {
+        plan.next = plan.next.or_sooner(SOON);
+    }
     let permit = step.disruption(situation).and_then(|it| situation.permit(it).ok());
     match &step {
         // An object of somebody else may have none of the labels by which objects are watched.

@@ -4,6 +4,7 @@ mod conditions;
 mod etcd;
 pub mod events;
 mod hazards;
+mod health;
 mod recovery;
 
 use api::hosted::{
@@ -38,6 +39,7 @@ pub fn of(situation: &Situation<'_>, step: &Step) -> StatusAndConditions {
     conditions.extend(situation.rotation.condition());
     let mut status = with_counts(seen);
     status.restore = recovery::add(situation, &mut conditions);
+    status.health = health::add(situation, &mut conditions);
     status.upgrade_blocked_by =
         situation.blocked.as_ref().and_then(|_| upgrade::blocked_by(seen, &situation.wanted));
     status.observed_generation = seen.generation;

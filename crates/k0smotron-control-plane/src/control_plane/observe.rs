@@ -54,7 +54,7 @@ pub struct Observed {
     pub source: Source,
     /// Its annotations with settings of the Service.
     pub former_service: BTreeMap<String, String>,
-    /// Its annotations that confirm a restore or new CAs.
+    /// Its annotations that confirm a restore or new CAs, or turn off the endpoint check.
     pub confirmations: BTreeMap<String, String>,
     /// Its status as written before: once initialized, it stays so.
     pub status: K0smotronControlPlaneStatus,
@@ -245,7 +245,7 @@ pub(super) async fn observe(
         former_service: former_service_annotations(object.annotations()),
         status: object.status.clone().unwrap_or_default(),
         cluster,
-        confirmations: [REINITIALIZE, REPLACE_CAS]
+        confirmations: [REINITIALIZE, REPLACE_CAS, api::health::CHECK_ENDPOINT]
             .into_iter()
             .filter_map(|key| Some((key.to_owned(), object.annotations().get(key)?.clone())))
             .collect(),

@@ -144,7 +144,7 @@ pub fn conditions(observed: &Observed, step: &Step) -> Vec<Condition> {
     // A control plane stays Available while a field of its spec is invalid, so this condition must report the field.
     let of_spec = find(hosted, cluster::reconciled::TYPE);
     let rejected = find(hosted, cluster::config_applied::TYPE)
-        .filter(|it| it.reason == cluster::config_applied::REJECTED);
+        .filter(|it| api::kstatus::HOSTED.failures.iter().any(|reason| it.reason == *reason));
     let cause = of_spec.filter(|it| it.status == "False").or(rejected).or(of_spec);
     let mut repeated = copied(reconciled::TYPE, cause, reconciled::UNKNOWN);
     if let Some(kept) = ranges::kept(observed).filter(|_| repeated.status == ConditionStatus::True) {
@@ -175,6 +175,9 @@ pub fn conditions(observed: &Observed, step: &Step) -> Vec<Condition> {
     for type_ in [cluster::nodes_available::TYPE, cluster::storage_available::TYPE, cluster::resilient::TYPE]
     {
         all.extend(find(hosted, type_).map(|it| Condition::copied(type_, false, &*it.reason, &*it.message)));
+    }
+    for type_ in [cluster::components_healthy::TYPE, cluster::endpoint_reachable::TYPE] {
+        all.extend(find(hosted, type_).map(|it| repeat(type_, it)));
     }
     all.extend(summary(observed).filter(|_| *step == Step::Declare));
     all
@@ -209,7 +212,17 @@ fn available(observed: &Observed, step: &Step, hosted: &[v1::Condition]) -> Cond
             "Waiting for the control plane to be created",
         ),
         Some(condition) if condition.status == "True" => infrastructure::not_provisioned(observed)
-            .unwrap_or_else(|| Condition::new(available::TYPE, true, available::AVAILABLE, "")),
+            .unwrap_or_else(|| {
+                // Cluster API copies only this condition to its Cluster.
+                let failing =
+                    find(hosted, cluster::components_healthy::TYPE).filter(|it| it.status == "False");
+                Condition::new(
+                    available::TYPE,
+                    true,
+                    available::AVAILABLE,
+                    failing.map_or("", |it| &it.message),
+                )
+            }),
         Some(condition) if condition.status == "Unknown" => repeat(available::TYPE, condition),
         Some(condition) => {
             // A cause such as lost data comes last in the list, after the missing replicas that it explains.

@@ -61,6 +61,8 @@ const STANDALONE: &[Rule] = &[
     ("", &["persistentvolumes"], GET),
     // Pods are created only as a dry run, before a changed pod template restarts one.
     ("", &["pods"], &["list", "watch", "create", "delete"]),
+    // Only the log has the error of a scheduler or controller manager that exits.
+    ("", &["pods/log"], GET),
     ("apps", &["statefulsets"], OWN),
     ("policy", &["poddisruptionbudgets"], &["list", "watch", "create", "patch", "delete"]),
     ("networking.k8s.io", &["ingresses", "networkpolicies"], OWN),
@@ -271,7 +273,8 @@ mod tests {
     fn h_59_no_bundle_may_exec_into_pods_or_has_a_wildcard_verb() {
         for bundle in Bundle::ALL {
             for (_, resources, verbs) in rules(bundle) {
-                assert!(!resources.iter().any(|resource| resource.starts_with("pods/")), "{bundle:?}");
+                let enters_pods = resources.iter().any(|resource| resource.starts_with("pods/"));
+                assert!(!enters_pods || (resources == ["pods/log"] && verbs == GET), "{bundle:?}");
                 assert!(!verbs.contains(&"*"), "{bundle:?}");
             }
         }

@@ -47,13 +47,17 @@ impl Series<'_> {
 
     /// Adds the conditions that alerts and dashboards need. All of them would double the series of a cluster.
     pub fn conditions(&mut self, labels: &[(&str, &str)], conditions: &[Condition]) {
-        const TYPES: [&str; 11] = [
+        const TYPES: [&str; 15] = [
             "Available",
             "BackupReady",
             "CertificatesAvailable",
+            "ConfigApplied",
+            "ControlPlaneComponentsHealthy",
             "ControlPlaneUpToDate",
             "Deleting",
+            "EndpointReachable",
             "Initialized",
+            "K0sConfigSynced",
             "Paused",
             "Reconciled",
             "Resilient",

@@ -6,14 +6,13 @@ use serde_json::json;
 use workload::{PushFailure, Reach};
 
 use super::Actor;
-use crate::cluster::objects::config::dynamic_part;
-use crate::cluster::rules::spec::dynamic_config::{Extent, extent};
+use crate::cluster::rules::spec::dynamic_config::{Extent, extent, in_force};
 
 impl Actor<'_> {
     /// Applies the configuration. A failure is reported in a condition and tried again later. It holds up nothing else.
     pub(super) async fn push_config(&self, config: &DynamicConfigStatus) -> anyhow::Result<bool> {
         let Self { hosted, reconcile, seen, wanted, .. } = *self;
-        let (mut part, _) = dynamic_part(wanted);
+        let (mut part, _) = in_force(seen, wanted);
         if let Some(port) = config.agent_port {
             part["konnectivity"]["agentPort"] = port.into();
         }

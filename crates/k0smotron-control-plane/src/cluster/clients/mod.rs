@@ -34,6 +34,7 @@ pub(super) struct Management {
     pub workloads: WorkloadClusters,
     pub references: References,
     pub rewrites: encryption::Rewrites,
+    pub monitors: health::Monitors,
     pub memory: Mutex<HashMap<Key, Memory>>,
 }
 

@@ -134,6 +134,9 @@ pub struct Observed {
     pub pushed: Option<DynamicConfigStatus>,
     /// The last attempt to apply it, if that failed.
     pub push_failed: Option<PushFailure>,
+    /// What the health checks have found, while they run.
+    #[serde(skip)]
+    pub health: Option<health::Findings>,
     /// How far this process has rewritten the Secrets of the workload cluster.
     #[serde(skip)]
     pub rewrite: encryption::Progress,

@@ -208,7 +208,12 @@ pub fn dynamic_part(wanted: &Wanted<'_>) -> (Value, String) {
     if let Some(address) = konnectivity_address(wanted) {
         part["konnectivity"]["externalAddress"] = address.into();
     }
-    let part = sorted(&part);
+    with_digest(wanted, &part)
+}
+
+/// A dynamic part and its digest.
+pub(in crate::cluster) fn with_digest(wanted: &Wanted<'_>, part: &Value) -> (Value, String) {
+    let part = sorted(part);
     // A restore brings back an old configuration, so the present one must be applied again.
     let restores = wanted.origin.annotations.get(RESTORES);
     let digest = restores.map_or_else(|| digest(&part), |count| digest(&json!([part, count])));

@@ -6,9 +6,9 @@ use workload::Reach;
 use super::Reader;
 use crate::cluster::model::observed::{Observed, WorkloadFacts};
 use crate::cluster::model::wanted::{Running, Wanted};
-use crate::cluster::objects::config::dynamic_part;
 use crate::cluster::rules::address::exposure::chosen_agent_port;
 use crate::cluster::rules::pods::upgrade::needs_kubelets;
+use crate::cluster::rules::spec::dynamic_config::in_force;
 
 /// How often a workload cluster that does not answer is asked for its identity if nothing depends on the answer. There
 /// are new attempts when the number of Ready replicas changes.
@@ -37,7 +37,7 @@ impl Reader<'_> {
             memory.returned |= seen.status.ready_replicas.unwrap_or_default() == 0;
             memory.returned
         });
-        let digest = dynamic_part(&wanted).1;
+        let digest = in_force(seen, &wanted).1;
         let agent_port = chosen_agent_port(seen, &wanted);
         let differs =
             known.as_ref().is_none_or(|known| known.digest != digest || known.agent_port != agent_port)

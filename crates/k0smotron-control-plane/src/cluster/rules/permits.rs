@@ -81,6 +81,8 @@ pub enum Blocker {
     /// A change of the members is due, and cannot begin yet.
     MemberWaiting,
     EtcdRestarting,
+    /// A component that works in an outdated pod fails in a new one, or has not started there yet.
+    ComponentsUnproven,
     SurgeEnding,
     SecondPodUnsafe,
     WindowClosed,
@@ -111,6 +113,7 @@ pub const BLOCKERS: &[Blocker] = &[
     Blocker::MemberChanging,
     Blocker::MemberWaiting,
     Blocker::EtcdRestarting,
+    Blocker::ComponentsUnproven,
     Blocker::SurgeEnding,
     Blocker::SecondPodUnsafe,
     Blocker::WindowClosed,
@@ -148,7 +151,14 @@ pub fn blocks(blocker: Blocker, disruption: Disruption) -> bool {
         }
         Restart(ControlPlane, Routine) => {
             like(Restart(ControlPlane, Urgent))
-                || is(&[EtcdDegraded, MemberChanging, MemberWaiting, EtcdRestarting, WindowClosed])
+                || is(&[
+                    EtcdDegraded,
+                    MemberChanging,
+                    MemberWaiting,
+                    EtcdRestarting,
+                    ComponentsUnproven,
+                    WindowClosed,
+                ])
         }
         Surge(urgency) => like(Restart(ControlPlane, urgency)) || is(&[SecondPodUnsafe]),
         ForceDelete => is(&[CertificatesUnusable, MostNodesDown]),

@@ -61,6 +61,7 @@ impl Situation<'_> {
             Blocker::EtcdRestarting => {
                 !matches!(self.etcd_restart.0, Restart::Nothing | Restart::OutsideWindow(_))
             }
+            Blocker::ComponentsUnproven => self.halt().is_some(),
             Blocker::SurgeEnding => surge::check_ends(seen, self.template.as_ref()),
             Blocker::SecondPodUnsafe => database_in_pod::forbids_second_pod(seen),
             Blocker::WindowClosed => {

@@ -79,6 +79,17 @@ impl Situation<'_> {
         }
     }
 
+    /// Why outdated control plane pods stay, although the new ones are Ready (H-106).
+    pub(in crate::cluster) fn halt(&self) -> Option<health::Halt> {
+        let pods: Vec<_> = self.seen.pods.iter().filter(|pod| !pod.deleting).collect();
+        let rollout = self.control_plane_rollout(&pods)?;
+        let [old, new] = [false, true].map(|is_new| {
+            let those = pods.iter().filter(|pod| rollout.is_current(pod) == is_new);
+            those.map(|pod| pod.name.as_str()).collect::<Vec<_>>()
+        });
+        self.seen.health.as_ref()?.halt(&old, &new)
+    }
+
     /// A full etcd needs a restart to use more space.
     pub(in crate::cluster) fn etcd_urgency(&self) -> Urgency {
         if self.seen.space.usage.is_some_and(|it| it.is_full) { Urgency::Urgent } else { Urgency::Routine }

@@ -3,10 +3,11 @@
 use std::cmp::Ordering;
 
 use api::reasons::cluster::{
-    available, certificates_available as certificates, config_applied, control_plane_exposed as exposed,
-    control_plane_functional as functional, control_plane_scaling as scaling,
-    control_plane_up_to_date as up_to_date, deleting, etcd_healthy, hosting_cluster_reachable as reachable,
-    kubeconfig_secret_available as kubeconfig, reconciled, secrets_encrypted,
+    available, certificates_available as certificates, components_healthy, config_applied,
+    control_plane_exposed as exposed, control_plane_functional as functional,
+    control_plane_scaling as scaling, control_plane_up_to_date as up_to_date, deleting, endpoint_reachable,
+    etcd_healthy, hosting_cluster_reachable as reachable, kubeconfig_secret_available as kubeconfig,
+    reconciled, secrets_encrypted,
 };
 use cluster_api::{Reason, ValidationError};
 use reconcile::{Condition, ConditionStatus};
@@ -18,7 +19,6 @@ use crate::cluster::model::hosting::Hosting;
 use crate::cluster::model::observed::{FollowedSpec, Observed, count};
 use crate::cluster::model::routes::Obstacle;
 use crate::cluster::model::unpacked;
-use crate::cluster::objects::config::dynamic_part;
 use crate::cluster::objects::script;
 use crate::cluster::rules::address::exposure::{Exposure, chosen_agent_port};
 use crate::cluster::rules::address::{published, routing};
@@ -28,7 +28,7 @@ use crate::cluster::rules::nodes::dead;
 use crate::cluster::rules::permits::{Blocker, Disruption, Urgency};
 use crate::cluster::rules::pods::rollout::{Restart, Rollout};
 use crate::cluster::rules::pods::{hibernation, rollback};
-use crate::cluster::rules::spec::{accepted, preview, validation};
+use crate::cluster::rules::spec::{accepted, dynamic_config, preview, validation};
 use crate::cluster::rules::storage::{database_in_pod, volumes};
 use crate::cluster::situation::Situation;
 
@@ -84,6 +84,8 @@ pub(super) fn last_observed(seen: &Observed) -> impl Iterator<Item = Condition> 
         up_to_date::TYPE,
         etcd_healthy::TYPE,
         secrets_encrypted::TYPE,
+        components_healthy::TYPE,
+        endpoint_reachable::TYPE,
     ];
     let of_deletion = (!seen.deleting).then_some(deleting::TYPE);
     types.into_iter().chain(of_deletion).filter_map(|type_| {
@@ -132,7 +134,7 @@ fn reason_for(seen: &Observed, errors: &[ValidationError]) -> Reason {
 fn available(parts: &[Condition]) -> Condition {
     match parts.iter().find(|part| part.status != ConditionStatus::True) {
         None => {
-            let message = "the API server is ready and can be reached";
+            let message = "the API server is ready";
             Condition::new(available::TYPE, true, available::AVAILABLE, message)
         }
         Some(part) => Condition::copied(available::TYPE, false, &*part.reason, &*part.message),
@@ -214,7 +216,7 @@ fn exposed(situation: &Situation<'_>) -> Condition {
                 None if situation.outgoing.is_some() => {
                     format!("{address} is published as soon as a pod serves it")
                 }
-                None => format!("reachable at {address}"),
+                None => format!("the address is {address}"),
                 Some(doubt) => format!("the address is {address}; {doubt}"),
             };
             Condition::new(exposed::TYPE, true, reason, message)
@@ -239,7 +241,7 @@ fn config_applied(situation: &Situation<'_>) -> Option<Condition> {
     if !k0s::dynamic_config_enabled(&situation.wanted.flags) {
         return None;
     }
-    let (_, digest) = dynamic_part(&situation.wanted);
+    let (_, digest) = dynamic_config::in_force(seen, &situation.wanted);
     if let Some(failure) = seen.push_failure(&digest) {
         let reason = if failure.refused {
             config_applied::REJECTED
@@ -295,6 +297,9 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
         rollouts.iter().flatten().rev().find_map(Rollout::stalled).or_else(|| rollback::problem(seen))
     {
         let message = message + unpacked::remedy(&seen.origin, &seen.pods) + rollback::remedy(seen);
+        return Condition::new(up_to_date::TYPE, false, up_to_date::ROLLOUT_STALLED, message);
+    }
+    if let Some(health::Halt::Regression(message)) = situation.halt() {
         return Condition::new(up_to_date::TYPE, false, up_to_date::ROLLOUT_STALLED, message);
     }
     if let Some(Restart::OutsideWindow(opening)) =

@@ -60,7 +60,9 @@ pub fn of_conditions(conditions: &[Condition]) -> Vec<Event> {
     ];
     /// Conditions whose message repeats that of another one.
     const SUMMARIES: [&str; 2] = [available::TYPE, control_plane_scaling::TYPE];
-    let warns = |condition: &&Condition| WARNINGS.iter().any(|reason| condition.reason == *reason);
+    let warns = |condition: &&Condition| {
+        WARNINGS.iter().any(|reason| condition.reason == *reason) || health::is_warning(condition)
+    };
     let warnings = conditions.iter().filter(|condition| !SUMMARIES.contains(&condition.type_)).filter(warns);
     let available =
         conditions.iter().filter(|condition| condition.type_ == available::TYPE).filter(|condition| {

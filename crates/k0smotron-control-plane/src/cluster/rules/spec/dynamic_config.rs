@@ -1,10 +1,22 @@
-//! How much of the k0s configuration is written to the workload cluster (H-16).
+//! Which k0s configuration is written to the workload cluster, and how much of it (H-16, H-106).
 
 use api::hosted::DynamicConfigStatus;
+use serde_json::Value;
 
 use crate::cluster::model::data_record::RESTORES;
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::wanted::Wanted;
+use crate::cluster::objects::config::{dynamic_part, with_digest};
+
+/// The spec's dynamic part, with what the status remembers about it.
+pub(in crate::cluster) fn with_record<'a>(seen: &'a Observed, wanted: &'a Value) -> health::Config<'a> {
+    health::Config { wanted, version: seen.status.version.as_deref(), record: seen.status.health.as_ref() }
+}
+
+/// What the workload cluster should have, and its digest. It lacks settings that were taken back.
+pub(in crate::cluster) fn in_force(seen: &Observed, wanted: &Wanted<'_>) -> (Value, String) {
+    with_digest(wanted, &with_record(seen, &dynamic_part(wanted).0).in_force())
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::cluster) enum Extent {

@@ -40,6 +40,9 @@ const ADVICE: &[(&str, Advice)] = &[
     ("UpgradeBlocked", Advice::CorrectSpec),
     ("RolloutStalled", Advice::CorrectSpec),
     ("PodRefused", Advice::CorrectSpec),
+    ("ConfigRolledBack", Advice::CorrectSpec),
+    ("ControllerManagerUnhealthy", Advice::CorrectSpec),
+    ("SchedulerUnhealthy", Advice::CorrectSpec),
     ("Insufficient memory", Advice::CorrectSpec),
     ("OutsideWindow", Advice::OpenWindow),
 ];

@@ -31,6 +31,8 @@ pub enum Bug {
     OverlooksDeletedPvcs,
     ForgetsTheLastGoodTemplate,
     SetsNoTimers,
+    ForgetsTheLastGoodSettings,
+    OverlooksComponents,
 }
 
 impl Bug {
@@ -60,6 +62,8 @@ impl Bug {
                         (set.fact.update_revision.clone(), pod.created);
                 }
             }
+            Self::ForgetsTheLastGoodSettings => seen.status.health = None,
+            Self::OverlooksComponents => seen.health = None,
             Self::IgnoresSnapshots => seen.recovery.pending = None,
             Self::OverlooksDeletedPvcs => seen.claims.iter_mut().for_each(|claim| claim.deleting = false),
             Self::ForgetsTheLastGoodTemplate => {

@@ -213,7 +213,11 @@ impl World {
                 self.put_secret(&seen.names().accepted_spec(), fact);
                 self.accepted_spec = Some(seen.spec.clone());
             }
-            Action::PushConfig(config) => self.manager.pushed = Some(config.clone()),
+            Action::PushConfig(config) => {
+                self.settings =
+                    crate::cluster::rules::spec::dynamic_config::in_force(seen, &situation().wanted).0;
+                self.manager.pushed = Some(config.clone());
+            }
             // One at a time, as if the manager were killed after each.
             Action::ReplaceCas => {
                 let (wanted, mark) = (situation().wanted, new_cas::confirmation(seen).unwrap());

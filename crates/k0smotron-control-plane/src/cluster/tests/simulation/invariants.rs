@@ -4,6 +4,7 @@ use cluster_api::conditions::find;
 use reconcile::Effect;
 use serde_json::Value;
 
+use super::components::UNKNOWN_FLAG;
 use super::kubernetes::{TYPO, mebibytes, memory};
 use super::user::RESTART_AT;
 use super::world::{TICK, World};
@@ -90,14 +91,15 @@ impl World {
     }
 
     /// Each operation, and whether the world differs from what it asks for.
-    pub fn operations(&self) -> [(&'static str, bool); 17] {
+    pub fn operations(&self) -> [(&'static str, bool); 18] {
         let (api, user, spec) = (&self.api, &self.user, &self.user.spec);
         let differs = |pod: &Seen<PodFact>, spec: &Value, flags: &str| {
             let (process, memory) =
                 (&self.processes[&pod.uid], spec["resources"]["requests"]["memory"].as_str().unwrap());
             let is_mistyped = process.crashes || pod.fact.image.contains(TYPO);
             is_mistyped
-                || spec[flags].is_array()
+                || spec[flags].to_string().contains(TYPO)
+                || spec[flags].to_string().contains(UNKNOWN_FLAG) != process.lacks_controller_manager
                 || spec["image"].as_str().is_some_and(|image| !pod.fact.image.starts_with(image))
                 || process.memory != mebibytes(memory)
         };
@@ -123,6 +125,7 @@ impl World {
                 "upgrade",
                 any_pod(&|pod| !pod.fact.image.ends_with(&k0s::image_tag(spec["version"].as_str().unwrap()))),
             ),
+            ("broken component", is_awake && self.has_broken_component()),
             ("address", is_awake && !has_moved),
             ("scaling", is_awake && !are_complete(&api.pods, api.spec.effective_replicas())),
             ("etcd rollout", api.etcd_pods.iter().any(|pod| differs(pod, &spec["storage"]["etcd"], "args"))),
@@ -193,6 +196,7 @@ impl World {
                 .eventually(|it| it.is_excused() && (it.unfinished().is_empty() || it.advice().is_some()));
             self.require(self.is_excused(), "the cluster stays down");
             self.check_conditions();
+            self.check_components();
             self.require(is_fine, &format!("no condition names an action for {:?}", self.unfinished()));
             if self.violation.is_some() {
                 return;

@@ -21,6 +21,8 @@ const BUDGET: u64 = 2000;
 pub struct Process {
     pub memory: u64,
     pub crashes: bool,
+    /// Its controller manager has a flag that it does not know.
+    pub lacks_controller_manager: bool,
     pub restart_at: Option<String>,
     /// The digest of the address that it serves.
     pub address: Option<String>,
@@ -224,6 +226,7 @@ impl World {
         let process = Process {
             memory: memory(spec),
             crashes: set.fact.template.contains(TYPO),
+            lacks_controller_manager: set.fact.template.contains(super::components::UNKNOWN_FLAG),
             restart_at: template["metadata"]["annotations"]["k0smotron.io/restart-at"]
                 .as_str()
                 .map(str::to_owned),

@@ -37,6 +37,8 @@ pub struct Manager {
     pub rewrite: Progress,
     pub space: Space,
     pub turns: Turns,
+    pub history: Option<health::History>,
+    pub next_check: Timestamp,
     missing_pods: Option<MissingPods>,
     refused_successors: Vec<RefusedSuccessor>,
     /// The errors of the spec with this generation, and until when they count.
@@ -73,12 +75,14 @@ impl World {
         let (mut has_written, mut safety) = (false, self.safety());
         for effect in next.all_effects() {
             let is_for_good = next.step.starts_with("Restart") && self.strands_a_pod(effect);
+            let is_last = next.step == "RestartControlPlane" && self.ends_last_controller_manager(effect);
             if !self.carry_out(effect, &seen) {
                 continue;
             }
             has_written = true;
             safety = self.check_write(safety);
             self.require(!is_for_good, "the manager restarts a pod whose successor is refused");
+            self.require(!is_last, "a rollout ends the last controller manager");
             self.manager.life = self.manager.life.map(|writes| writes - 1);
             if self.manager.life == Some(0) {
                 self.manager = Manager::default();
@@ -151,6 +155,7 @@ impl World {
         seen.placement.hosts = (0..NODES).map(host).collect();
         (seen.placement.nodes, seen.placement.down) = (seen.placement.hosts.len(), self.dead_nodes.len());
         self.ask_clusters(&mut seen);
+        self.follow_health(&mut seen);
         if Situation::holds_address(&seen) {
             followed::hold_address(&mut seen, self.accepted_spec.clone().unwrap());
         }

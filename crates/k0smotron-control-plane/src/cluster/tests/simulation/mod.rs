@@ -6,9 +6,11 @@
 //! 3. It then reaches its spec, or a condition names an action, and that action works.
 //! 4. No condition reports a success that the world contradicts.
 //! 5. At rest, a plan writes nothing.
+//! 6. Settings that break a component are taken back, and no rollout ends the last pod in which a component works.
 
 mod advice;
 mod bugs;
+mod components;
 mod controller_manager;
 mod database;
 mod effects;
@@ -178,6 +180,8 @@ fn planted_bugs_are_found() {
         (Bug::OverlooksDeletedPvcs, 186, "on deleted PVCs"),
         (Bug::ForgetsTheLastGoodTemplate, 16, "stays down"),
         (Bug::SetsNoTimers, 17, "stays down"),
+        (Bug::ForgetsTheLastGoodSettings, 0, "not taken back"),
+        (Bug::OverlooksComponents, 0, "last controller manager"),
     ] {
         let shows = |story: &Story| violation(story, Some(bug)).is_some_and(|it| it.contains(expected));
         let story =

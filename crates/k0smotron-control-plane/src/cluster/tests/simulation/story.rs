@@ -58,6 +58,12 @@ pub enum Event {
     NewCas,
     RotateKeys,
     MistypeFlag,
+    /// In the dynamic configuration.
+    MistypeSchedulerFlag,
+    /// The same, and the controller manager exits only once it has its Lease.
+    BreakLeader,
+    /// In the pod template.
+    MistypeControllerManagerFlag,
     MistypeImage,
     MistypeEtcdFlag,
     MistypeEtcdImage,
@@ -127,9 +133,14 @@ impl Story {
             (dice.pick(theme), dice.pick(&[0, 5, 5, 10, 20, 35, 60, 150]))
         });
         let mut events: Vec<_> = events.collect();
-        // It is drawn last, so that the stories of the other seeds stay as they are.
+        // These are drawn last, so that the stories of the other seeds stay as they are.
         if budget == Budget::Quota && dice.pick(&[0, 1, 2, 3, 4, 5, 6, 7, 8, 9]) == 7 {
             events.insert(dice.pick(&[0, 1, 2, 3]), (Event::LowerQuota, 0));
+        }
+        if dice.pick(&[0, 1, 2, 3, 4, 5]) == 0 {
+            let mistakes =
+                [Event::MistypeSchedulerFlag, Event::BreakLeader, Event::MistypeControllerManagerFlag];
+            events.insert(dice.pick(&[0, 1, 2, 3]), (dice.pick(&mistakes), dice.pick(&[0, 20, 150])));
         }
         Self { seed, shape: Shape { replicas, members }, budget, events }
     }

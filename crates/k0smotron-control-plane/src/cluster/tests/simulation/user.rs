@@ -8,6 +8,7 @@ use api::defaults::ETCD_IMAGE;
 use cluster_api::Validate as _;
 use serde_json::{Value, json};
 
+use super::components::UNKNOWN_FLAG;
 use super::kubernetes::TYPO;
 use super::story::Event;
 use super::world::World;
@@ -83,6 +84,7 @@ impl World {
                 | Event::DeleteStatefulSets
         );
         let unique = format!("n{:06}", self.number());
+        let unknown_flag = json!({"extraArgs": {UNKNOWN_FLAG: "1"}});
         match event {
             Event::Restart => self.annotate(RESTART_AT, &unique),
             Event::Memory(memory) => self.edit(&requests(memory)),
@@ -137,6 +139,11 @@ impl World {
                 self.edit(&json!({"secretsEncryption": {"keyGeneration": generation}}));
             }
             Event::MistypeFlag => self.edit(&json!({"controlPlaneFlags": [format!("--{TYPO}")]})),
+            Event::MistypeSchedulerFlag => self.edit(&json!({"k0sConfig": {"spec": {"scheduler": unknown_flag}}})),
+            Event::BreakLeader => self.edit(&json!({"k0sConfig": {"spec": {"controllerManager": unknown_flag}}})),
+            Event::MistypeControllerManagerFlag => self.edit(
+                &json!({"controlPlaneFlags": [format!("--kube-controller-manager-extra-args=--{UNKNOWN_FLAG}=1")]}),
+            ),
             Event::MistypeImage => self.edit(&json!({"image": format!("{TYPO}.test/k0s")})),
             Event::MistypeEtcdFlag => self.edit_etcd(&json!({"args": [format!("--{TYPO}")]})),
             Event::MistypeEtcdImage => self.edit_etcd(

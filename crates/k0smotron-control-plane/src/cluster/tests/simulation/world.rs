@@ -46,6 +46,8 @@ pub struct World {
     pub returned_nodes: BTreeMap<i32, Timestamp>,
     pub etcd: Etcd,
     pub bucket: Bucket,
+    /// The ClusterConfig in the workload cluster.
+    pub settings: Value,
     /// The last write that a client has been promised.
     pub acknowledged: u32,
     pub manager: Manager,
@@ -103,6 +105,7 @@ impl World {
             self.api.now = self.after(TICK);
             self.run_kubernetes();
             self.run_snapshots();
+            self.run_health_checks();
             self.go_on_with_procedures();
         }
     }

@@ -1,0 +1,216 @@
+//! One task for each control plane, which asks its cluster and wakes its controller when the findings change.
+
+mod konnectivity;
+mod questions;
+mod round;
+
+use std::collections::HashMap;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
+
+use jiff::{SignedDuration, Timestamp};
+use kube::Client;
+use reconcile::{Context, Key, clock};
+use tokio::sync::Notify;
+use tokio::sync::mpsc::UnboundedSender;
+use tokio::task::AbortHandle;
+use workload::{Way, WorkloadClusters};
+
+use crate::history::SELDOM;
+use crate::{Component, Findings, History};
+use round::Checker;
+
+/// What is checked of a control plane.
+#[derive(Clone)]
+pub struct Subject {
+    /// The Cluster whose kubeconfig is used.
+    pub cluster: Key,
+    /// The way to any replica, for when none answers directly.
+    pub way: Way,
+    /// The replicas that should work.
+    pub replicas: Vec<Replica>,
+    /// The components that they run.
+    pub components: Vec<Component>,
+    /// The digest of the dynamic configuration in the workload cluster; empty if it has none.
+    pub config: String,
+    /// Whether konnectivity is enabled.
+    pub has_konnectivity: bool,
+    /// Somebody may be adding Nodes.
+    pub expects_nodes: bool,
+    /// Host and port of the published address, unless the user does not want it checked.
+    pub endpoint: Option<(String, u16)>,
+    /// The cluster in which the replicas are pods.
+    pub pods: Option<Client>,
+    /// The status says that all this works.
+    pub is_proven: bool,
+}
+
+/// A pod or a controller.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Replica {
+    /// Its name.
+    pub name: String,
+    /// A value that changes when it restarts.
+    pub id: String,
+    /// The ways that may lead to its own API server.
+    pub ways: Vec<Way>,
+}
+
+/// The checks for the control planes of one controller.
+pub struct Monitors {
+    context: Context,
+    workloads: WorkloadClusters,
+    wake: UnboundedSender<Key>,
+    all: Mutex<HashMap<Key, (Arc<Monitor>, AbortHandle)>>,
+}
+
+/// What a task shares with its controller.
+struct Monitor {
+    state: Mutex<State>,
+    changed: Notify,
+}
+
+struct State {
+    subject: Arc<Subject>,
+    history: History,
+    /// The findings besides those of the history.
+    others: Findings,
+    /// When the configuration, a replica or the address was last new.
+    changed: Timestamp,
+}
+
+impl Monitors {
+    /// A control plane is sent to `wake` whenever its findings change.
+    pub fn new(context: &Context, workloads: &WorkloadClusters, wake: UnboundedSender<Key>) -> Self {
+        Self { context: context.clone(), workloads: workloads.clone(), wake, all: Mutex::default() }
+    }
+
+    /// Whether anything is checked in this process.
+    pub fn are_on(&self) -> bool {
+        self.workloads.checks() != workload::Checks::default()
+    }
+
+    /// The findings so far. From now on this subject is checked; `None` ends the checks.
+    pub fn follow(&self, who: &Key, subject: Option<Subject>, now: Timestamp) -> Option<Findings> {
+        let Some(mut subject) = subject.filter(|it| self.are_on() && !it.replicas.is_empty()) else {
+            self.forget(who);
+            return None;
+        };
+        let checks = self.workloads.checks();
+        subject.components.retain(|_| checks.components);
+        subject.has_konnectivity &= checks.components;
+        subject.endpoint.take_if(|_| !checks.endpoints);
+        let subject = Arc::new(subject);
+        let monitor =
+            lock(&self.all).entry(who.clone()).or_insert_with(|| self.start(who, &subject, now)).0.clone();
+        let mut state = lock(&monitor.state);
+        if state.follow(subject, now) {
+            monitor.changed.notify_one();
+        }
+        Some(state.findings(now))
+    }
+
+    /// The control plane is gone.
+    pub fn forget(&self, who: &Key) {
+        if let Some((_, task)) = lock(&self.all).remove(who) {
+            task.abort();
+        }
+    }
+
+    fn start(&self, who: &Key, subject: &Arc<Subject>, now: Timestamp) -> (Arc<Monitor>, AbortHandle) {
+        let mut state = State {
+            subject: subject.clone(),
+            history: History::default(),
+            others: Findings::default(),
+            changed: now,
+        };
+        state.follow(subject.clone(), now);
+        let mut pause = Duration::ZERO;
+        if subject.is_proven {
+            state.history.trust();
+            // A restarted manager spreads its first questions.
+            pause = SELDOM.unsigned_abs() / 256 * u32::from(clock::seed().to_le_bytes()[0]);
+        }
+        let monitor = Arc::new(Monitor { state: Mutex::new(state), changed: Notify::new() });
+        let (who, wake, shared) = (who.clone(), self.wake.clone(), monitor.clone());
+        let mut checker = Checker::new(self.workloads.clone());
+        let check = async move {
+            loop {
+                tokio::select! {
+                    () = clock::sleep(pause) => {}
+                    () = shared.changed.notified() => {}
+                }
+                let has_changed;
+                (pause, has_changed) = Box::pin(checker.round(&shared.state)).await;
+                if has_changed && wake.send(who.clone()).is_err() {
+                    return;
+                }
+            }
+        };
+        (monitor, tokio::spawn(self.context.stop().clone().run_until_cancelled_owned(check)).abort_handle())
+    }
+}
+
+impl State {
+    /// Returns whether something is new, and must be checked at once.
+    fn follow(&mut self, subject: Arc<Subject>, now: Timestamp) -> bool {
+        let replicas: Vec<_> = subject.replicas.iter().map(|it| (it.name.clone(), it.id.clone())).collect();
+        let mut is_new = self.history.follow(now, &subject.config, &replicas, &subject.components);
+        if subject.config != self.subject.config {
+            self.others.acceptance = None;
+        }
+        let address = subject.endpoint.as_ref().map(|(host, port)| address(host, *port));
+        if address.as_ref() != self.others.endpoint.as_ref().map(|(known, _)| known) {
+            (self.others.endpoint, is_new) = (address.map(|address| (address, None)), true);
+        }
+        // k0s restarts konnectivity whenever the number of replicas changes.
+        if is_new || subject.replicas.len() != self.subject.replicas.len() {
+            self.changed = now;
+        }
+        self.subject = subject;
+        is_new
+    }
+
+    fn findings(&self, now: Timestamp) -> Findings {
+        let Findings { errors, acceptance, konnectivity, endpoint, .. } = self.others.clone();
+        Findings { errors, acceptance, konnectivity, endpoint, ..self.history.findings(now) }
+    }
+}
+
+/// A check whose failure counts only if it lasts, because agents and load balancers need time to find a new replica.
+#[derive(Default)]
+struct Lapse {
+    asked: Option<Timestamp>,
+    failing_since: Option<Timestamp>,
+}
+
+impl Lapse {
+    const LIMIT: SignedDuration = SignedDuration::from_secs(40);
+    const RETRY: SignedDuration = SignedDuration::from_secs(10);
+
+    /// Whether it has failed, but not for long enough since the last change.
+    fn is_open(&self, changed: Timestamp) -> bool {
+        self.failing_since
+            .zip(self.asked)
+            .is_some_and(|(since, asked)| asked.duration_since(since.max(changed)) < Self::LIMIT)
+    }
+
+    fn is_due(&self, now: Timestamp, changed: Timestamp, usual: SignedDuration) -> bool {
+        let pause = if self.is_open(changed) { Self::RETRY } else { usual };
+        self.asked.is_none_or(|asked| asked < changed || now.duration_since(asked) >= pause)
+    }
+
+    /// Notes a result, and returns whether it counts.
+    fn counts(&mut self, works: bool, now: Timestamp, changed: Timestamp) -> bool {
+        (self.asked, self.failing_since) = (Some(now), self.failing_since.or(Some(now)).filter(|_| !works));
+        !self.is_open(changed)
+    }
+}
+
+fn address(host: &str, port: u16) -> String {
+    if host.contains(':') { format!("[{host}]:{port}") } else { format!("{host}:{port}") }
+}
+
+fn lock<T>(what: &Mutex<T>) -> MutexGuard<'_, T> {
+    what.lock().unwrap_or_else(PoisonError::into_inner)
+}

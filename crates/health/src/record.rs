@@ -1,0 +1,131 @@
+//! Which settings are in force, and when new ones are taken back (H-106).
+//!
+//! Only the sections that configure the components return. The others hold Helm releases, which k0s would uninstall.
+
+use api::health::{HealthStatus, IgnoredConfig, RolledBackSettings};
+use serde_json::{Map, Value, json};
+
+use crate::{ANY_REPLICA, Acceptance, Contact, Findings, Trial};
+
+const SECTIONS: [&str; 3] = ["controllerManager", "featureGates", "scheduler"];
+/// Larger settings are not recorded, so that the status stays small.
+const LARGEST: usize = 32 << 10;
+
+/// The dynamic part of a control plane's k0s configuration, with what its status remembers.
+#[derive(Clone, Copy, Debug)]
+pub struct Config<'a> {
+    /// What the spec asks for.
+    pub wanted: &'a Value,
+    /// The lowest version that runs.
+    pub version: Option<&'a str>,
+    /// The record in the status.
+    pub record: Option<&'a HealthStatus>,
+}
+
+impl<'a> Config<'a> {
+    /// What the workload cluster should have.
+    pub fn in_force(self) -> Value {
+        let mut part = self.wanted.clone();
+        if let Some(replacement) = self.rolled_back().and_then(|it| sections(&it.replacement))
+            && let Value::Object(part) = &mut part
+        {
+            part.retain(|name, _| !SECTIONS.contains(&name.as_str()));
+            part.extend(replacement);
+        }
+        part
+    }
+
+    /// Whether the components are known to work with that.
+    pub fn is_proven(self) -> bool {
+        self.record.and_then(|it| it.last_good_settings.as_ref()) == Some(&settings(&self.in_force()))
+    }
+
+    /// The next record. `applied` is the digest of [`Self::in_force`], if the workload cluster has that.
+    ///
+    /// 1. k0s ignores the configuration: the components tell nothing about it.
+    /// 2. They work with it, or nothing better is known: its settings are the last good ones.
+    /// 3. One fails with the last good settings too: there are none any more, so that no repair is taken back.
+    /// 4. One fails with other settings: the last good ones take their place.
+    pub fn next_record(self, applied: Option<&str>, findings: Option<&Findings>) -> Option<HealthStatus> {
+        let mut next = self.record.cloned().unwrap_or_default();
+        next.rolled_back = self.rolled_back().cloned();
+        next.ignored.take_if(|ignored| applied.is_some_and(|digest| digest != ignored.digest));
+        if let Some((address, Some(Contact::Own))) = findings.and_then(|it| it.endpoint.as_ref()) {
+            next.reached_endpoint = Some(address.clone());
+        }
+        if let Some(findings) = findings.filter(|it| Some(&*it.config) == applied && !it.states.is_empty()) {
+            match &findings.acceptance {
+                Some(Acceptance::Ignored(cause)) => {
+                    next.ignored =
+                        Some(IgnoredConfig { digest: findings.config.clone(), cause: cause.clone() });
+                }
+                Some(Acceptance::Applied) => next.ignored = None,
+                None => {}
+            }
+            if next.ignored.is_none() {
+                self.judge(findings, &mut next);
+            }
+        }
+        Some(next).filter(|next| *next != HealthStatus::default())
+    }
+
+    fn judge(self, findings: &Findings, next: &mut HealthStatus) {
+        let present = Some(settings(&self.in_force())).filter(|text| text.len() <= LARGEST);
+        match (findings.trial, &next.last_good_settings) {
+            (Trial::Passed, _) => next.last_good_settings = present,
+            // A change in the first minute needs a way back too.
+            (Trial::Open, None) if findings.first_failure().is_none() => next.last_good_settings = present,
+            (Trial::Failed(..), good) if *good == present => next.last_good_settings = None,
+            (Trial::Failed(component, failure), Some(good)) => {
+                next.rolled_back = Some(RolledBackSettings {
+                    digest: self.digest(),
+                    cause: findings.problem(component, failure, ANY_REPLICA),
+                    replacement: good.clone(),
+                });
+            }
+            (Trial::Open | Trial::Failed(..), _) => {}
+        }
+    }
+
+    pub(crate) fn rolled_back(self) -> Option<&'a RolledBackSettings> {
+        self.record?.rolled_back.as_ref().filter(|it| it.digest == self.digest())
+    }
+
+    /// The paths of the settings in which the spec differs from these.
+    pub(crate) fn differences(self, other: &str) -> Vec<String> {
+        let mut paths = Vec::new();
+        let [wanted, other] = [&*settings(self.wanted), other].map(|text| json!(sections(text)));
+        differences(&wanted, &other, "", &mut paths);
+        paths
+    }
+
+    /// The next minor version may know a flag that this one does not, so it gets another attempt.
+    fn digest(self) -> String {
+        let minor = self.version.and_then(|version| version.split('.').nth(1));
+        k0s::digest(&json!([settings(self.wanted), minor]))
+    }
+}
+
+fn settings(part: &Value) -> String {
+    let present = SECTIONS.into_iter().filter_map(|name| Some((name.to_owned(), part.get(name)?.clone())));
+    k0s::sorted(&Value::Object(present.collect())).to_string()
+}
+
+fn sections(settings: &str) -> Option<Map<String, Value>> {
+    let mut sections: Map<String, Value> = serde_json::from_str(settings).ok()?;
+    sections.retain(|name, _| SECTIONS.contains(&name.as_str()));
+    Some(sections)
+}
+
+fn differences(one: &Value, other: &Value, path: &str, found: &mut Vec<String>) {
+    let mut keys: Vec<_> =
+        [one, other].into_iter().filter_map(Value::as_object).flat_map(Map::keys).collect();
+    keys.sort();
+    keys.dedup();
+    if keys.is_empty() && one != other {
+        found.push(path.to_owned());
+    }
+    for key in keys {
+        differences(&one[key], &other[key], &format!("{path}.{key}"), found);
+    }
+}

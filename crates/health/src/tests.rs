@@ -1,0 +1,237 @@
+use std::collections::BTreeMap;
+
+use api::health::HealthStatus;
+use jiff::{SignedDuration, Timestamp};
+use proptest::prelude::*;
+use proptest::test_runner::RngSeed;
+use serde_json::{Value, json};
+
+use crate::Component::{ControllerManager, Scheduler};
+use crate::*;
+
+fn at(second: i64) -> Timestamp {
+    Timestamp::UNIX_EPOCH + SignedDuration::from_secs(second)
+}
+
+/// The findings after each round, with its second. `runs` tells about the controller manager of a replica at a second.
+fn watch(replicas: i64, seconds: i64, runs: impl Fn(i64, i64) -> Option<bool>) -> Vec<(i64, Findings)> {
+    let (mut history, mut second, mut all) = (History::default(), 0, Vec::new());
+    let names: Vec<_> = (0..replicas).map(|it| (it.to_string(), String::new())).collect();
+    history.follow(at(0), "config", &names, &[ControllerManager]);
+    while second < seconds {
+        let answer =
+            |replica| Some((format!("{replica}"), [(ControllerManager, runs(replica, second)?)].into()));
+        history.record(at(second), &(0..replicas).filter_map(answer).collect());
+        all.push((second, history.findings(at(second))));
+        second += history.pause(at(second)).as_secs();
+    }
+    all
+}
+
+fn first_failure(rounds: &[(i64, Findings)]) -> Option<i64> {
+    rounds.iter().find(|(_, findings)| findings.first_failure().is_some()).map(|(second, _)| *second)
+}
+
+#[test]
+fn h_105_a_restart_with_new_settings_is_no_failure_and_then_there_is_one_question_a_minute() {
+    let rounds = watch(3, 600, |replica, second| Some(!(3 + 6 * replica..30 + replica).contains(&second)));
+    assert_eq!((first_failure(&rounds), rounds.last().unwrap().1.trial), (None, Trial::Passed));
+    assert_eq!(rounds.iter().filter(|(second, _)| *second >= 300).count(), 5);
+}
+
+#[test]
+fn h_105_a_component_that_stays_down_fails_within_two_minutes_whenever_that_begins() {
+    for start in [0, 3, 100, 161, 219] {
+        let rounds = watch(1, 400, |_, second| Some(second < start));
+        assert!(first_failure(&rounds).unwrap() < start + 110, "{start}");
+        assert_eq!(rounds.last().unwrap().1.trial, Trial::Failed(ControllerManager, Failure::Down));
+    }
+}
+
+#[test]
+fn h_105_a_component_that_exits_after_taking_its_lease_never_passes() {
+    for replicas in [1, 3] {
+        let rounds = watch(replicas, 600, |replica, second| {
+            Some(second % 22 < 16 || second / 22 % replicas != replica)
+        });
+        let since = first_failure(&rounds).unwrap();
+        assert!(since < 90 && rounds.iter().all(|(_, findings)| findings.trial != Trial::Passed));
+        let failed = Trial::Failed(ControllerManager, Failure::Exits);
+        assert!(rounds.iter().all(|(second, findings)| *second < since || findings.trial == failed));
+    }
+}
+
+#[test]
+fn h_105_exits_beside_a_failing_database_are_no_failure() {
+    let rounds =
+        watch(1, 600, |_, second| (second % 40 >= 10).then_some(second % 40 >= 30 || second % 40 < 15));
+    assert_eq!(first_failure(&rounds), None);
+}
+
+#[test]
+fn h_105_a_repaired_component_recovers() {
+    let rounds = watch(1, 300, |_, second| Some(second > 100));
+    let (_, last) = rounds.last().unwrap();
+    assert!(
+        first_failure(&rounds).is_some() && last.first_failure().is_none() && last.trial == Trial::Passed
+    );
+}
+
+#[test]
+fn h_106_a_replica_that_does_not_answer_holds_up_nothing() {
+    let rounds = watch(2, 100, |replica, _| (replica == 0).then_some(true));
+    assert!(
+        rounds.iter().all(|(_, findings)| findings.halt(&["0"], &["1"]).is_none() && !findings.is_silent)
+    );
+    assert!(watch(1, 200, |_, _| None).last().unwrap().1.is_silent);
+}
+
+#[test]
+fn h_106_a_failure_of_one_new_replica_halts_the_rollout_and_blames_no_setting() {
+    let rounds = watch(3, 200, |replica, _| Some(replica != 2));
+    let halt = |round: &(i64, Findings)| round.1.halt(&["0", "1"], &["2"]);
+    assert!(matches!(halt(&rounds[0]), Some(Halt::Starting(_))));
+    let last = rounds.last().unwrap();
+    assert!(matches!(halt(last), Some(Halt::Regression(_))) && last.1.trial == Trial::Open);
+    assert_eq!(last.1.halt(&["2"], &["0", "1"]), None, "the change can be taken back");
+}
+
+#[test]
+fn components_that_are_disabled_or_listen_elsewhere_are_not_probed() {
+    let probed = |arguments: &[&str], spec: Value| {
+        Component::probed(arguments, &k0s::ClusterConfig::from_user(Some(&json!({"spec": spec}))).unwrap())
+    };
+    assert_eq!(probed(&[], json!({"scheduler": {"extraArgs": {"bind-address": "0.0.0.0"}}})), Component::ALL);
+    assert_eq!(probed(&["--disable-components=kube-scheduler"], json!({})), [ControllerManager]);
+    assert_eq!(probed(&[], json!({"scheduler": {"rawArgs": ["--secure-port=1"]}})), [ControllerManager]);
+    assert_eq!(
+        probed(&["--kube-controller-manager-extra-args=--v=1 --bind-address=10.0.0.1"], json!({})),
+        [Scheduler]
+    );
+}
+
+/// A control plane whose spec and status change.
+#[derive(Default)]
+struct Plane {
+    wanted: Value,
+    version: &'static str,
+    record: Option<HealthStatus>,
+}
+
+impl Plane {
+    fn config(&self) -> Config<'_> {
+        Config { wanted: &self.wanted, version: Some(self.version), record: self.record.as_ref() }
+    }
+
+    /// Applies the configuration, and returns what is in force after this outcome.
+    fn applies(&mut self, wanted: Value, trial: Trial, acceptance: Option<Acceptance>) -> Value {
+        self.wanted = wanted;
+        let config = k0s::digest(&self.config().in_force());
+        let state = if let Trial::Failed(_, how) = trial { State::Failing(how) } else { State::Working };
+        let states = BTreeMap::from([((Scheduler, "a".to_owned()), state)]);
+        let findings = Findings { states, config, trial, acceptance, ..Findings::default() };
+        self.record = self.config().next_record(Some(&findings.config), Some(&findings));
+        self.config().in_force()
+    }
+}
+
+const FAILED: Trial = Trial::Failed(Scheduler, Failure::Down);
+
+fn flag(name: &str) -> Value {
+    json!({"scheduler": {"extraArgs": {name: "1"}}})
+}
+
+#[test]
+fn h_106_only_the_settings_of_components_are_taken_back_until_they_or_the_minor_version_change() {
+    let mut plane = Plane { version: "v1.35.1", ..Plane::default() };
+    plane.applies(flag("v"), Trial::Open, None);
+    let with_chart = |mut part: Value| {
+        part["extensions"] = json!({"helm": {"charts": [{"name": "new"}]}});
+        part
+    };
+    assert_eq!(plane.applies(with_chart(flag("typo")), FAILED, None), with_chart(flag("v")));
+    for trial in [Trial::Passed, FAILED] {
+        assert_eq!(plane.applies(flag("typo"), trial, None), flag("v"));
+    }
+    plane.version = "v1.35.2";
+    assert_eq!(plane.config().in_force(), flag("v"));
+    plane.version = "v1.36.0";
+    assert_eq!(plane.applies(flag("typo"), Trial::Passed, None), flag("typo"));
+    assert_eq!(plane.record.unwrap().rolled_back, None);
+}
+
+#[test]
+fn h_106_no_attempt_to_repair_a_broken_cluster_is_taken_back() {
+    let mut plane = Plane::default();
+    for (name, trial) in [("a", Trial::Passed), ("a", FAILED), ("b", FAILED), ("c", Trial::Passed)] {
+        assert_eq!(plane.applies(flag(name), trial, None), flag(name));
+    }
+    assert_eq!(plane.applies(flag("d"), FAILED, None), flag("c"));
+}
+
+#[test]
+fn an_ignored_configuration_is_remembered_and_proves_nothing() {
+    let mut plane = Plane::default();
+    plane.applies(flag("a"), Trial::Passed, None);
+    plane.applies(flag("b"), Trial::Passed, Some(Acceptance::Ignored("bad profile".to_owned())));
+    plane.applies(flag("b"), Trial::Passed, None);
+    let place = Place { field: "spec.k0sConfig", log: "" };
+    let report = Report { findings: None, config: plane.config(), former: &[], place };
+    assert!(
+        report.config("ConfigApplied").unwrap().message.contains("bad profile")
+            && !plane.config().is_proven()
+    );
+    assert_eq!(plane.applies(flag("c"), FAILED, None), flag("a"));
+}
+
+#[test]
+fn h_107_only_an_address_that_has_answered_is_lost() {
+    let mut plane = Plane::default();
+    let mut reason = |address: &str, contact| {
+        let findings =
+            Findings { endpoint: Some((address.to_owned(), Some(contact))), ..Findings::default() };
+        plane.record = plane.config().next_record(None, Some(&findings));
+        let report = Report {
+            findings: Some(&findings),
+            config: plane.config(),
+            former: &[],
+            place: Place { field: "", log: "" },
+        };
+        report.endpoint().unwrap().reason
+    };
+    assert_eq!(reason("a:1", Contact::Nobody), "EndpointUnreachable");
+    assert_eq!(reason("a:1", Contact::Own), "Reachable");
+    assert_eq!([reason("a:1", Contact::Nobody), reason("a:1", Contact::Foreign)], ["EndpointLost"; 2]);
+    assert_eq!(reason("b:1", Contact::Foreign), "EndpointForeign");
+}
+
+fn line(component: &str, message: &str) -> String {
+    format!("time=\"2026-01-01 00:00:00\" level=info msg=\"{message}\" component={component} stream=stderr\n")
+}
+
+#[test]
+fn the_error_before_the_last_exit_is_found_without_its_time() {
+    let log = [
+        line("kube-scheduler", "Error: unknown flag: --leader-elekt"),
+        line("kube-scheduler", "Process terminated unexpectedly: exit status 1"),
+        line(
+            "kube-controller-manager",
+            r#"E0101 00:00:00.1 7 run.go:72] \"command failed\" err=\"too big\""#,
+        ),
+        line("kube-controller-manager", "Process terminated unexpectedly: exit status 1"),
+        line("kube-controller-manager", "E0101 00:00:06.1 9 leaderelection.go:1] a passing error"),
+        line("kube-apiserver", "Error: other"),
+    ];
+    let errors = Component::ALL.map(|component| log::last_error(&log.concat(), component).unwrap());
+    assert_eq!(errors, ["'command failed' err='too big'", "unknown flag: --leader-elekt"]);
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
+
+    #[test]
+    fn any_log_gives_at_most_one_short_line(message in "(E0|F|Error: |panic: |é)?(\\PC|\"|\\] |\u{1b}){0,600}") {
+        let error = log::last_error(&line("kube-scheduler", &message), Scheduler).unwrap_or_default();
+        prop_assert!(error.chars().count() <= 410 && !error.contains(char::is_control));
+    }
+}

@@ -1,0 +1,181 @@
+//! What the health checks look at, and what follows from their findings (H-105 to H-107).
+
+use std::collections::BTreeSet;
+use std::net::{IpAddr, SocketAddr};
+use std::time::Duration;
+
+use api::health::{CHECK_ENDPOINT, HealthStatus};
+use api::reasons::k0s_control_plane::{
+    control_plane_components_healthy as healthy, k0s_config_synced, reconciled,
+};
+use cluster_api::Reason;
+use cluster_api::conditions::{find, is_true};
+use health::{ANY_REPLICA, Component, Config, Halt, Place, Replica, Report, State, Subject};
+use k0s::ClusterConfig;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
+use kube::ResourceExt;
+use membership::{Cause, Facts, MachineFact, Record, Step};
+use reconcile::Key;
+use serde_json::Value;
+use workload::Way;
+
+use crate::model::{Observed, OwnMachine};
+use crate::rules::{adoption, up_to_date};
+
+const PLACE: Place =
+    Place { field: "spec.k0sConfigSpec.k0s", log: "`journalctl -u k0scontroller` on the host" };
+
+/// What is checked.
+pub fn subject(observed: &Observed) -> Option<Subject> {
+    let cluster = observed.cluster.as_ref().filter(|it| it.metadata.deletion_timestamp.is_none())?;
+    let spec = &observed.object.spec.k0s_config_spec;
+    let controllers = observed.joined().filter(|it| !it.object.is_deleting());
+    // The arguments of controllers that we did not install are unknown, and so is which components they run.
+    let is_known = !observed.is_adopting() && !controllers.clone().any(OwnMachine::is_hand_made);
+    let (words, config) = (spec.words(), spec.cluster_config().ok()?);
+    let is_single = k0s::flags(&words).iter().any(|flag| flag.name == "--single" && flag.is_true());
+    let is_wanted = observed.object.annotations().get(CHECK_ENDPOINT).is_none_or(|value| value != "false");
+    let endpoint = cluster.endpoint().filter(|_| is_wanted && spec.tunnel().is_none());
+    let config_digest = observed.push.applied.clone().filter(|_| is_pushed(observed)).unwrap_or_default();
+    let is_proven =
+        config_digest.is_empty() || wanted(observed).is_some_and(|it| with_record(observed, &it).is_proven());
+    Some(Subject {
+        cluster: Key::of(cluster),
+        way: Way::AsWritten,
+        replicas: controllers.map(|machine| replica(observed, machine, &config)).collect(),
+        components: if is_known { Component::probed(&words, &config) } else { Vec::new() },
+        config: config_digest,
+        has_konnectivity: is_known && !is_single && !k0s::is_disabled(&words, "konnectivity-server"),
+        expects_nodes: true,
+        endpoint: endpoint
+            .and_then(|it| Some((it.host.trim_matches(['[', ']']).to_owned(), it.port.try_into().ok()?))),
+        pods: None,
+        is_proven: is_proven && is_true(conditions(observed), healthy::TYPE),
+    })
+}
+
+/// The hosts behind a tunnel are in a network that the manager cannot reach.
+fn replica(observed: &Observed, machine: &OwnMachine, config: &ClusterConfig) -> Replica {
+    let port = machine.k0s_config().unwrap_or(config).api_port();
+    let is_direct = observed.object.spec.k0s_config_spec.tunnel().is_none();
+    let addresses: BTreeSet<IpAddr> = machine.addresses().filter_map(|it| it.address.parse().ok()).collect();
+    let usable = addresses.into_iter().filter(|address| is_direct && !workload::is_local(*address));
+    Replica {
+        name: machine.name().to_owned(),
+        id: observed.running_version(machine).map(|version| version.to_string()).unwrap_or_default(),
+        ways: usable.map(|address| Way::Controller(SocketAddr::new(address, port))).collect(),
+    }
+}
+
+fn is_pushed(observed: &Observed) -> bool {
+    up_to_date::is_dynamic(observed) && !adoption::keeps_config(observed)
+}
+
+fn conditions(observed: &Observed) -> &[Condition] {
+    observed.object.status.as_ref().map_or(&[], |status| &status.conditions)
+}
+
+fn record(observed: &Observed) -> Option<&HealthStatus> {
+    observed.object.status.as_ref()?.health.as_ref()
+}
+
+fn wanted(observed: &Observed) -> Option<Value> {
+    Some(observed.desired.as_ref()?.config.dynamic_part())
+}
+
+fn with_record<'a>(observed: &'a Observed, wanted: &'a Value) -> Config<'a> {
+    let version = observed.object.status.as_ref().and_then(|status| status.version.as_deref());
+    Config { wanted, version, record: record(observed) }
+}
+
+/// The dynamic configuration that the running cluster should have. It lacks settings that were taken back.
+pub fn in_force(observed: &Observed) -> Option<Value> {
+    Some(with_record(observed, &wanted(observed)?).in_force())
+}
+
+/// What the status should remember. It stays as it is while the spec is invalid.
+pub fn next_record(observed: &Observed) -> Option<HealthStatus> {
+    let Some(wanted) = wanted(observed) else { return record(observed).cloned() };
+    let config = with_record(observed, &wanted);
+    let applied = Some(k0s::digest(&config.in_force())).filter(|digest| observed.push.is_applied(digest));
+    config.next_record(applied.as_deref(), observed.health.as_ref())
+}
+
+/// Settings are taken back once the status records that, and a change of the status alone triggers no reconcile.
+pub fn next(observed: &Observed) -> Option<Duration> {
+    let rolled_back = record(observed).and_then(|it| it.rolled_back.as_ref());
+    (next_record(observed).and_then(|it| it.rolled_back).as_ref() != rolled_back)
+        .then_some(Duration::from_secs(1))
+}
+
+/// The conditions that follow from the findings.
+pub struct Verdicts {
+    /// Components that cannot be inspected leave the verdict to the leases, because `Unknown` means an outage here.
+    pub failing_component: Option<reconcile::Condition>,
+    pub endpoint: Option<reconcile::Condition>,
+    pub config_without_effect: Option<reconcile::Condition>,
+}
+
+impl Verdicts {
+    pub fn of(observed: &Observed) -> Self {
+        let (wanted, next) = (wanted(observed).unwrap_or_default(), next_record(observed));
+        let config = Config { record: next.as_ref(), ..with_record(observed, &wanted) };
+        let report =
+            Report { findings: observed.health.as_ref(), config, former: conditions(observed), place: PLACE };
+        Self {
+            failing_component: report.components().filter(health::is_warning),
+            endpoint: report.endpoint(),
+            config_without_effect: report.config(k0s_config_synced::TYPE),
+        }
+    }
+}
+
+/// The step, unless it would end a working controller for one whose components may not work. Repairs and restarts for new
+/// certificates go on.
+pub fn unless_halted(observed: &Observed, facts: &Facts, step: Step) -> Result<Step, (Reason, String)> {
+    let voters = facts.active().filter(|it| matches!(it.record, Record::Joined(_)));
+    let (old, new): (Vec<_>, Vec<_>) = voters.partition(|it| it.outdated || it.behind);
+    let Some(halt) = halt(observed, &old, &new) else { return Ok(step) };
+    let ends_old = matches!(&step, Step::Delete(name) | Step::Replace(name)
+        if old.iter().any(|it| it.name == *name && it.unhealthy_since.is_none()));
+    let message = match halt {
+        Halt::Starting(message) if ends_old => return Err((reconciled::WAITING_FOR_JOIN, message)),
+        Halt::Starting(_) => return Ok(step),
+        Halt::Regression(message) => message,
+    };
+    let is_surplus = step == Step::Create(None) && Some(facts.active().count()) >= facts.replicas;
+    if step == Step::Wait(Cause::PlanRuns) && facts.restart_plan().is_none() && facts.own_plan().is_some() {
+        return Ok(Step::CancelUpdate);
+    }
+    if !(ends_old || is_surplus || matches!(step, Step::StartUpdate(_) | Step::Wait(Cause::UpdateFailed(_))))
+    {
+        return Ok(step);
+    }
+    let mut as_it_is = Facts { replicas: Some(facts.active().count()), ..facts.clone() };
+    as_it_is.machines.iter_mut().for_each(|it| (it.outdated, it.behind) = (false, false));
+    match membership::decide(&as_it_is) {
+        restart @ Step::Restart(..) => Ok(restart),
+        _ => Err((reconciled::ROLLOUT_HALTED, message)),
+    }
+}
+
+fn halt(observed: &Observed, old: &[&MachineFact], new: &[&MachineFact]) -> Option<Halt> {
+    let findings = observed.health.as_ref()?;
+    let [old_names, new_names] =
+        [old, new].map(|all| all.iter().map(|it| it.name.as_str()).collect::<Vec<_>>());
+    findings.halt(&old_names, &new_names).or_else(|| {
+        // Behind a load balancer it is unknown which controller fails, so the order of events decides.
+        let fails =
+            Component::ALL.into_iter().any(|it| matches!(findings.state(it, ANY_REPLICA), State::Failing(_)));
+        let reported =
+            find(conditions(observed), healthy::TYPE).filter(|it| fails && it.status == "False")?;
+        let first_new = new.iter().map(|it| it.created).min()?;
+        let is_regression =
+            old.iter().map(|it| it.created).max()? < first_new && first_new < reported.last_transition_time.0;
+        let message = format!(
+            "a component has failed since the rollout began, so it has stopped: {}",
+            reported.message
+        );
+        is_regression.then_some(Halt::Regression(message))
+    })
+}

@@ -1,0 +1,62 @@
+//! What the health checks look at. They run in the background, so a reconcile only reads their findings (H-105).
+
+use std::net::SocketAddr;
+
+use api::health::CHECK_ENDPOINT;
+use api::reasons::cluster::components_healthy;
+use cluster_api::conditions::is_true;
+use health::{Component, Replica, Subject};
+use workload::Way;
+
+use super::{Reader, has_control_plane, requests_for};
+use crate::cluster::model::facts::{PodFact, Seen};
+use crate::cluster::model::observed::Observed;
+use crate::cluster::model::routes::Port;
+use crate::cluster::objects::config::dynamic_part;
+use crate::cluster::rules::spec::{dynamic_config, validation};
+
+impl Reader<'_> {
+    pub(super) fn read_health(&self, seen: &mut Observed) {
+        let monitors = &self.hosted.management.monitors;
+        if monitors.are_on() {
+            seen.health = monitors.follow(&self.reconcile.key, self.subject(seen), seen.now);
+        }
+    }
+
+    fn subject(&self, seen: &Observed) -> Option<Subject> {
+        let Self { hosted, reconcile } = *self;
+        seen.secret(&seen.names().secret("kubeconfig"))?;
+        let wanted = validation::wanted(seen).ok()?;
+        let is_near = hosted.remote.is_none() && hosted.management.workloads.is_inside();
+        let (service, port) = (wanted.service_name(), wanted.spec.api_port());
+        let chosen = seen.service(&service).and_then(|it| it.fact.node_port(Port::Api));
+        let port_in_pod = chosen.filter(|_| wanted.node_ports_are_chosen()).unwrap_or(port);
+        let replica = |pod: &Seen<PodFact>| {
+            let address = pod.fact.ip.as_ref().and_then(|ip| ip.parse().ok()).filter(|_| is_near);
+            let ways = address.map(|ip| Way::Pod(SocketAddr::new(ip, port_in_pod))).into_iter().collect();
+            Some(Replica {
+                name: pod.name.clone(),
+                id: format!("{} {}", pod.uid, pod.fact.ready_since?),
+                ways,
+            })
+        };
+        let is_dynamic = k0s::dynamic_config_enabled(&wanted.flags);
+        let is_wanted = seen.origin.annotations.get(CHECK_ENDPOINT).is_none_or(|value| value != "false");
+        let endpoint = seen.status.endpoint.as_ref().filter(|_| is_wanted);
+        let host = format!("{service}.{}.svc", seen.origin.namespace);
+        Some(Subject {
+            cluster: reconcile.key.clone(),
+            way: if is_near { Way::Service { host, port } } else { Way::AsWritten },
+            replicas: seen.pods.iter().filter(|pod| !pod.deleting).filter_map(replica).collect(),
+            components: Component::probed(&wanted.flags, &wanted.config),
+            config: seen.known_config().filter(|_| is_dynamic).map(|known| known.digest).unwrap_or_default(),
+            has_konnectivity: !k0s::is_disabled(&wanted.flags, "konnectivity-server"),
+            expects_nodes: has_control_plane(&reconcile.object)
+                || !requests_for(hosted, &seen.origin.uid).is_empty(),
+            endpoint: endpoint.and_then(|it| Some((it.host.clone(), it.port.try_into().ok()?))),
+            pods: Some(hosted.context.client().clone()),
+            is_proven: is_true(&seen.status.conditions, components_healthy::TYPE)
+                && (!is_dynamic || dynamic_config::with_record(seen, &dynamic_part(&wanted).0).is_proven()),
+        })
+    }
+}
