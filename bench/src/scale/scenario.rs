@@ -199,6 +199,8 @@ async fn with_manager(plan: &Plan) -> Result<(Outcome, Option<Recording>, Durati
 
     let (mut idle, mut restart, mut deletion) = (None, None, None);
     if wanted(Phase::Idle) {
+        // The health checks watch a new cluster closely for its first minute.
+        tokio::time::sleep(plan.idle.min(Duration::from_mins(1))).await;
         let mark = meter.mark(&manager).await?;
         eprintln!("scale: idle for {} s", plan.idle.as_secs());
         tokio::time::sleep(plan.idle).await;

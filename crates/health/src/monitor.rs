@@ -11,8 +11,8 @@ use std::time::Duration;
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
 use reconcile::{Context, Key, clock};
-use tokio::sync::Notify;
 use tokio::sync::mpsc::UnboundedSender;
+use tokio::sync::{Notify, Semaphore};
 use tokio::task::AbortHandle;
 use workload::{Way, WorkloadClusters};
 
@@ -62,6 +62,8 @@ pub struct Monitors {
     workloads: WorkloadClusters,
     wake: UnboundedSender<Key>,
     all: Mutex<HashMap<Key, (Arc<Monitor>, AbortHandle)>>,
+    /// A restarted manager reads all kubeconfigs, which must not crowd out its other requests.
+    first_reads: Arc<Semaphore>,
 }
 
 /// What a task shares with its controller.
@@ -82,7 +84,14 @@ struct State {
 impl Monitors {
     /// A control plane is sent to `wake` whenever its findings change.
     pub fn new(context: &Context, workloads: &WorkloadClusters, wake: UnboundedSender<Key>) -> Self {
-        Self { context: context.clone(), workloads: workloads.clone(), wake, all: Mutex::default() }
+        let first_reads = Arc::new(Semaphore::new(4));
+        Self {
+            context: context.clone(),
+            workloads: workloads.clone(),
+            wake,
+            all: Mutex::default(),
+            first_reads,
+        }
     }
 
     /// Whether anything is checked in this process.
@@ -134,7 +143,11 @@ impl Monitors {
         let monitor = Arc::new(Monitor { state: Mutex::new(state), changed: Notify::new() });
         let (who, wake, shared) = (who.clone(), self.wake.clone(), monitor.clone());
         let mut checker = Checker::new(self.workloads.clone());
+        let (first_reads, cluster) = (self.first_reads.clone(), subject.cluster.clone());
         let check = async move {
+            if let Ok(_turn) = first_reads.acquire().await {
+                Box::pin(checker.read_credentials(&cluster)).await;
+            }
             loop {
                 tokio::select! {
                     () = clock::sleep(pause) => {}

@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures::future::{join_all, select_ok};
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
-use reconcile::clock;
+use reconcile::{Key, clock};
 use workload::{Access, Handshake, Way, WorkloadClusters};
 
 use super::{Lapse, Replica, State, Subject, konnectivity, lock, questions};
@@ -35,6 +35,11 @@ impl Checker {
         Self { workloads, access: None, ways: BTreeMap::new(), node: None, konnectivity, endpoint }
     }
 
+    /// This sends a request only if the kubeconfig has changed.
+    pub async fn read_credentials(&mut self, cluster: &Key) {
+        self.access = self.workloads.access(cluster, self.access.take()).await;
+    }
+
     /// Returns the pause until the next round, and whether the findings have changed.
     pub async fn round(&mut self, shared: &Mutex<State>) -> (Duration, bool) {
         let now = clock::now();
@@ -43,7 +48,7 @@ impl Checker {
             (state.subject.clone(), state.changed, state.findings(now), state.history.clone())
         };
         let mut others = before.clone();
-        self.access = self.workloads.access(&subject.cluster, self.access.take()).await;
+        self.read_credentials(&subject.cluster).await;
         let (answers, client) = self.ask_replicas(&subject).await;
         history.record(now, &answers);
         read_errors(&subject, &history.findings(now), &mut others).await;

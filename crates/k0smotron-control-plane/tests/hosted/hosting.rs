@@ -92,7 +92,7 @@ async fn rights_in_one_namespace_are_enough(world: &World, hosting: &World) -> R
     world
         .until("one", "moved", |one| {
             available(one)
-                && has("ControlPlaneExposed", "ClusterWithExternalAddress", "reachable at 127.0.0.2:")(one)
+                && has("ControlPlaneExposed", "ClusterWithExternalAddress", "the address is 127.0.0.2:")(one)
         })
         .await?;
     assert!(manager.kills() > 3);

@@ -34,6 +34,19 @@ const SINCE_THE_FIRST_RELEASE: &[(&str, &str)] = &[
     ("events", "/EndpointPortMismatch"),
 ];
 
+/// What may change since all releases up to a20081a3, which have no health checks. It is only status and events.
+const WITH_HEALTH_CHECKS: &[&str] = &[
+    "/status/conditions/ControlPlaneComponentsHealthy/",
+    "/status/conditions/EndpointReachable/",
+    "/status/health",
+    // These no longer claim that the address can be reached.
+    "/status/conditions/Available/message",
+    "/status/conditions/ControlPlaneExposed/message",
+    // The simulated clusters do lack these components.
+    "/SchedulerUnhealthy",
+    "/ControllerManagerUnhealthy",
+];
+
 /// What the retention policy entails for the one cluster with `autoDeletePVCs`: its StatefulSet gets a new generation, and
 /// both releases take the moment until that is observed for a rollout. Its template and its pods must stay like all others.
 const WITH_NEW_POLICY: &[(&str, &str, &str)] = &[
@@ -87,7 +100,9 @@ pub fn findings(base: &Release, writes: &[AuditEntry], changes: &[Change]) -> Ve
         })
     };
     let writes = writes.iter().filter(|it| !is_explained(it)).map(|it| format!("{} {}", it.verb, it.uri));
-    let changes = changes.iter().filter(|it| {
+    let has_checks = base.bundle.iter().any(|it| it.to_string().contains("\"lastGoodSettings\""));
+    let is_of_checks = |change: &Change| WITH_HEALTH_CHECKS.iter().any(|path| change.path.starts_with(path));
+    let changes = changes.iter().filter(|it| has_checks || !is_of_checks(it)).filter(|it| {
         !((!base.has_security() && reports_progress(it)) || (is_first_release(base) && is_allowed(it)))
     });
     writes

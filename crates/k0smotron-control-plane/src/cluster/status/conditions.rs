@@ -216,6 +216,7 @@ fn exposed(situation: &Situation<'_>) -> Condition {
                 None if situation.outgoing.is_some() => {
                     format!("{address} is published as soon as a pod serves it")
                 }
+                None if spec.routing().is_some() => format!("reachable at {address}"),
                 None => format!("the address is {address}"),
                 Some(doubt) => format!("the address is {address}; {doubt}"),
             };

@@ -114,7 +114,8 @@ impl World {
             self.has_bad_settings() || self.serving().any(|pod| self.lacks_controller_manager(pod));
         let is_green =
             cluster_api::conditions::is_true(&self.api.status.conditions, "ControlPlaneComponentsHealthy");
-        let can_return = self.serves() && !self.etcd.has_alarm;
+        // A move loses the status, which has the last good settings.
+        let can_return = self.serves() && !self.etcd.has_alarm && self.left_behind.is_empty();
         self.require(
             !(can_return && self.has_bad_settings()),
             "settings that break a component are not taken back",
