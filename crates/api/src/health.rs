@@ -1,5 +1,6 @@
 //! What the health checks of both kinds of control planes keep in the status.
 
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -14,6 +15,9 @@ pub struct HealthStatus {
     /// last worked, as JSON.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub last_good_settings: Option<String>,
+    /// Since when the scheduler or the controller manager has been failing.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failing_since: Option<Time>,
     /// Settings that were taken back because they broke a component.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rolled_back: Option<RolledBackSettings>,
@@ -27,9 +31,14 @@ pub struct HealthStatus {
 
 /// Settings that were taken back because they broke a component.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "camelCase")]
 pub struct RolledBackSettings {
-    /// Digest of these settings and the minor version with which they failed.
+    /// Digest of these settings.
     pub digest: String,
+    /// The revisions of the replicas on which they failed.
+    pub revisions: Vec<String>,
+    /// Whether the components have worked since.
+    pub has_helped: bool,
     /// How the component failed.
     pub cause: String,
     /// The settings that are applied in their place, as JSON.

@@ -16,6 +16,8 @@ pub(crate) const OFTEN: SignedDuration = SignedDuration::from_secs(4);
 pub(crate) const SELDOM: SignedDuration = SignedDuration::from_mins(1);
 /// After this time a component that has run before is failing, and a replica that does not answer is unknown.
 const DOWN_LIMIT: SignedDuration = SignedDuration::from_secs(40);
+/// A new replica that does not answer for this time holds up no rollout any more.
+const SILENCE_LIMIT: SignedDuration = SignedDuration::from_secs(12);
 /// k0s starts the components only after its API server is Ready.
 const START_LIMIT: SignedDuration = SignedDuration::from_mins(1);
 /// A component that has run for this time has had its turn at the Lease.
@@ -153,8 +155,10 @@ impl History {
                 (series.state, series.is_confirmed) = (State::Failing(Failure::Exits), true);
             } else if (up.is_some() && is_new) || (up >= Some(STEADY) && is_calm) {
                 series.state = State::Working;
-            } else if (silent.is_some() && is_new) || silent >= Some(DOWN_LIMIT) {
+            } else if silent >= Some(if is_new { SILENCE_LIMIT } else { DOWN_LIMIT }) {
                 series.state = State::Unknown;
+            } else if down.is_some() && is_new {
+                series.state = State::Starting;
             }
         }
     }
@@ -191,6 +195,7 @@ impl History {
             let [up, down] = [true, false].map(|answer| series.lasts(Some(answer), now));
             let is_on_trial = self.changed.is_some() && up.is_some_and(|up| up < STEADY);
             is_on_trial
+                || series.state == State::Starting
                 || down.is_some_and(|down| down < START_LIMIT * 2)
                 || (up.is_some() && series.failure().is_some())
         };

@@ -169,7 +169,8 @@ impl State {
     fn follow(&mut self, subject: Arc<Subject>, now: Timestamp) -> bool {
         let replicas: Vec<_> = subject.replicas.iter().map(|it| (it.name.clone(), it.id.clone())).collect();
         let mut is_new = self.history.follow(now, &subject.config, &replicas, &subject.components);
-        if subject.config != self.subject.config {
+        // Another version of k0s may judge the same configuration differently.
+        if is_new {
             self.others.acceptance = None;
         }
         let address = subject.endpoint.as_ref().map(|(host, port)| address(host, *port));

@@ -2,7 +2,11 @@
 //!
 //! Only the sections that configure the components return. The others hold Helm releases, which k0s would uninstall.
 
+use std::collections::BTreeSet;
+
 use api::health::{HealthStatus, IgnoredConfig, RolledBackSettings};
+use jiff::Timestamp;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use serde_json::{Map, Value, json};
 
 use crate::{ANY_REPLICA, Acceptance, Contact, Findings, Trial};
@@ -12,19 +16,19 @@ const SECTIONS: [&str; 3] = ["controllerManager", "featureGates", "scheduler"];
 const LARGEST: usize = 32 << 10;
 
 /// The dynamic part of a control plane's k0s configuration, with what its status remembers.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Config<'a> {
     /// What the spec asks for.
-    pub wanted: &'a Value,
-    /// The lowest version that runs.
-    pub version: Option<&'a str>,
+    pub wanted: Value,
+    /// Values that tell from which versions and specs the replicas were made.
+    pub revisions: BTreeSet<String>,
     /// The record in the status.
     pub record: Option<&'a HealthStatus>,
 }
 
 impl<'a> Config<'a> {
     /// What the workload cluster should have.
-    pub fn in_force(self) -> Value {
+    pub fn in_force(&self) -> Value {
         let mut part = self.wanted.clone();
         if let Some(replacement) = self.rolled_back().and_then(|it| sections(&it.replacement))
             && let Value::Object(part) = &mut part
@@ -36,7 +40,7 @@ impl<'a> Config<'a> {
     }
 
     /// Whether the components are known to work with that.
-    pub fn is_proven(self) -> bool {
+    pub fn is_proven(&self) -> bool {
         self.record.and_then(|it| it.last_good_settings.as_ref()) == Some(&settings(&self.in_force()))
     }
 
@@ -44,14 +48,25 @@ impl<'a> Config<'a> {
     ///
     /// 1. k0s ignores the configuration: the components tell nothing about it.
     /// 2. They work with it, or nothing better is known: its settings are the last good ones.
-    /// 3. One fails with the last good settings too: there are none any more, so that no repair is taken back.
+    /// 3. One fails with the last good settings too: there are none any more, so that no repair is taken back. A
+    ///    rollback that has never helped ends.
     /// 4. One fails with other settings: the last good ones take their place.
-    pub fn next_record(self, applied: Option<&str>, findings: Option<&Findings>) -> Option<HealthStatus> {
+    pub fn next_record(
+        &self,
+        applied: Option<&str>,
+        findings: Option<&Findings>,
+        now: Timestamp,
+    ) -> Option<HealthStatus> {
         let mut next = self.record.cloned().unwrap_or_default();
         next.rolled_back = self.rolled_back().cloned();
         next.ignored.take_if(|ignored| applied.is_some_and(|digest| digest != ignored.digest));
         if let Some((address, Some(Contact::Own))) = findings.and_then(|it| it.endpoint.as_ref()) {
             next.reached_endpoint = Some(address.clone());
+        }
+        if findings.is_some_and(|it| it.first_failure().is_some()) {
+            next.failing_since.get_or_insert(Time(now));
+        } else if findings.is_some_and(|it| it.trial == Trial::Passed) {
+            next.failing_since = None;
         }
         if let Some(findings) = findings.filter(|it| Some(&*it.config) == applied && !it.states.is_empty()) {
             match &findings.acceptance {
@@ -69,16 +84,24 @@ impl<'a> Config<'a> {
         Some(next).filter(|next| *next != HealthStatus::default())
     }
 
-    fn judge(self, findings: &Findings, next: &mut HealthStatus) {
+    fn judge(&self, findings: &Findings, next: &mut HealthStatus) {
         let present = Some(settings(&self.in_force())).filter(|text| text.len() <= LARGEST);
         match (findings.trial, &next.last_good_settings) {
-            (Trial::Passed, _) => next.last_good_settings = present,
+            (Trial::Passed, _) => {
+                next.last_good_settings = present;
+                next.rolled_back.iter_mut().for_each(|it| it.has_helped = true);
+            }
             // A change in the first minute needs a way back too.
-            (Trial::Open, None) if findings.first_failure().is_none() => next.last_good_settings = present,
-            (Trial::Failed(..), good) if *good == present => next.last_good_settings = None,
+            (Trial::Open, None) if next.failing_since.is_none() => next.last_good_settings = present,
+            (Trial::Failed(..), good) if *good == present => {
+                next.last_good_settings = None;
+                next.rolled_back.take_if(|it| !it.has_helped);
+            }
             (Trial::Failed(component, failure), Some(good)) => {
                 next.rolled_back = Some(RolledBackSettings {
                     digest: self.digest(),
+                    revisions: self.revisions.iter().cloned().collect(),
+                    has_helped: false,
                     cause: findings.problem(component, failure, ANY_REPLICA),
                     replacement: good.clone(),
                 });
@@ -87,22 +110,22 @@ impl<'a> Config<'a> {
         }
     }
 
-    pub(crate) fn rolled_back(self) -> Option<&'a RolledBackSettings> {
-        self.record?.rolled_back.as_ref().filter(|it| it.digest == self.digest())
+    /// A replica of another revision may know the flag or have the file, so the settings get another attempt there.
+    pub(crate) fn rolled_back(&self) -> Option<&'a RolledBackSettings> {
+        let rolled_back = self.record?.rolled_back.as_ref().filter(|it| it.digest == self.digest())?;
+        self.revisions.iter().all(|it| rolled_back.revisions.contains(it)).then_some(rolled_back)
     }
 
     /// The paths of the settings in which the spec differs from these.
-    pub(crate) fn differences(self, other: &str) -> Vec<String> {
+    pub(crate) fn differences(&self, other: &str) -> Vec<String> {
         let mut paths = Vec::new();
-        let [wanted, other] = [&*settings(self.wanted), other].map(|text| json!(sections(text)));
+        let [wanted, other] = [&*settings(&self.wanted), other].map(|text| json!(sections(text)));
         differences(&wanted, &other, "", &mut paths);
         paths
     }
 
-    /// The next minor version may know a flag that this one does not, so it gets another attempt.
-    fn digest(self) -> String {
-        let minor = self.version.and_then(|version| version.split('.').nth(1));
-        k0s::digest(&json!([settings(self.wanted), minor]))
+    fn digest(&self) -> String {
+        k0s::digest(&json!(settings(&self.wanted)))
     }
 }
 

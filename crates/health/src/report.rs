@@ -25,7 +25,7 @@ pub struct Report<'a> {
     /// `None` while nothing is checked.
     pub findings: Option<&'a Findings>,
     /// The configuration, with the next record.
-    pub config: Config<'a>,
+    pub config: &'a Config<'a>,
     /// The conditions that were written last. They stay until there is a verdict, so that a restarted manager writes nothing.
     pub former: &'a [meta::Condition],
     /// The words of this kind.
@@ -117,8 +117,15 @@ impl Report<'_> {
         let rolled_back = self.config.rolled_back()?;
         let differences = self.config.differences(&rolled_back.replacement).into_iter().take(MOST_NAMED);
         let paths: Vec<_> = differences.map(|path| format!("{field}.spec{path}")).collect();
+        // The API server takes its gates from a file, which follows the spec.
+        let has_gates = paths.iter().any(|path| path.contains(".spec.featureGates"));
+        let urgency = if has_gates {
+            " before a replica is replaced, whose API server would still get them"
+        } else {
+            ""
+        };
         let message = format!(
-            "with the new settings {}; the former settings are back; correct {}",
+            "with the new settings {}; the former settings are back; correct {}{urgency}",
             rolled_back.cause,
             paths.join(", ")
         );

@@ -81,8 +81,12 @@ fn h_105_a_repaired_component_recovers() {
 fn h_106_a_replica_that_does_not_answer_holds_up_nothing() {
     let rounds = watch(2, 100, |replica, _| (replica == 0).then_some(true));
     assert!(
-        rounds.iter().all(|(_, findings)| findings.halt(&["0"], &["1"]).is_none() && !findings.is_silent)
+        rounds
+            .iter()
+            .all(|(second, it)| it.halt(&["0"], &["1"]).is_none() == (*second >= 12) && !it.is_silent)
     );
+    let late = watch(2, 100, |replica, second| (replica == 0 || second > 4).then_some(replica == 0));
+    assert!(late.iter().all(|(_, it)| it.halt(&["0"], &["1"]).is_some()), "one missed answer lifts no halt");
     assert!(watch(1, 200, |_, _| None).last().unwrap().1.is_silent);
 }
 
@@ -114,13 +118,17 @@ fn components_that_are_disabled_or_listen_elsewhere_are_not_probed() {
 #[derive(Default)]
 struct Plane {
     wanted: Value,
-    version: &'static str,
+    revisions: Vec<String>,
     record: Option<HealthStatus>,
 }
 
 impl Plane {
     fn config(&self) -> Config<'_> {
-        Config { wanted: &self.wanted, version: Some(self.version), record: self.record.as_ref() }
+        Config {
+            wanted: self.wanted.clone(),
+            revisions: self.revisions.iter().cloned().collect(),
+            record: self.record.as_ref(),
+        }
     }
 
     /// Applies the configuration, and returns what is in force after this outcome.
@@ -130,7 +138,7 @@ impl Plane {
         let state = if let Trial::Failed(_, how) = trial { State::Failing(how) } else { State::Working };
         let states = BTreeMap::from([((Scheduler, "a".to_owned()), state)]);
         let findings = Findings { states, config, trial, acceptance, ..Findings::default() };
-        self.record = self.config().next_record(Some(&findings.config), Some(&findings));
+        self.record = self.config().next_record(Some(&findings.config), Some(&findings), at(0));
         self.config().in_force()
     }
 }
@@ -142,8 +150,8 @@ fn flag(name: &str) -> Value {
 }
 
 #[test]
-fn h_106_only_the_settings_of_components_are_taken_back_until_they_or_the_minor_version_change() {
-    let mut plane = Plane { version: "v1.35.1", ..Plane::default() };
+fn h_106_only_the_settings_of_components_are_taken_back_until_they_change_or_a_new_revision_runs() {
+    let mut plane = Plane { revisions: vec!["a".to_owned(); 2], ..Plane::default() };
     plane.applies(flag("v"), Trial::Open, None);
     let with_chart = |mut part: Value| {
         part["extensions"] = json!({"helm": {"charts": [{"name": "new"}]}});
@@ -153,9 +161,9 @@ fn h_106_only_the_settings_of_components_are_taken_back_until_they_or_the_minor_
     for trial in [Trial::Passed, FAILED] {
         assert_eq!(plane.applies(flag("typo"), trial, None), flag("v"));
     }
-    plane.version = "v1.35.2";
+    plane.revisions.pop();
     assert_eq!(plane.config().in_force(), flag("v"));
-    plane.version = "v1.36.0";
+    plane.revisions.push("b".to_owned());
     assert_eq!(plane.applies(flag("typo"), Trial::Passed, None), flag("typo"));
     assert_eq!(plane.record.unwrap().rolled_back, None);
 }
@@ -170,13 +178,23 @@ fn h_106_no_attempt_to_repair_a_broken_cluster_is_taken_back() {
 }
 
 #[test]
+fn h_106_a_rollback_that_does_not_help_ends_and_a_restart_makes_no_failing_settings_good() {
+    let mut plane = Plane::default();
+    plane.applies(flag("a"), Trial::Passed, None);
+    assert_eq!(plane.applies(flag("b"), FAILED, None), flag("a"));
+    assert_eq!(plane.applies(flag("b"), FAILED, None), flag("b"));
+    plane.applies(flag("b"), Trial::Open, None);
+    assert_eq!(plane.applies(flag("c"), FAILED, None), flag("c"));
+}
+
+#[test]
 fn an_ignored_configuration_is_remembered_and_proves_nothing() {
     let mut plane = Plane::default();
     plane.applies(flag("a"), Trial::Passed, None);
     plane.applies(flag("b"), Trial::Passed, Some(Acceptance::Ignored("bad profile".to_owned())));
     plane.applies(flag("b"), Trial::Passed, None);
-    let place = Place { field: "spec.k0sConfig", log: "" };
-    let report = Report { findings: None, config: plane.config(), former: &[], place };
+    let words = Place { field: "spec.k0sConfig", log: "" };
+    let report = Report { findings: None, config: &plane.config(), former: &[], place: words };
     assert!(
         report.config("ConfigApplied").unwrap().message.contains("bad profile")
             && !plane.config().is_proven()
@@ -190,10 +208,10 @@ fn h_107_only_an_address_that_has_answered_is_lost() {
     let mut reason = |address: &str, contact| {
         let findings =
             Findings { endpoint: Some((address.to_owned(), Some(contact))), ..Findings::default() };
-        plane.record = plane.config().next_record(None, Some(&findings));
+        plane.record = plane.config().next_record(None, Some(&findings), at(0));
         let report = Report {
             findings: Some(&findings),
-            config: plane.config(),
+            config: &plane.config(),
             former: &[],
             place: Place { field: "", log: "" },
         };

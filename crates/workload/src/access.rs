@@ -14,6 +14,8 @@ use crate::{Handshake, Way, connect, handshake, kubeconfig};
 
 /// The time limit for resolving a name.
 const PATIENCE: Duration = Duration::from_secs(5);
+/// Ten large Nodes fit into this.
+const LARGEST_ANSWER: usize = 512 << 10;
 /// The metadata services of AWS and Alibaba Cloud whose addresses are not link-local.
 const METADATA: [IpAddr; 2] = [
     IpAddr::V6(Ipv6Addr::new(0xfd00, 0xec2, 0, 0, 0, 0, 0, 0x254)),
@@ -44,7 +46,7 @@ impl Access {
 
     /// A new client, whose connection ends with it.
     pub fn client(&self, way: &Way) -> Option<Client> {
-        connect::by_way(self.config.as_deref()?.clone(), way, &self.fence).ok()
+        connect::by_way(self.config.as_deref()?.clone(), way, LARGEST_ANSWER, &self.fence).ok()
     }
 
     /// Who answers a TLS handshake at an address that a tenant has chosen. Nothing else is sent. `None` if the address would

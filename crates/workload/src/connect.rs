@@ -22,11 +22,16 @@ pub(crate) const SILENCE: Duration = Duration::from_secs(30);
 
 /// A client for one workload cluster. It only writes while this process is the leader (P-7).
 pub(crate) async fn client(kubeconfig: &[u8], way: &Way, fence: &Fence) -> Result<Client, KubeconfigError> {
-    by_way(kubeconfig::config(kubeconfig).await?, way, fence)
+    by_way(kubeconfig::config(kubeconfig).await?, way, LARGEST_ANSWER, fence)
 }
 
-/// The same from a kubeconfig that has been read.
-pub(crate) fn by_way(mut config: Config, way: &Way, fence: &Fence) -> Result<Client, KubeconfigError> {
+/// The same from a kubeconfig that has been read, with a limit for the size of answers.
+pub(crate) fn by_way(
+    mut config: Config,
+    way: &Way,
+    largest: usize,
+    fence: &Fence,
+) -> Result<Client, KubeconfigError> {
     let url = match way {
         Way::AsWritten => None,
         Way::Service { host, port } => Some(format!("https://{host}:{port}")),
@@ -38,13 +43,17 @@ pub(crate) fn by_way(mut config: Config, way: &Way, fence: &Fence) -> Result<Cli
         config.tls_server_name = Some(SERVER_NAME.to_owned());
         config.proxy_url = None;
     }
-    bounded(if matches!(way, Way::Pod(_)) { config } else { crate::proxy::routed(config) }, SILENCE, fence)
+    bounded(
+        if matches!(way, Way::Pod(_)) { config } else { crate::proxy::routed(config) },
+        (SILENCE, largest),
+        fence,
+    )
 }
 
 /// A client with limits for the time to connect, the time without data and the size of answers.
 pub(crate) fn bounded(
     mut config: Config,
-    silence: Duration,
+    (silence, largest): (Duration, usize),
     fence: &Fence,
 ) -> Result<Client, KubeconfigError> {
     config.connect_timeout = Some(PATIENCE);
@@ -53,7 +62,7 @@ pub(crate) fn bounded(
     let builder = reconcile::connection::builder(config);
     let builder = builder
         .map_err(|_| KubeconfigError::Unusable("its certificates or keys cannot be used".to_owned()))?;
-    Ok(builder.with_layer(fence).with_layer(&Bounded(LARGEST_ANSWER)).build())
+    Ok(builder.with_layer(fence).with_layer(&Bounded(largest)).build())
 }
 
 #[cfg(test)]

@@ -14,6 +14,7 @@ use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
 use tower::BoxError;
 
+use crate::answers::LARGEST_ANSWER;
 use crate::connect::{self, PATIENCE, SILENCE};
 use crate::kubeconfig::{self, KubeconfigError};
 use crate::messages;
@@ -53,8 +54,8 @@ impl HostingAccess {
             );
         }
         let config = if allow_proxy { crate::proxy::routed(config) } else { config };
-        let client = connect::bounded(config.clone(), SILENCE, fence)?;
-        Ok(Self { client, for_ports: connect::bounded(config, SILENCE_OF_PORTS, fence)? })
+        let client = connect::bounded(config.clone(), (SILENCE, LARGEST_ANSWER), fence)?;
+        Ok(Self { client, for_ports: connect::bounded(config, (SILENCE_OF_PORTS, LARGEST_ANSWER), fence)? })
     }
 
     /// Finds out with one small request whether this namespace can be used, or all of them.

@@ -23,14 +23,20 @@ pub(super) async fn check(
         return Some(Ok(()));
     }
     *known = None;
-    let nodes = get(client, "/api/v1/nodes?limit=20&fieldSelector=spec.unschedulable%3Dfalse").await?;
+    let nodes: Vec<_> = {
+        let all = get(client, "/api/v1/nodes?limit=10&fieldSelector=spec.unschedulable%3Dfalse").await?;
+        let in_service = list(&all["items"]).filter(|node| is_in_service(node));
+        in_service.take(MOST_TRIED).map(|node| text(&node["metadata"]["name"]).to_owned()).collect()
+    };
     let mut error = None;
-    for node in list(&nodes["items"]).filter(|node| is_in_service(node)).take(MOST_TRIED) {
-        let name = text(&node["metadata"]["name"]);
-        error = reach(client, name).await.err();
-        if error.is_none() {
-            *known = Some(name.to_owned());
-            break;
+    for node in nodes {
+        match reach(client, &node).await {
+            Ok(()) => {
+                *known = Some(node);
+                return Some(Ok(()));
+            }
+            Err(failure) if is_alive(client, &node, now).await => error = Some(failure),
+            Err(_) => {}
         }
     }
     let Some(error) = error else { return Some(Ok(())) };
@@ -46,6 +52,14 @@ fn is_in_service(node: &Value) -> bool {
     list(&node["status"]["conditions"]).any(|it| it["type"] == "Ready" && it["status"] == "True")
         && node["status"]["nodeInfo"]["operatingSystem"] == "linux"
         && text(&node["metadata"]["name"]).chars().all(is_plain)
+}
+
+/// A Node stays Ready for almost a minute after its host has stopped.
+async fn is_alive(client: &Client, node: &str, now: Timestamp) -> bool {
+    let lease =
+        get(client, &format!("/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/{node}")).await;
+    let renewed = lease.and_then(|lease| text(&lease["spec"]["renewTime"]).parse().ok());
+    renewed.is_some_and(|at| now.duration_since(at) < SignedDuration::from_secs(30))
 }
 
 /// Any other error comes from the kubelet or its host, and so has passed through the tunnel.

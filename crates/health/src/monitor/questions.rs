@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::LogParams;
 use kube::{Api, Client};
@@ -69,7 +70,8 @@ pub(super) async fn acceptance(client: &Client) -> Option<Acceptance> {
     let version: u64 = text(&config["metadata"]["resourceVersion"]).parse().ok()?;
     let fields = format!("involvedObject.kind%3DClusterConfig,involvedObject.resourceVersion%3D{version}");
     acceptance_in(
-        &get(client, &format!("/api/v1/namespaces/kube-system/events?fieldSelector={fields}")).await?,
+        &get(client, &format!("/api/v1/namespaces/kube-system/events?limit=50&fieldSelector={fields}"))
+            .await?,
     )
 }
 
@@ -77,15 +79,17 @@ fn acceptance_in(events: &Value) -> Option<Acceptance> {
     /// k0s also reports passing errors of its components, which do not concern the configuration.
     const REJECTIONS: [&str; 3] = ["failed to validate", "worker profile", "cannot change CNI provider"];
     let events = list(&events["items"]);
-    let failures = events.clone().filter(|event| event["reason"] == "FailedReconciling");
+    let second = |event: &Value| text(&event["lastTimestamp"]).parse().map_or(0, Timestamp::as_second);
+    // Each controller reports when it starts, and earlier reports may be those of another version.
+    let newest = events.clone().map(second).max()?;
+    let failures =
+        events.filter(|event| event["reason"] == "FailedReconciling" && second(event) > newest - 10);
     let rejection =
         failures.map(|it| text(&it["message"])).find(|it| REJECTIONS.iter().any(|mark| it.contains(mark)));
     let cause = |message: &str| {
         workload::one_line(message.trim_start_matches("failed to validate cluster configuration: "))
     };
-    rejection
-        .map(|message| Acceptance::Ignored(cause(message)))
-        .or(events.last().map(|_| Acceptance::Applied))
+    Some(rejection.map_or(Acceptance::Applied, |message| Acceptance::Ignored(cause(message))))
 }
 
 /// The end of the log of k0s in a pod. A component that refuses a flag prints some 500 lines of help first.
@@ -135,5 +139,10 @@ mod tests {
         let invalid = of("failed to validate cluster configuration: spec: a\nspec: b");
         assert_eq!(invalid, Some(Acceptance::Ignored("spec: a spec: b".to_owned())));
         assert_eq!(acceptance_in(&json!({"items": []})), None);
+        let outdated = json!({"items": [
+            {"reason": "SuccessfulReconcile", "lastTimestamp": "2026-01-01T00:01:00Z"},
+            {"reason": "FailedReconciling", "message": "failed to validate", "lastTimestamp": "2026-01-01T00:00:00Z"},
+        ]});
+        assert_eq!(acceptance_in(&outdated), Some(Acceptance::Applied));
     }
 }

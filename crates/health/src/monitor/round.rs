@@ -12,7 +12,7 @@ use workload::{Access, Handshake, Way, WorkloadClusters};
 
 use super::{Lapse, Replica, State, Subject, konnectivity, lock, questions};
 use crate::history::{OFTEN, SELDOM};
-use crate::{ANY_REPLICA, Answer, Contact, Findings};
+use crate::{ANY_REPLICA, Acceptance, Answer, Contact, Findings};
 
 /// How often a cluster that expects no Nodes is asked whether it has some.
 const RARELY: SignedDuration = SignedDuration::from_mins(5);
@@ -55,10 +55,12 @@ impl Checker {
         if let Some(client) = client {
             // k0s reports within seconds, and its event expires after an hour.
             let is_awaited = history.pause(now) == OFTEN && now.duration_since(changed) < SELDOM * 2;
-            if others.acceptance.is_none() && !subject.config.is_empty() && is_awaited {
-                others.acceptance = questions::acceptance(&client).await;
+            if others.acceptance != Some(Acceptance::Applied) && !subject.config.is_empty() && is_awaited {
+                others.acceptance = questions::acceptance(&client).await.or(others.acceptance);
             }
-            self.try_konnectivity(&subject, &client, (now, changed), &mut others).await;
+            self.try_konnectivity(&subject, client, (now, changed), &mut others).await;
+        } else {
+            self.konnectivity = Lapse::default();
         }
         self.try_endpoint(&subject, (now, changed), &mut others).await;
 
@@ -117,16 +119,20 @@ impl Checker {
     async fn try_konnectivity(
         &mut self,
         subject: &Subject,
-        client: &Client,
+        client: Client,
         (now, changed): (Timestamp, Timestamp),
         findings: &mut Findings,
     ) {
         let has_nodes = self.node.is_some() || self.konnectivity.failing_since.is_some();
-        let usual = if has_nodes || subject.expects_nodes { SELDOM } else { RARELY };
+        let interval = if has_nodes || subject.expects_nodes { SELDOM } else { RARELY };
         if !subject.has_konnectivity {
             (self.konnectivity, findings.konnectivity) = (Lapse::default(), None);
-        } else if self.konnectivity.is_due(now, changed, usual) {
-            let result = konnectivity::check(client, &mut self.node, now).await;
+        } else if self.konnectivity.is_due(now, changed, interval) {
+            // Agents need not reach a replica to which the cluster's address never leads.
+            let is_one_of_several = subject.replicas.len() > 1 && !self.ways.is_empty();
+            let usual =
+                self.access.as_ref().filter(|_| is_one_of_several).and_then(|it| it.client(&subject.way));
+            let result = konnectivity::check(&usual.unwrap_or(client), &mut self.node, now).await;
             if self.konnectivity.counts(!matches!(result, Some(Err(_))), now, changed) && result.is_some() {
                 findings.konnectivity = result;
             }

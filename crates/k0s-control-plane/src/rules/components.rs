@@ -9,16 +9,17 @@ use api::reasons::k0s_control_plane::{
     control_plane_components_healthy as healthy, k0s_config_synced, reconciled,
 };
 use cluster_api::Reason;
-use cluster_api::conditions::{find, is_true};
+use cluster_api::conditions::is_true;
 use health::{ANY_REPLICA, Component, Config, Halt, Place, Replica, Report, State, Subject};
 use k0s::ClusterConfig;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
 use kube::ResourceExt;
 use membership::{Cause, Facts, MachineFact, Record, Step};
 use reconcile::Key;
-use serde_json::Value;
+use serde_json::{Value, json};
 use workload::Way;
 
+use crate::model::annotations::CREATED_FROM;
 use crate::model::{Observed, OwnMachine};
 use crate::rules::{adoption, up_to_date};
 
@@ -37,8 +38,7 @@ pub fn subject(observed: &Observed) -> Option<Subject> {
     let is_wanted = observed.object.annotations().get(CHECK_ENDPOINT).is_none_or(|value| value != "false");
     let endpoint = cluster.endpoint().filter(|_| is_wanted && spec.tunnel().is_none());
     let config_digest = observed.push.applied.clone().filter(|_| is_pushed(observed)).unwrap_or_default();
-    let is_proven =
-        config_digest.is_empty() || wanted(observed).is_some_and(|it| with_record(observed, &it).is_proven());
+    let is_proven = config_digest.is_empty() || with_record(observed).is_some_and(|it| it.is_proven());
     Some(Subject {
         cluster: Key::of(cluster),
         way: Way::AsWritten,
@@ -79,26 +79,24 @@ fn record(observed: &Observed) -> Option<&HealthStatus> {
     observed.object.status.as_ref()?.health.as_ref()
 }
 
-fn wanted(observed: &Observed) -> Option<Value> {
-    Some(observed.desired.as_ref()?.config.dynamic_part())
-}
-
-fn with_record<'a>(observed: &'a Observed, wanted: &'a Value) -> Config<'a> {
-    let version = observed.object.status.as_ref().and_then(|status| status.version.as_deref());
-    Config { wanted, version, record: record(observed) }
+fn with_record(observed: &Observed) -> Option<Config<'_>> {
+    let revision = |machine: &OwnMachine| {
+        k0s::digest(&json!([machine.annotation(CREATED_FROM), machine.object.spec.version]))
+    };
+    let wanted = observed.desired.as_ref()?.config.dynamic_part();
+    Some(Config { wanted, revisions: observed.joined().map(revision).collect(), record: record(observed) })
 }
 
 /// The dynamic configuration that the running cluster should have. It lacks settings that were taken back.
 pub fn in_force(observed: &Observed) -> Option<Value> {
-    Some(with_record(observed, &wanted(observed)?).in_force())
+    Some(with_record(observed)?.in_force())
 }
 
 /// What the status should remember. It stays as it is while the spec is invalid.
 pub fn next_record(observed: &Observed) -> Option<HealthStatus> {
-    let Some(wanted) = wanted(observed) else { return record(observed).cloned() };
-    let config = with_record(observed, &wanted);
+    let Some(config) = with_record(observed) else { return record(observed).cloned() };
     let applied = Some(k0s::digest(&config.in_force())).filter(|digest| observed.push.is_applied(digest));
-    config.next_record(applied.as_deref(), observed.health.as_ref())
+    config.next_record(applied.as_deref(), observed.health.as_ref(), observed.now)
 }
 
 /// Settings are taken back once the status records that, and a change of the status alone triggers no reconcile.
@@ -118,8 +116,8 @@ pub struct Verdicts {
 
 impl Verdicts {
     pub fn of(observed: &Observed) -> Self {
-        let (wanted, next) = (wanted(observed).unwrap_or_default(), next_record(observed));
-        let config = Config { record: next.as_ref(), ..with_record(observed, &wanted) };
+        let next = next_record(observed);
+        let config = &Config { record: next.as_ref(), ..with_record(observed).unwrap_or_default() };
         let report =
             Report { findings: observed.health.as_ref(), config, former: conditions(observed), place: PLACE };
         Self {
@@ -133,30 +131,52 @@ impl Verdicts {
 /// The step, unless it would end a working controller for one whose components may not work. Repairs and restarts for new
 /// certificates go on.
 pub fn unless_halted(observed: &Observed, facts: &Facts, step: Step) -> Result<Step, (Reason, String)> {
+    let step = failing_first(observed, facts, &step).unwrap_or(step);
     let voters = facts.active().filter(|it| matches!(it.record, Record::Joined(_)));
     let (old, new): (Vec<_>, Vec<_>) = voters.partition(|it| it.outdated || it.behind);
     let Some(halt) = halt(observed, &old, &new) else { return Ok(step) };
-    let ends_old = matches!(&step, Step::Delete(name) | Step::Replace(name)
-        if old.iter().any(|it| it.name == *name && it.unhealthy_since.is_none()));
-    let message = match halt {
-        Halt::Starting(message) if ends_old => return Err((reconciled::WAITING_FOR_JOIN, message)),
-        Halt::Starting(_) => return Ok(step),
-        Halt::Regression(message) => message,
+    let goes_on = match &step {
+        Step::Delete(name) | Step::Replace(name) => {
+            old.iter().any(|it| it.name == *name && it.unhealthy_since.is_none()) && !fails(observed, name)
+        }
+        Step::Create(None) => Some(facts.active().count()) >= facts.replicas,
+        Step::StartUpdate(_) | Step::Wait(Cause::UpdateFailed(_)) => true,
+        _ => false,
     };
-    let is_surplus = step == Step::Create(None) && Some(facts.active().count()) >= facts.replicas;
-    if step == Step::Wait(Cause::PlanRuns) && facts.restart_plan().is_none() && facts.own_plan().is_some() {
-        return Ok(Step::CancelUpdate);
+    let is_updating =
+        step == Step::Wait(Cause::PlanRuns) && facts.own_plan().is_some() && facts.restart_plan().is_none();
+    match halt {
+        Halt::Starting(message) if goes_on => Err((reconciled::WAITING_FOR_JOIN, message)),
+        Halt::Regression(_) if is_updating => Ok(Step::CancelUpdate),
+        Halt::Regression(message) if goes_on => restart(facts).ok_or((reconciled::ROLLOUT_HALTED, message)),
+        _ => Ok(step),
     }
-    if !(ends_old || is_surplus || matches!(step, Step::StartUpdate(_) | Step::Wait(Cause::UpdateFailed(_))))
-    {
-        return Ok(step);
+}
+
+fn fails(observed: &Observed, name: &str) -> bool {
+    let mut states =
+        observed.health.iter().flat_map(|it| Component::ALL.map(|component| it.state(component, name)));
+    states.any(|state| matches!(state, State::Failing(_)))
+}
+
+/// If an outdated Machine goes anyway, it should be one whose components fail.
+fn failing_first(observed: &Observed, facts: &Facts, step: &Step) -> Option<Step> {
+    let (Step::Delete(name) | Step::Replace(name)) = step else { return None };
+    let is_preferred = |it: &MachineFact| it.outdated && !it.is_endpoint && fails(observed, &it.name);
+    let chosen = facts.active().find(|it| it.name == *name)?;
+    if chosen.delete_first || is_preferred(chosen) || !facts.active().any(is_preferred) {
+        return None;
     }
+    let mut marked = facts.clone();
+    marked.machines.iter_mut().for_each(|it| it.delete_first |= is_preferred(it));
+    Some(membership::decide(&marked)).filter(|other| matches!(other, Step::Delete(_) | Step::Replace(_)))
+}
+
+/// The restart for new certificates that would be due without the rollout.
+fn restart(facts: &Facts) -> Option<Step> {
     let mut as_it_is = Facts { replicas: Some(facts.active().count()), ..facts.clone() };
     as_it_is.machines.iter_mut().for_each(|it| (it.outdated, it.behind) = (false, false));
-    match membership::decide(&as_it_is) {
-        restart @ Step::Restart(..) => Ok(restart),
-        _ => Err((reconciled::ROLLOUT_HALTED, message)),
-    }
+    Some(membership::decide(&as_it_is)).filter(|step| matches!(step, Step::Restart(..)))
 }
 
 fn halt(observed: &Observed, old: &[&MachineFact], new: &[&MachineFact]) -> Option<Halt> {
@@ -165,17 +185,11 @@ fn halt(observed: &Observed, old: &[&MachineFact], new: &[&MachineFact]) -> Opti
         [old, new].map(|all| all.iter().map(|it| it.name.as_str()).collect::<Vec<_>>());
     findings.halt(&old_names, &new_names).or_else(|| {
         // Behind a load balancer it is unknown which controller fails, so the order of events decides.
-        let fails =
-            Component::ALL.into_iter().any(|it| matches!(findings.state(it, ANY_REPLICA), State::Failing(_)));
-        let reported =
-            find(conditions(observed), healthy::TYPE).filter(|it| fails && it.status == "False")?;
+        let since = record(observed)?.failing_since.as_ref().filter(|_| fails(observed, ANY_REPLICA))?.0;
         let first_new = new.iter().map(|it| it.created).min()?;
-        let is_regression =
-            old.iter().map(|it| it.created).max()? < first_new && first_new < reported.last_transition_time.0;
-        let message = format!(
-            "a component has failed since the rollout began, so it has stopped: {}",
-            reported.message
-        );
-        is_regression.then_some(Halt::Regression(message))
+        let message = "a component has failed since the rollout began, so it has stopped; correct the spec as the condition \
+                       ControlPlaneComponentsHealthy says, or take the change back";
+        let is_regression = old.iter().map(|it| it.created).max()? < first_new && first_new < since;
+        is_regression.then(|| Halt::Regression(message.to_owned()))
     })
 }

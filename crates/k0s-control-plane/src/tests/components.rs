@@ -99,11 +99,17 @@ fn h_106_behind_a_load_balancer_a_failure_halts_a_rollout_that_began_before_it()
         let mut observed = in_rollout();
         find(&mut observed, &[(ANY_REPLICA, DOWN)], Trial::Open);
         let since = observed.now - jiff::SignedDuration::from_mins(minutes_ago);
-        let failing = json!({
-            "type": "ControlPlaneComponentsHealthy", "status": "False", "reason": "SchedulerUnhealthy", "message": "",
-            "lastTransitionTime": since,
-        });
-        Arc::make_mut(&mut observed.object).status = from_value(json!({"conditions": [failing]})).unwrap();
+        Arc::make_mut(&mut observed.object).status =
+            from_value(json!({"health": {"failingSince": since}})).unwrap();
         assert_eq!(deletes(&observed), !halts);
     }
+}
+
+#[test]
+fn h_106_after_a_correction_the_controller_that_fails_goes_first() {
+    let mut observed = in_rollout();
+    let after = observed.now - jiff::SignedDuration::from_mins(1);
+    edit(&mut observed, json!({"rollout": {"after": after}}));
+    find(&mut observed, &[("m1", State::Working), ("m3", DOWN)], Trial::Open);
+    assert!(matches!(&plan(&observed).effects[..], [Effect::Delete { what, .. }] if what.name == "m3"));
 }

@@ -12,7 +12,6 @@ use super::{Reader, has_control_plane, requests_for};
 use crate::cluster::model::facts::{PodFact, Seen};
 use crate::cluster::model::observed::Observed;
 use crate::cluster::model::routes::Port;
-use crate::cluster::objects::config::dynamic_part;
 use crate::cluster::rules::spec::{dynamic_config, validation};
 
 impl Reader<'_> {
@@ -56,7 +55,7 @@ impl Reader<'_> {
             endpoint: endpoint.and_then(|it| Some((it.host.clone(), it.port.try_into().ok()?))),
             pods: Some(hosted.context.client().clone()),
             is_proven: is_true(&seen.status.conditions, components_healthy::TYPE)
-                && (!is_dynamic || dynamic_config::with_record(seen, &dynamic_part(&wanted).0).is_proven()),
+                && (!is_dynamic || dynamic_config::with_record(seen, &wanted).is_proven()),
         })
     }
 }

@@ -5,7 +5,6 @@ use api::reasons::cluster::config_applied;
 use health::{Config, Place, Report};
 use reconcile::{Condition, ConditionStatus};
 
-use crate::cluster::objects::config::dynamic_part;
 use crate::cluster::rules::spec::dynamic_config::{in_force, with_record};
 use crate::cluster::situation::Situation;
 
@@ -17,12 +16,11 @@ pub(super) fn add(situation: &Situation<'_>, conditions: &mut Vec<Condition>) ->
     if seen.health.is_none() && seen.status.health.is_none() {
         return None;
     }
-    let (part, findings) = (dynamic_part(wanted).0, seen.health.as_ref());
-    let config = with_record(seen, &part);
+    let (config, findings) = (with_record(seen, wanted), seen.health.as_ref());
     let applied =
         seen.known_config().map(|known| known.digest).filter(|digest| *digest == in_force(seen, wanted).1);
-    let record = config.next_record(applied.as_deref(), findings);
-    let config = Config { record: record.as_ref(), ..config };
+    let record = config.next_record(applied.as_deref(), findings, seen.now);
+    let config = &Config { record: record.as_ref(), ..config };
     let report = Report { findings, config, former: &seen.status.conditions, place: PLACE };
     if let Some(without_effect) = report.config(config_applied::TYPE)
         && let Some(condition) = conditions.iter_mut().find(|it| it.type_ == config_applied::TYPE)

@@ -9,13 +9,15 @@ use crate::cluster::model::wanted::Wanted;
 use crate::cluster::objects::config::{dynamic_part, with_digest};
 
 /// The spec's dynamic part, with what the status remembers about it.
-pub(in crate::cluster) fn with_record<'a>(seen: &'a Observed, wanted: &'a Value) -> health::Config<'a> {
-    health::Config { wanted, version: seen.status.version.as_deref(), record: seen.status.health.as_ref() }
+pub(in crate::cluster) fn with_record<'a>(seen: &'a Observed, wanted: &Wanted<'_>) -> health::Config<'a> {
+    let ready = seen.pods.iter().filter(|pod| pod.fact.ready_since.is_some());
+    let revisions = ready.map(|pod| pod.fact.revision.clone()).collect();
+    health::Config { wanted: dynamic_part(wanted).0, revisions, record: seen.status.health.as_ref() }
 }
 
 /// What the workload cluster should have, and its digest. It lacks settings that were taken back.
 pub(in crate::cluster) fn in_force(seen: &Observed, wanted: &Wanted<'_>) -> (Value, String) {
-    with_digest(wanted, &with_record(seen, &dynamic_part(wanted).0).in_force())
+    with_digest(wanted, &with_record(seen, wanted).in_force())
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
