@@ -5255,7 +5255,10 @@ spec:
                 - enabled
                 type: object
               mounts:
-                description: Additional volumes of the control plane pods.
+                description: |-
+                  Additional volumes of the control plane pods. A changed ConfigMap or Secret restarts no pod, and the API server
+                  reads most files only when it starts, so set the annotation `k0smotron.io/restart-at` afterwards. For an audit
+                  policy, use `audit`.
                 items:
                   description: A volume that is mounted into the control plane pods.
                   properties:
@@ -9195,7 +9198,10 @@ spec:
                 - enabled
                 type: object
               mounts:
-                description: Additional volumes of the control plane pods.
+                description: |-
+                  Additional volumes of the control plane pods. A changed ConfigMap or Secret restarts no pod, and the API server
+                  reads most files only when it starts, so set the annotation `k0smotron.io/restart-at` afterwards. For an audit
+                  policy, use `audit`.
                 items:
                   description: A volume that is mounted into the control plane pods.
                   properties:
@@ -12715,7 +12721,10 @@ spec:
                         - enabled
                         type: object
                       mounts:
-                        description: Additional volumes of the control plane pods.
+                        description: |-
+                          Additional volumes of the control plane pods. A changed ConfigMap or Secret restarts no pod, and the API server
+                          reads most files only when it starts, so set the annotation `k0smotron.io/restart-at` afterwards. For an audit
+                          policy, use `audit`.
                         items:
                           description: A volume that is mounted into the control plane pods.
                           properties:
@@ -16450,7 +16459,10 @@ spec:
                         - enabled
                         type: object
                       mounts:
-                        description: Additional volumes of the control plane pods.
+                        description: |-
+                          Additional volumes of the control plane pods. A changed ConfigMap or Secret restarts no pod, and the API server
+                          reads most files only when it starts, so set the annotation `k0smotron.io/restart-at` afterwards. For an audit
+                          policy, use `audit`.
                         items:
                           description: A volume that is mounted into the control plane pods.
                           properties:
@@ -19768,7 +19780,10 @@ spec:
                 - enabled
                 type: object
               mounts:
-                description: Additional volumes of the control plane pods.
+                description: |-
+                  Additional volumes of the control plane pods. A changed ConfigMap or Secret restarts no pod, and the API server
+                  reads most files only when it starts, so set the annotation `k0smotron.io/restart-at` afterwards. For an audit
+                  policy, use `audit`.
                 items:
                   description: A volume that is mounted into the control plane pods.
                   properties:
@@ -23836,7 +23851,10 @@ spec:
                 - enabled
                 type: object
               mounts:
-                description: Additional volumes of the control plane pods.
+                description: |-
+                  Additional volumes of the control plane pods. A changed ConfigMap or Secret restarts no pod, and the API server
+                  reads most files only when it starts, so set the annotation `k0smotron.io/restart-at` afterwards. For an audit
+                  policy, use `audit`.
                 items:
                   description: A volume that is mounted into the control plane pods.
                   properties:

@@ -126,7 +126,8 @@ spec:
                     description: |-
                       Commands that run on the host when its RemoteMachine is deleted, instead of the built-in clean-up. If they
                       leave k0s installed, or if the list is empty, the host stays out of the pool until this object gets the
-                      annotation `k0smotron.io/mark-clean: "true"`.
+                      annotation `k0smotron.io/mark-clean: "true"`. Commands that are added while the host is reserved run too, unless
+                      its RemoteMachine has some.
                     items:
                       type: string
                     type: array
@@ -472,7 +473,8 @@ spec:
                     description: |-
                       Commands that run on the host when its RemoteMachine is deleted, instead of the built-in clean-up. If they
                       leave k0s installed, or if the list is empty, the host stays out of the pool until this object gets the
-                      annotation `k0smotron.io/mark-clean: "true"`.
+                      annotation `k0smotron.io/mark-clean: "true"`. Commands that are added while the host is reserved run too, unless
+                      its RemoteMachine has some.
                     items:
                       type: string
                     type: array
@@ -1313,7 +1315,8 @@ spec:
               cleanUpCommands:
                 description: |-
                   Commands that run on the host when this object is deleted, instead of the built-in clean-up. With an empty
-                  list nothing is done on the host. If absent, the built-in clean-up runs.
+                  list nothing is done on the host. If absent, those of its PooledRemoteMachine run, or else the built-in
+                  clean-up, which undoes only k0s.
                 items:
                   type: string
                 type: array
@@ -7385,7 +7388,8 @@ spec:
               customCleanUpCommands:
                 description: |-
                   Commands that run on the host when this object is deleted, instead of the built-in clean-up. With an empty
-                  list nothing is done on the host. If absent, the built-in clean-up runs.
+                  list nothing is done on the host. If absent, those of its PooledRemoteMachine run, or else the built-in
+                  clean-up, which undoes only k0s.
                 items:
                   type: string
                 type: array

@@ -1721,7 +1721,10 @@ spec:
                 - enabled
                 type: object
               mounts:
-                description: Additional volumes of the control plane pods.
+                description: |-
+                  Additional volumes of the control plane pods. A changed ConfigMap or Secret restarts no pod, and the API server
+                  reads most files only when it starts, so set the annotation `k0smotron.io/restart-at` afterwards. For an audit
+                  policy, use `audit`.
                 items:
                   description: A volume that is mounted into the control plane pods.
                   properties:
@@ -5661,7 +5664,10 @@ spec:
                 - enabled
                 type: object
               mounts:
-                description: Additional volumes of the control plane pods.
+                description: |-
+                  Additional volumes of the control plane pods. A changed ConfigMap or Secret restarts no pod, and the API server
+                  reads most files only when it starts, so set the annotation `k0smotron.io/restart-at` afterwards. For an audit
+                  policy, use `audit`.
                 items:
                   description: A volume that is mounted into the control plane pods.
                   properties:

@@ -105,7 +105,8 @@ spec:
                     description: |-
                       Commands that run on the host when its RemoteMachine is deleted, instead of the built-in clean-up. If they
                       leave k0s installed, or if the list is empty, the host stays out of the pool until this object gets the
-                      annotation `k0smotron.io/mark-clean: "true"`.
+                      annotation `k0smotron.io/mark-clean: "true"`. Commands that are added while the host is reserved run too, unless
+                      its RemoteMachine has some.
                     items:
                       type: string
                     type: array
@@ -451,7 +452,8 @@ spec:
                     description: |-
                       Commands that run on the host when its RemoteMachine is deleted, instead of the built-in clean-up. If they
                       leave k0s installed, or if the list is empty, the host stays out of the pool until this object gets the
-                      annotation `k0smotron.io/mark-clean: "true"`.
+                      annotation `k0smotron.io/mark-clean: "true"`. Commands that are added while the host is reserved run too, unless
+                      its RemoteMachine has some.
                     items:
                       type: string
                     type: array

@@ -85,7 +85,8 @@ spec:
               cleanUpCommands:
                 description: |-
                   Commands that run on the host when this object is deleted, instead of the built-in clean-up. With an empty
-                  list nothing is done on the host. If absent, the built-in clean-up runs.
+                  list nothing is done on the host. If absent, those of its PooledRemoteMachine run, or else the built-in
+                  clean-up, which undoes only k0s.
                 items:
                   type: string
                 type: array
@@ -6157,7 +6158,8 @@ spec:
               customCleanUpCommands:
                 description: |-
                   Commands that run on the host when this object is deleted, instead of the built-in clean-up. With an empty
-                  list nothing is done on the host. If absent, the built-in clean-up runs.
+                  list nothing is done on the host. If absent, those of its PooledRemoteMachine run, or else the built-in
+                  clean-up, which undoes only k0s.
                 items:
                   type: string
                 type: array

@@ -7602,7 +7602,10 @@ spec:
                 - enabled
                 type: object
               mounts:
-                description: Additional volumes of the control plane pods.
+                description: |-
+                  Additional volumes of the control plane pods. A changed ConfigMap or Secret restarts no pod, and the API server
+                  reads most files only when it starts, so set the annotation `k0smotron.io/restart-at` afterwards. For an audit
+                  policy, use `audit`.
                 items:
                   description: A volume that is mounted into the control plane pods.
                   properties:
@@ -11542,7 +11545,10 @@ spec:
                 - enabled
                 type: object
               mounts:
-                description: Additional volumes of the control plane pods.
+                description: |-
+                  Additional volumes of the control plane pods. A changed ConfigMap or Secret restarts no pod, and the API server
+                  reads most files only when it starts, so set the annotation `k0smotron.io/restart-at` afterwards. For an audit
+                  policy, use `audit`.
                 items:
                   description: A volume that is mounted into the control plane pods.
                   properties:
@@ -15065,7 +15071,10 @@ spec:
                         - enabled
                         type: object
                       mounts:
-                        description: Additional volumes of the control plane pods.
+                        description: |-
+                          Additional volumes of the control plane pods. A changed ConfigMap or Secret restarts no pod, and the API server
+                          reads most files only when it starts, so set the annotation `k0smotron.io/restart-at` afterwards. For an audit
+                          policy, use `audit`.
                         items:
                           description: A volume that is mounted into the control plane pods.
                           properties:
@@ -18800,7 +18809,10 @@ spec:
                         - enabled
                         type: object
                       mounts:
-                        description: Additional volumes of the control plane pods.
+                        description: |-
+                          Additional volumes of the control plane pods. A changed ConfigMap or Secret restarts no pod, and the API server
+                          reads most files only when it starts, so set the annotation `k0smotron.io/restart-at` afterwards. For an audit
+                          policy, use `audit`.
                         items:
                           description: A volume that is mounted into the control plane pods.
                           properties:
@@ -20514,7 +20526,8 @@ spec:
                     description: |-
                       Commands that run on the host when its RemoteMachine is deleted, instead of the built-in clean-up. If they
                       leave k0s installed, or if the list is empty, the host stays out of the pool until this object gets the
-                      annotation `k0smotron.io/mark-clean: "true"`.
+                      annotation `k0smotron.io/mark-clean: "true"`. Commands that are added while the host is reserved run too, unless
+                      its RemoteMachine has some.
                     items:
                       type: string
                     type: array
@@ -20860,7 +20873,8 @@ spec:
                     description: |-
                       Commands that run on the host when its RemoteMachine is deleted, instead of the built-in clean-up. If they
                       leave k0s installed, or if the list is empty, the host stays out of the pool until this object gets the
-                      annotation `k0smotron.io/mark-clean: "true"`.
+                      annotation `k0smotron.io/mark-clean: "true"`. Commands that are added while the host is reserved run too, unless
+                      its RemoteMachine has some.
                     items:
                       type: string
                     type: array
@@ -21710,7 +21724,8 @@ spec:
               cleanUpCommands:
                 description: |-
                   Commands that run on the host when this object is deleted, instead of the built-in clean-up. With an empty
-                  list nothing is done on the host. If absent, the built-in clean-up runs.
+                  list nothing is done on the host. If absent, those of its PooledRemoteMachine run, or else the built-in
+                  clean-up, which undoes only k0s.
                 items:
                   type: string
                 type: array
@@ -27782,7 +27797,8 @@ spec:
               customCleanUpCommands:
                 description: |-
                   Commands that run on the host when this object is deleted, instead of the built-in clean-up. With an empty
-                  list nothing is done on the host. If absent, the built-in clean-up runs.
+                  list nothing is done on the host. If absent, those of its PooledRemoteMachine run, or else the built-in
+                  clean-up, which undoes only k0s.
                 items:
                   type: string
                 type: array
@@ -43845,7 +43861,10 @@ spec:
                 - enabled
                 type: object
               mounts:
-                description: Additional volumes of the control plane pods.
+                description: |-
+                  Additional volumes of the control plane pods. A changed ConfigMap or Secret restarts no pod, and the API server
+                  reads most files only when it starts, so set the annotation `k0smotron.io/restart-at` afterwards. For an audit
+                  policy, use `audit`.
                 items:
                   description: A volume that is mounted into the control plane pods.
                   properties:
@@ -47913,7 +47932,10 @@ spec:
                 - enabled
                 type: object
               mounts:
-                description: Additional volumes of the control plane pods.
+                description: |-
+                  Additional volumes of the control plane pods. A changed ConfigMap or Secret restarts no pod, and the API server
+                  reads most files only when it starts, so set the annotation `k0smotron.io/restart-at` afterwards. For an audit
+                  policy, use `audit`.
                 items:
                   description: A volume that is mounted into the control plane pods.
                   properties:
