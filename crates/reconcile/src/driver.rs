@@ -29,6 +29,7 @@ use crate::effect::{Event, Next};
 use crate::entry::{Change, Entry, Key};
 use crate::events::reference;
 use crate::expected::{self, Expected};
+use crate::lasting::Lasting;
 use crate::metrics::Outcome;
 use crate::pause;
 use crate::permit::with_permit;
@@ -83,6 +84,7 @@ pub(crate) struct Memory {
     pub(crate) reported_failure: Option<String>,
     /// The events of the last plan that are published when they are new.
     pub(crate) published: Vec<Event>,
+    pub(crate) lasting: Lasting,
     /// The step, while the object waits.
     waits_for: Option<&'static str>,
 }
@@ -267,6 +269,9 @@ impl<C: Controller> Driver<C> {
                 self.remember(key, |memory| (memory.failures, memory.reported_failure) = (0, None));
                 if let Some(period) = self.context.sync_period() {
                     self.enqueue(key.clone(), Lane::Backlog, clock::jittered(period));
+                }
+                if let Some(after) = self.remember(key, |memory| memory.lasting.next(clock::instant())) {
+                    self.enqueue(key.clone(), Lane::Begun, after);
                 }
                 let Next::In(after) = next else { return Outcome::Success };
                 self.enqueue(key.clone(), Lane::Begun, after);

@@ -225,6 +225,9 @@ pub enum PublishWhen {
     /// The former plan did not have this event. That is for controllers without conditions, because it is published again
     /// after each start of the manager.
     New,
+    /// Every plan has had an event with this reason for a minute. That is for states which healthy clusters pass through,
+    /// too. It is published again after each start of the manager.
+    Lasted,
 }
 
 /// One event for `kubectl describe`.
@@ -260,6 +263,11 @@ impl Event {
             message: condition.message.clone(),
             publish: PublishWhen::ConditionChanged(condition.type_),
         }
+    }
+
+    /// A Warning event that repeats a condition, published once its reason has lasted for a minute.
+    pub fn if_lasting(condition: &Condition) -> Self {
+        Self { publish: PublishWhen::Lasted, ..Self::of(condition, true) }
     }
 }
 

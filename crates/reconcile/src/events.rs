@@ -13,7 +13,7 @@ use crate::driver::Driver;
 use crate::effect::{Event, Plan, PublishWhen};
 use crate::entry::{Entry, Key};
 use crate::errors::for_users;
-use crate::status;
+use crate::{clock, status};
 
 /// The object that an event is about.
 pub(crate) fn reference<K: Resource<DynamicType = ()>>(meta: &ObjectMeta) -> ObjectReference {
@@ -35,7 +35,7 @@ impl<C: Controller> Driver<C> {
         }
     }
 
-    /// Publishes the events that wait for nothing but being new.
+    /// Publishes the events that wait for nothing but being new, or having lasted.
     pub(crate) async fn publish_new(
         &self,
         key: &Key,
@@ -45,7 +45,8 @@ impl<C: Controller> Driver<C> {
         let events = || plan.events.iter().filter(|event| event.publish == PublishWhen::New);
         let former = self
             .remember(key, |memory| std::mem::replace(&mut memory.published, events().cloned().collect()));
-        for event in events().filter(|event| !former.contains(event)) {
+        let lasted = self.remember(key, |memory| memory.lasting.due(&plan.events, clock::instant()));
+        for event in events().filter(|event| !former.contains(event)).chain(lasted) {
             self.send(object, plan.step, event).await;
         }
     }
@@ -60,7 +61,7 @@ impl<C: Controller> Driver<C> {
         let now = |type_| plan.conditions.iter().find(|condition| condition.type_ == type_);
         for event in &plan.events {
             let publish = match event.publish {
-                PublishWhen::Changed | PublishWhen::New => false,
+                PublishWhen::Changed | PublishWhen::New | PublishWhen::Lasted => false,
                 PublishWhen::ConditionChanged(type_) => {
                     now(type_).is_some_and(|now| status::condition_changed(now, live))
                 }

@@ -27,6 +27,7 @@ mod field_manager;
 mod health;
 mod kstatus;
 mod last_error;
+mod lasting;
 mod lease;
 mod listen;
 mod metrics;
