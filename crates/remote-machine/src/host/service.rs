@@ -29,10 +29,20 @@ fn message(output: &str, owner: &Owner, secrets: &[&str]) -> Option<String> {
     }
     let state = if value("state ")? == "stopped" { "is not running" } else { "fails" };
     let log = redact(value("log ")?, &[]);
-    Some(match redact(&without_broken_url(&without_time(value("error ")?)), secrets).as_str() {
+    let error = whole(value("error ")?, output.lines().filter_map(|line| line.strip_prefix("more ")));
+    Some(match redact(&without_broken_url(&without_time(&error)), secrets).as_str() {
         "" => format!("k0s {state}; see `{log}` on the host"),
         error => format!("k0s {state}: {error}; see `{log}` on the host"),
     })
+}
+
+/// klog puts an error of several lines below `err=<`, each after a tab, and k0s logs them one by one, between those of
+/// other components.
+fn whole<'a>(first: &str, further: impl Iterator<Item = &'a str>) -> String {
+    let Some((text, fields)) = first.split_once("err=<\"") else { return first.to_owned() };
+    let own = further.filter_map(|line| line.strip_suffix(fields));
+    let error: Vec<_> = own.map_while(|line| line.split_once(" msg=\"\\t")?.1.strip_suffix('"')).collect();
+    format!("{text}err={}\"{fields}", error.join("; "))
 }
 
 /// A data source with `#` or `/` in its password is no URL, and the complaint of the parser quotes that password.
@@ -82,5 +92,41 @@ mod tests {
         assert!(!of("ns/m/u", kine).unwrap().contains("s3cr"));
         assert_eq!(of("ns/other/x", kubelet), None);
         assert_eq!(message("owner ns/m/u\n", &owner, &[]), None);
+    }
+
+    /// What the script's filter makes of a log.
+    fn from_log(log: &str) -> String {
+        let filter = &SERVICE[SERVICE.find("last_error() {").unwrap()..SERVICE.find("\nfor s in").unwrap()];
+        let script =
+            format!("{filter}\nprintf 'state running\\nlog L\\nerror '; printf '%s\\n' \"$1\" | last_error");
+        let output = std::process::Command::new("sh").args(["-c", &script, "sh", log]).output().unwrap();
+        message(&String::from_utf8(output.stdout).unwrap(), &Owner::new("ns", "m", "u", None), &["hunter2"])
+            .unwrap()
+    }
+
+    #[test]
+    fn r37_a_waived_pre_flight_check_is_no_error_and_hides_none() {
+        let check =
+            |level| format!(r#"time="2" level={level} msg="Rejected: no" pre-flight-check=os/cgroups"#);
+        let crash = r#"time="1" level=fatal msg="the cause""#;
+        assert_eq!(from_log(&check("warning")), "k0s fails; see `L` on the host");
+        assert!(from_log(&format!("{crash}\n{}", check("warning"))).contains("the cause"));
+        assert!(
+            from_log(&format!("{}\nError: pre-flight checks failed", check("error"))).contains("os/cgroups")
+        );
+    }
+
+    #[test]
+    fn r37_an_error_of_several_lines_is_reported_whole() {
+        let log = r#"time="1" level=info msg="E1 7 run.go:72] \"command failed\" err=<" component=kubelet stream=stderr
+time="1" level=info msg="\tunknown labels: [hunter2]" component=kubelet stream=stderr
+time="1" level=info msg="\tnoise" component=containerd stream=stderr
+time="1" level=info msg="\t--node-labels must be \"allowed\"" component=kubelet stream=stderr
+time="1" level=info msg=" >" component=kubelet stream=stderr
+time="2" level=info msg="\tlater" component=kubelet stream=stderr"#;
+        assert_eq!(
+            from_log(log),
+            "k0s fails: kubelet: unknown labels: [[redacted]]; --node-labels must be \"allowed\"; see `L` on the host"
+        );
     }
 }

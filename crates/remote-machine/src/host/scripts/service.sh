@@ -1,11 +1,19 @@
 # shellcheck shell=sh
-# Why the k0s service fails: "state", "log" and "error" lines, or none of them. Changes nothing.
+# Why the k0s service fails: "state", "log", "error" and "more" lines, or none of them. Changes nothing.
 [ ! -s "$H/owner" ] || echo "owner $(cat "$H/owner")"
-# The last words of k0s itself, else of a program that it keeps restarting. A pre-flight check says more than their summary.
+# The last words of k0s itself, else of a program that it keeps restarting. A pre-flight check says more than their summary;
+# one that --ignore-pre-flight-checks has waived has the level "warning".
 last_error() {
-  found=$(grep -aE '^(Error|panic): |level=fatal|msg="Error: |"command failed|Failed at step|msg="Rejected: ' |
+  lines=$(tr -d '\000')
+  found=$(printf '%s\n' "$lines" |
+    grep -aE '^(Error|panic): |level=fatal|msg="Error: |"command failed|Failed at step|level=error msg="Rejected' |
     grep -av '^Error: pre-flight')
-  { printf '%s\n' "$found" | grep -aE '^(Error|panic): ' || printf '%s\n' "$found"; } | tail -n 1
+  found=$({ printf '%s\n' "$found" | grep -aE '^(Error|panic): ' || printf '%s\n' "$found"; } | tail -n 1)
+  printf '%s\n' "$found"
+  # An error of several lines follows below "err=<".
+  case $found in
+    *'err=<"'*) printf '%s\n' "$lines" | grep -aF -A 40 -e "$found" | sed -e 1d -e 's/^/more /' ;;
+  esac
 }
 for s in k0scontroller k0sworker; do
   unit="/etc/systemd/system/$s.service" state=stopped
