@@ -34,7 +34,8 @@ pub const HOSTED: Summary = {
             up_to_date::OUTSIDE_WINDOW,
             up_to_date::PENDING_CHANGE,
             certificates::SIGNING_KEY_MISSING,
-            // It lasts while the cluster is hibernated. An outage shows in `Available`.
+            // They last while the cluster is hibernated or down. An outage shows in `Available`.
+            config_applied::PENDING,
             config_applied::WORKLOAD_CLUSTER_UNREACHABLE,
         ],
         failures: &[

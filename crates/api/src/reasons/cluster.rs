@@ -196,6 +196,11 @@ reasons! {
             next: "The controller tries again, at least every five minutes.",
             remedy: "Correct spec.k0sConfig.",
         }
+        PENDING "Pending" {
+            meaning: "The configuration is not applied yet, because it is new or the API is not serving.",
+            next: "The controller applies it as soon as the workload cluster answers.",
+            remedy: "",
+        }
         WORKLOAD_CLUSTER_UNREACHABLE "WorkloadClusterUnreachable" {
             meaning: "The configuration has changed and is not applied yet, because the workload cluster \
                       does not answer.",
@@ -359,10 +364,25 @@ reasons! {
             next: "The controller starts the pods when spec.hibernate is false again.",
             remedy: "",
         }
+        RESTARTING "Restarting" {
+            meaning: "The pod of one member is being replaced, and shows no error.",
+            next: "If it is not Ready after 90 seconds, the reason becomes MemberNotReady or QuorumLost.",
+            remedy: "",
+        }
+        INSPECTING "Inspecting" {
+            meaning: "Pods of etcd are Ready, and their members are not recorded yet, as after a take-over.",
+            next: "If no member answers within 90 seconds, the reason becomes MembershipUnknown.",
+            remedy: "",
+        }
+        POD_REFUSED "PodRefused" {
+            meaning: "etcd is down because Pod Security, a quota or a policy refuses its pods. Their volumes are intact.",
+            next: "The StatefulSet tries again, at growing intervals.",
+            remedy: "Remove the cause that the message names; for a quota, set spec.storage.etcd.resources.",
+        }
         MEMBER_NOT_READY "MemberNotReady" {
             meaning: "A member is not Ready, but etcd works, because the others have a quorum.",
             next: "The controller waits for the member, and replaces it if its PVC is gone.",
-            remedy: "If its volume is lost, replace the member with the command in the message.",
+            remedy: "Remove the cause that the message names. Replace the member only if its volume is lost.",
         }
         QUORUM_LOST "QuorumLost" {
             meaning: "Too few members are Ready, so etcd accepts no writes.",
@@ -429,7 +449,7 @@ reasons! {
         VOLUMES_DELETED "VolumesDeleted" {
             meaning: "PVCs of the database have been deleted, and last only as long as their pods.",
             next: "Unless the other PVCs are a quorum, the cluster loses its data or its quorum when those pods end.",
-            remedy: "Retain the volumes at once, and bind them to new PVCs later. With three or more etcd members, you can replace one pod at a time instead.",
+            remedy: "Follow the steps in the message, before any pod restarts for another reason.",
         }
     }
 

@@ -82,6 +82,9 @@ fn maintain(situation: &Situation<'_>) -> ClusterPlan {
     if plan.status.as_ref().and_then(rolled_back) != rolled_back(&seen.status) {
         plan.next = plan.next.or_sooner(SOON);
     }
+    if let Some(end) = status::patience::timer(seen, &plan.conditions) {
+        plan.next = plan.next.or_sooner(until(seen, end));
+    }
     let permit = step.disruption(situation).and_then(|it| situation.permit(it).ok());
     match &step {
         // An object of somebody else may have none of the labels by which objects are watched.

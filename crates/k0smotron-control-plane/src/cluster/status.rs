@@ -5,6 +5,7 @@ mod etcd;
 pub mod events;
 mod hazards;
 mod health;
+pub mod patience;
 mod recovery;
 
 use api::hosted::{

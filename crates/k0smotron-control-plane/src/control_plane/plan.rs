@@ -13,6 +13,14 @@ use super::decide::{Step, decide};
 use super::observe::{ClusterFacts, Observed, auto_delete};
 use super::{from_go, objects, ranges, status};
 
+/// Reasons of `Reconciled` that a healthy cluster has for a while, when it is created or gets another host name.
+const PASSING: [cluster_api::Reason; 4] = [
+    api::reasons::cluster::reconciled::CLAIMING,
+    api::reasons::cluster::reconciled::WAITING_FOR_ROUTE,
+    api::reasons::cluster::reconciled::WAITING_FOR_FORMER_CLUSTER,
+    reconciled::INFRASTRUCTURE_UNKNOWN,
+];
+
 pub(super) fn plan(observed: &Observed) -> Plan<K0smotronControlPlaneStatus> {
     let step = decide(observed);
     if step == Step::LeaveAlone && step.message(observed).is_empty() {
@@ -33,7 +41,13 @@ pub(super) fn plan(observed: &Observed) -> Plan<K0smotronControlPlaneStatus> {
     // Nothing is written before a Cluster owns the object (K-8), so the condition would be new each time.
     let has_status = step != Step::WaitForCluster && step != Step::RemoveFinalizer;
     let failed = reconciled.filter(|condition| has_status && condition.status == ConditionStatus::False);
-    events.extend(failed.map(|condition| Event::of(condition, true)));
+    events.extend(failed.map(|it| {
+        if PASSING.iter().any(|reason| it.reason == *reason) {
+            Event::if_lasting(it)
+        } else {
+            Event::of(it, true)
+        }
+    }));
     let mut independent = Vec::new();
     let effects = match &step {
         Step::RemoveFinalizer => vec![Effect::RemoveFinalizer],

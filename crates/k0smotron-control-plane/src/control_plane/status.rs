@@ -226,7 +226,9 @@ fn available(observed: &Observed, step: &Step, hosted: &[v1::Condition]) -> Cond
         Some(condition) if condition.status == "Unknown" => repeat(available::TYPE, condition),
         Some(condition) => {
             // A cause such as lost data comes last in the list, after the missing replicas that it explains.
-            let cause = find(hosted, cluster::reconciled::TYPE).filter(|it| it.reason == condition.reason);
+            let late =
+                [cluster::reconciled::TYPE, cluster::etcd_healthy::TYPE].map(|type_| find(hosted, type_));
+            let cause = late.into_iter().flatten().find(|it| it.reason == condition.reason);
             let first = cause.or_else(|| first_problem(hosted)).unwrap_or(condition);
             Condition::copied(available::TYPE, false, &*first.reason, &*first.message)
         }

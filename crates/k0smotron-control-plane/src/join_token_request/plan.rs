@@ -70,7 +70,14 @@ pub fn plan(observed: &Observed) -> TokenPlan {
         }
         Step::Wait(wait) => {
             let next = retry(&wait);
-            Plan { next, ..warn(observed, "Wait", status::waiting(observed, wait)) }
+            let event: fn(&Condition) -> Event = match wait {
+                Wait::Occupied => |it| Event::of(it, true),
+                Wait::ClusterDeleting | Wait::ClusterPaused | Wait::Hibernated => |it| Event::of(it, false),
+                // A request is often applied together with its cluster.
+                Wait::Cluster | Wait::Endpoint | Wait::Ca | Wait::WorkloadCluster(_) => Event::if_lasting,
+            };
+            let waiting = status::waiting(observed, wait);
+            Plan { next, events: vec![event(&waiting)], ..report(observed, "Wait", waiting) }
         }
         Step::Expire => Plan {
             effects: [Effect::Act(Action::Revoke)].into_iter().chain(delete_secret(observed)).collect(),

@@ -347,7 +347,11 @@ fn every_wait_has_its_own_reason() {
         (json!({"ca": null}), "WaitingForCA"),
     ];
     for (changes, expected) in waits {
-        assert_eq!(reason(&with(changes)).1, expected);
+        let observed = with(changes);
+        assert_eq!(reason(&observed).1, expected);
+        let warns_at_once =
+            |it: &reconcile::Event| it.warning && it.publish != reconcile::PublishWhen::Lasted;
+        assert!(!plan(&observed).events.iter().any(warns_at_once), "{expected}");
     }
     // A Secret that the user restores may lack the label by which Secrets are watched.
     assert!(matches!(plan(&with(json!({"ca": null}))).next, Next::In(_)));

@@ -13,6 +13,7 @@ use cluster_api::{Reason, ValidationError};
 use reconcile::{Condition, ConditionStatus};
 use workload::keys::KubeconfigState;
 
+use super::patience;
 use crate::cluster::decide::Step;
 use crate::cluster::model::facts::pod_problem;
 use crate::cluster::model::hosting::Hosting;
@@ -35,17 +36,20 @@ use crate::cluster::situation::Situation;
 /// The conditions of a cluster with a valid spec.
 pub(super) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
     let functional = kept_asleep(situation).unwrap_or_else(|| functional(situation.seen));
+    let etcd = situation.membership.as_ref().map(|membership| super::etcd::healthy(situation, membership));
     let mut conditions = vec![functional, kubeconfig(situation), exposed(situation)];
     let loss = situation.loss.map(|loss| {
         Condition::new(reconciled::TYPE, false, reconciled::DATA_MISSING, loss.message(&situation.wanted))
     });
-    conditions.insert(0, available(if loss.is_some() { loss.as_slice() } else { &conditions }));
+    // The probes of the API servers notice a lost quorum only later.
+    let outage = etcd.iter().filter(|it| super::etcd::is_down(it));
+    let parts: Vec<_> = loss.iter().chain(&conditions).chain(outage).cloned().collect();
+    conditions.insert(0, available(&parts));
     conditions.push(certificates(situation));
     conditions.extend(config_applied(situation));
     conditions.push(scaling(situation));
     conditions.push(up_to_date(situation));
-    conditions
-        .extend(situation.membership.as_ref().map(|membership| super::etcd::healthy(situation, membership)));
+    conditions.extend(etcd);
     conditions.push(Condition::new(deleting::TYPE, false, deleting::NOT_DELETING, ""));
     // A restore needs a valid spec, and `Available` reports the loss anyway.
     let is_first = situation.seen.followed.is_current() && !matches!(step, Step::Refuse(..));
@@ -244,11 +248,7 @@ fn config_applied(situation: &Situation<'_>) -> Option<Condition> {
     }
     let (_, digest) = dynamic_config::in_force(seen, &situation.wanted);
     if let Some(failure) = seen.push_failure(&digest) {
-        let reason = if failure.refused {
-            config_applied::REJECTED
-        } else {
-            config_applied::WORKLOAD_CLUSTER_UNREACHABLE
-        };
+        let reason = if failure.refused { config_applied::REJECTED } else { patience::of_config(seen, true) };
         return Some(Condition::new(config_applied::TYPE, false, reason, failure.message.clone()));
     }
     let known = seen.known_config();
@@ -258,12 +258,9 @@ fn config_applied(situation: &Situation<'_>) -> Option<Condition> {
         return Some(Condition::new(config_applied::TYPE, true, config_applied::APPLIED, ""));
     }
     known?;
-    let message = seen
-        .workload
-        .as_ref()
-        .and_then(|workload| workload.why_not())
-        .unwrap_or("spec.k0sConfig is about to be applied");
-    Some(Condition::new(config_applied::TYPE, false, config_applied::WORKLOAD_CLUSTER_UNREACHABLE, message))
+    let why = seen.workload.as_ref().and_then(|workload| workload.why_not());
+    let message = why.unwrap_or("spec.k0sConfig is about to be applied");
+    Some(Condition::new(config_applied::TYPE, false, patience::of_config(seen, why.is_some()), message))
 }
 
 fn scaling(situation: &Situation<'_>) -> Condition {
@@ -339,7 +336,10 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
             "the only replica restarts as soon as a second pod is Ready, which is removed afterwards{held}"
         )
     } else if updated == wanted && etcd_is_outdated {
-        format!("the pods of etcd restart one at a time{held}")
+        format!(
+            "the pods of etcd {}{held}",
+            if held.is_empty() { "restart one at a time" } else { "are not up to date" }
+        )
     } else {
         format!("{} of {wanted} replicas are up to date{held}", updated.min(wanted))
     };

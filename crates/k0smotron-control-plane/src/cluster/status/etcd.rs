@@ -4,9 +4,11 @@ use api::reasons::cluster::etcd_healthy;
 use k0s::quorum;
 use reconcile::{Condition, ConditionStatus};
 
-use crate::cluster::model::facts::pod_problem;
+use super::patience;
+use crate::cluster::model::facts::{PodFact, Seen, pod_problem};
 use crate::cluster::model::observed::count;
 use crate::cluster::model::record::{Phase, Record};
+use crate::cluster::objects::script;
 use crate::cluster::rules::etcd::membership::{MemberStep, Membership, Pod};
 use crate::cluster::rules::mode;
 use crate::cluster::rules::pods::hibernation;
@@ -30,6 +32,10 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
         return Condition::new(type_, false, etcd_healthy::SCALING, format!("the members {state}"));
     }
     if let MemberStep::Unknown(message) = membership.next() {
+        if membership.record.is_none() && membership.needs_member_list() && patience::waits_for_etcd(seen) {
+            let message = "waiting for etcd to list its members";
+            return Condition::new(type_, ConditionStatus::Unknown, etcd_healthy::INSPECTING, message);
+        }
         return Condition::new(type_, ConditionStatus::Unknown, etcd_healthy::MEMBERSHIP_UNKNOWN, message);
     }
     let Some(record) = &membership.record else {
@@ -53,10 +59,23 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
         let message = format!("new members are about to be Ready: {}", down.join(", "));
         return Condition::new(type_, false, etcd_healthy::SCALING, message);
     }
+    let has_volumes = down.iter().all(|name| membership.has_durable_data(name));
+    if let Some(why) = refusal(situation).filter(|_| has_volumes && healthy < quorum(all)) {
+        return Condition::new(type_, false, etcd_healthy::POD_REFUSED, why);
+    }
+    if let [name] = down[..]
+        && has_volumes
+        && membership.claims.iter().all(|claim| !claim.deleting)
+        && is_being_replaced(situation, name)
+        && patience::waits_for_etcd(seen)
+    {
+        return Condition::new(type_, false, etcd_healthy::RESTARTING, format!("{name} is restarting"));
+    }
     if healthy < quorum(all) {
         let message = format!(
-            "{healthy} of {all} members are Ready, {} are needed; nothing is changed until they are back or a backup is restored",
-            quorum(all)
+            "{healthy} of {all} members are Ready, {} are needed{}; nothing is changed until they are back or a backup is restored",
+            quorum(all),
+            in_brackets(pod_problem(&seen.etcd_pods))
         );
         return Condition::new(type_, false, etcd_healthy::QUORUM_LOST, message);
     }
@@ -82,12 +101,49 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
     Condition::new(type_, true, etcd_healthy::ALL_MEMBERS_HEALTHY, message)
 }
 
-/// The members that are not Ready, why, and the command that replaces the first of them.
+/// Whether this condition says that etcd has failed.
+pub(super) fn is_down(condition: &Condition) -> bool {
+    condition.reason == etcd_healthy::QUORUM_LOST || condition.reason == etcd_healthy::POD_REFUSED
+}
+
+fn refusal(situation: &Situation<'_>) -> Option<String> {
+    let seen = situation.seen;
+    seen.refusal_in(seen.etcd.as_ref()?).and(seen.pod_refusal())
+}
+
+/// Whether the pod of a member is ending, is about to be created, or starts without an error.
+fn is_being_replaced(situation: &Situation<'_>, name: &str) -> bool {
+    match situation.seen.etcd_pods.iter().find(|pod| pod.name == name) {
+        None => refusal(situation).is_none(),
+        Some(pod) => pod.deleting || (pod.fact.unready_since.is_none() && pod.fact.cause().is_none()),
+    }
+}
+
+fn in_brackets(why: Option<String>) -> String {
+    why.map(|why| format!(" ({why})")).unwrap_or_default()
+}
+
+/// The members that are not Ready, and why. Unless the cause is known to be another one, their volume may be lost.
 fn member_not_ready(situation: &Situation<'_>, record: &Record, down: &[&str]) -> String {
     let origin = &situation.wanted.origin;
-    let why = pod_problem(&situation.seen.etcd_pods).map(|why| format!(" ({why})")).unwrap_or_default();
+    let (pods, refusal) = (&situation.seen.etcd_pods, refusal(situation));
+    let is_refused = refusal.is_some();
+    let why = in_brackets(pod_problem(pods).or(refusal));
     let first = record.members.iter().find(|member| down.contains(&&*member.name));
     let first = first.cloned().unwrap_or_default();
+    let fails_with_new_template = |pod: &Seen<PodFact>| {
+        let is_new =
+            situation.seen.etcd.as_ref().is_some_and(|set| set.fact.update_revision == pod.fact.revision);
+        let former_works = pods
+            .iter()
+            .filter(|it| it.fact.ready_since.is_some())
+            .all(|it| it.fact.revision != pod.fact.revision);
+        is_new && former_works && pod.fact.has_crashed() && !script::found_no_data(pod)
+    };
+    let pod = pods.iter().find(|pod| pod.name == first.name);
+    if is_refused || pod.is_some_and(|pod| pod.fact.lacks_image() || fails_with_new_template(pod)) {
+        return format!("not Ready: {}{why}", down.join(", "));
+    }
     format!(
         "not Ready: {}{why}; if the volume of {} is lost, replace the member: kubectl annotate clusters.k0smotron.io -n {} {} \
          --overwrite k0smotron.io/replace-etcd-member={}",

@@ -63,7 +63,11 @@ pub fn of_conditions(conditions: &[Condition]) -> Vec<Event> {
     let warns = |condition: &&Condition| {
         WARNINGS.iter().any(|reason| condition.reason == *reason) || health::is_warning(condition)
     };
-    let warnings = conditions.iter().filter(|condition| !SUMMARIES.contains(&condition.type_)).filter(warns);
+    let is_repeated = |it: &Condition| {
+        SUMMARIES.contains(&it.type_)
+            || (it.type_ == etcd_healthy::TYPE && it.reason == reconciled::POD_REFUSED)
+    };
+    let warnings = conditions.iter().filter(|condition| !is_repeated(condition)).filter(warns);
     let available =
         conditions.iter().filter(|condition| condition.type_ == available::TYPE).filter(|condition| {
             condition.status == ConditionStatus::True

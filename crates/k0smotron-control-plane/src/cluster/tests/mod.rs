@@ -2,6 +2,7 @@
 
 mod accepted;
 mod addresses;
+mod alarms;
 mod availability;
 mod back_ends;
 mod certificates;

@@ -150,7 +150,7 @@ impl Membership {
     }
 
     /// Whether a voting member has data that outlasts its pod. It may be one that is only restarting.
-    fn has_durable_data(&self, name: &str) -> bool {
+    pub(in crate::cluster) fn has_durable_data(&self, name: &str) -> bool {
         self.data_of(name).is_some_and(|claim| !claim.deleting)
     }
 

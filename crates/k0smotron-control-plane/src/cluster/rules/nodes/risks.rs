@@ -6,7 +6,7 @@ use cluster_api::Reason;
 use k0s::quorum;
 
 use crate::cluster::model::endpoint::Endpoint;
-use crate::cluster::model::observed::Observed;
+use crate::cluster::model::observed::{Observed, count};
 
 /// The reason of the first risk, and a message with all of them.
 pub fn of(seen: &Observed, endpoint: Option<&Endpoint>) -> Option<(Reason, String)> {
@@ -28,7 +28,11 @@ pub fn of(seen: &Observed, endpoint: Option<&Endpoint>) -> Option<(Reason, Strin
 
 fn of_quorum(seen: &Observed) -> Option<String> {
     let members = if seen.storage().runs_nats() { &seen.pods } else { &seen.etcd_pods };
-    let placement = Some(&seen.placement).filter(|it| it.nodes > 1 && members.len() > 2)?;
+    // On its way between three and five members, etcd has two of four on one of three nodes.
+    let is_passing = seen.storage().runs_etcd()
+        && members.len() % 2 == 0
+        && count(members.len()) != seen.spec.etcd_replicas();
+    let placement = Some(&seen.placement).filter(|it| it.nodes > 1 && members.len() > 2 && !is_passing)?;
     let crowded = |kind: &str, places: Vec<&String>| {
         let left_without = |place: &String| members.len() - places.iter().filter(|it| **it == place).count();
         let place = places.iter().find(|place| left_without(place) < quorum(members.len()))?;

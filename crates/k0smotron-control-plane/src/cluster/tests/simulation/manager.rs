@@ -2,10 +2,11 @@
 
 use api::hosted::DynamicConfigStatus;
 use cluster_api::ValidationError;
+use cluster_api::conditions::find;
 use encryption::Progress;
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
-use reconcile::Next;
+use reconcile::{Next, PublishWhen};
 use workload::Reach;
 
 use super::kubernetes::{NODES, memory};
@@ -90,6 +91,8 @@ impl World {
             }
         }
         if has_written {
+            let warnings = next.events.iter().filter(|it| it.warning && it.publish == PublishWhen::Changed);
+            self.warnings.extend(warnings.map(|it| format!("{}: {}", it.reason, it.message)));
             self.trace(|| format!("  {:.150}", self.manager.step));
             self.changed();
         } else {
@@ -107,13 +110,19 @@ impl World {
     }
 
     fn write_status(&mut self, next: ClusterPlan) {
-        self.api.status = next.status.unwrap();
+        let warnings = next.events.iter().filter(|it| it.warning && it.publish != PublishWhen::Changed);
+        self.warnings.extend(warnings.map(|it| format!("{}: {}", it.reason, it.message)));
+        let former = std::mem::replace(&mut self.api.status, next.status.unwrap()).conditions;
+        let since = |it: &reconcile::Condition| {
+            let same = find(&former, it.type_).filter(|old| old.status == it.status.as_str());
+            same.map_or(self.api.now, |old| old.last_transition_time.0)
+        };
         self.api.status.conditions.extend(next.conditions.into_iter().map(|it| Condition {
+            last_transition_time: since(&it).into(),
             type_: it.type_.to_owned(),
             status: it.status.as_str().to_owned(),
             reason: it.reason,
             message: it.message,
-            last_transition_time: self.api.now.into(),
             observed_generation: None,
         }));
     }

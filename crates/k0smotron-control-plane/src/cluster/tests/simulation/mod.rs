@@ -14,6 +14,7 @@ mod components;
 mod controller_manager;
 mod database;
 mod effects;
+mod healthy;
 mod invariants;
 mod kubernetes;
 mod manager;

@@ -56,6 +56,8 @@ pub struct World {
     pub violation: Option<String>,
     /// The pairs of operations that were unfinished at the same time.
     pub overlaps: BTreeSet<(&'static str, &'static str)>,
+    /// The warnings that the manager has published.
+    pub warnings: BTreeSet<String>,
     pub is_traced: bool,
     counter: u32,
 }

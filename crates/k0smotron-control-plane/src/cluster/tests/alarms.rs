@@ -1,0 +1,96 @@
+//! What healthy clusters pass through is no alarm, and the same state is one when it lasts (H-43).
+
+use reconcile::{ConditionStatus, Effect, Next};
+use serde_json::json;
+use workload::{PushFailure, Reach};
+
+use super::settled::{ETCD, condition, later, settled};
+use crate::cluster::model::observed::{MissingPods, Observed, WorkloadFacts};
+use crate::cluster::plan::action::Action;
+use crate::cluster::plan::plan;
+
+fn warnings(seen: &Observed) -> Vec<String> {
+    plan(seen).events.into_iter().filter(|it| it.warning).map(|it| it.reason).collect()
+}
+
+/// The condition is `calm` at first, and the plan's own timers lead to a warning about `fault` within two minutes.
+fn is_calm_until_it_lasts(mut seen: Observed, type_: &str, calm: &str, fault: &str) {
+    let first = plan(&seen);
+    let shown = condition(&first, type_);
+    assert_eq!((&*shown.reason, warnings(&seen)), (calm, Vec::new()));
+    assert_ne!(shown.status, ConditionStatus::True);
+    let stored = json!({"type": type_, "status": shown.status.as_str(), "reason": calm, "message": "", "lastTransitionTime": seen.now});
+    seen.status.conditions = vec![serde_json::from_value(stored).unwrap()];
+    let began = seen.now;
+    while warnings(&seen).is_empty() {
+        let Next::In(delay) = plan(&seen).next else { panic!("no timer") };
+        seen.now += delay;
+        assert!(seen.now.duration_since(began).as_secs() < 120);
+    }
+    assert!(seen.now.duration_since(began).as_secs() >= 60);
+    assert_eq!(warnings(&seen), [fault]);
+}
+
+#[test]
+fn a_configuration_whose_kind_is_not_served_yet_is_pending() {
+    let mut seen = settled(ETCD);
+    (seen.pushed, seen.status.dynamic_config) = (None, None);
+    seen.workload = Some(Reach::Yes(WorkloadFacts::default()));
+    let Some(Effect::Act(Action::PushConfig(config))) = plan(&seen).effects.pop() else { panic!("no push") };
+    let failure = PushFailure::after(None, &config.digest, false, "404".into(), seen.now);
+    seen.push_failed = Some(PushFailure { again: later(seen.clone(), 300).now, ..failure });
+    is_calm_until_it_lasts(seen, "ConfigApplied", "Pending", "WorkloadClusterUnreachable");
+}
+
+#[test]
+fn a_member_whose_pod_is_replaced_is_restarting() {
+    let mut seen = settled(ETCD);
+    seen.etcd_pods[1].fact.ready_since = None;
+    is_calm_until_it_lasts(seen.clone(), "EtcdHealthy", "Restarting", "MemberNotReady");
+    seen.etcd_pods[1].fact.unready_since = Some(seen.now);
+    assert_eq!(warnings(&seen), ["MemberNotReady"], "it has been Ready before");
+    seen.etcd_pods.remove(1);
+    is_calm_until_it_lasts(seen, "EtcdHealthy", "Restarting", "MemberNotReady");
+}
+
+#[test]
+fn members_that_are_slow_to_answer_after_a_take_over_are_being_inspected() {
+    let mut seen = settled(ETCD);
+    seen.config_maps.retain(|it| it.name != "kmc-one-etcd-members");
+    seen.members = Some(Reach::No("no member of etcd answered within 2 s".into()));
+    is_calm_until_it_lasts(seen, "EtcdHealthy", "Inspecting", "MembershipUnknown");
+}
+
+#[test]
+fn refused_pods_are_no_lost_quorum() {
+    let mut seen = settled(ETCD);
+    seen.etcd_pods.clear();
+    seen.missing_pods = Some(MissingPods {
+        refusals: vec!["pod kmc-one-etcd-0 is refused: exceeded quota".into()],
+        answers: [("kmc-one-etcd".to_owned(), "exceeded quota".to_owned())].into(),
+        ..MissingPods::default()
+    });
+    assert_eq!(warnings(&seen), ["PodRefused"]);
+    assert_eq!(condition(&plan(&seen), "Available").reason, "PodRefused");
+}
+
+#[test]
+fn a_lost_quorum_ends_available_before_the_api_servers_notice() {
+    let mut seen = settled(ETCD);
+    seen.etcd_pods[1..].iter_mut().for_each(|pod| pod.fact.ready_since = None);
+    let next = plan(&seen);
+    let available = condition(&next, "Available");
+    assert_eq!((available.status, &*available.reason), (ConditionStatus::False, "QuorumLost"));
+}
+
+#[test]
+fn no_replacement_is_advised_for_a_member_that_fails_with_a_new_template() {
+    let mut seen = settled(ETCD);
+    seen.etcd_pods[2].fact.ready_since = None;
+    seen.etcd_pods[2].fact.last_failure = Some("Error (exit code 1): flag provided but not defined".into());
+    let advises =
+        |seen: &Observed| condition(&plan(seen), "EtcdHealthy").message.contains("replace-etcd-member");
+    assert!(advises(&seen));
+    seen.etcd_pods[..2].iter_mut().for_each(|pod| pod.fact.revision = "former".into());
+    assert!(!advises(&seen) && warnings(&seen).contains(&"MemberNotReady".to_owned()));
+}
