@@ -54,6 +54,16 @@ const NORMAL: [Reason; 17] = [
     reconciled::WAITING_FOR_WORKERS_DELETION,
 ];
 
+/// Reasons of Reconciled that a healthy cluster can have for some seconds: while a load balancer still leads to a
+/// controller that has left, while an election delays leases, or until the watches show a new member.
+const PASSING: [Reason; 5] = [
+    reconciled::CONTROLLER_UNHEALTHY,
+    reconciled::CONNECTION_DOWN,
+    reconciled::NEW_ENDPOINT_UNREACHABLE,
+    reconciled::QUORUM_AT_RISK,
+    reconciled::MEMBER_WITHOUT_MACHINE,
+];
+
 /// An observation with its step in words.
 pub struct Report<'a> {
     pub observed: &'a Observed,
@@ -156,7 +166,10 @@ impl Report<'_> {
     /// Events that repeat conditions.
     pub fn events(&self, conditions: &[Condition]) -> Vec<Event> {
         let keys = &self.observed.keys;
+        // A new API server does not serve the kind ClusterConfig at once.
+        let is_unanswered = self.observed.push.failed.as_ref().is_some_and(|it| !it.refused);
         let repeated = conditions.iter().filter_map(|condition| match condition.type_ {
+            reconciled::TYPE if PASSING.contains(&self.reason) => Some(Event::if_lasting(condition)),
             reconciled::TYPE if self.reason != reconciled::PROGRESSING => {
                 Some(Event::of(condition, !NORMAL.contains(&self.reason)))
             }
@@ -165,6 +178,9 @@ impl Report<'_> {
                     publish: PublishWhen::MessageChanged(condition.type_),
                     ..Event::of(condition, true)
                 })
+            }
+            k0s_config_synced::TYPE if condition.reason == k0s_config_synced::FAILED && is_unanswered => {
+                Some(Event::if_lasting(condition))
             }
             k0s_config_synced::TYPE | remediating::TYPE if !condition.message.is_empty() => {
                 Some(Event::of(condition, true))

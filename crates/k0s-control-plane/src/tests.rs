@@ -385,6 +385,15 @@ fn a_machine_that_joins_is_named_although_the_workload_cluster_does_not_answer()
 }
 
 #[test]
+fn h43_a_cluster_that_does_not_answer_gets_a_warning_only_if_that_lasts() {
+    let mut observed = with_controllers(3);
+    observed.workload = Reach::No("timeout".into());
+    let warnings =
+        plan(&observed).events.into_iter().filter(|it| it.warning).map(|it| (it.reason, it.publish));
+    assert_eq!(warnings.collect::<Vec<_>>(), [("ConnectionDown".to_owned(), reconcile::PublishWhen::Lasted)]);
+}
+
+#[test]
 fn r4_no_remote_machine_is_created_whose_database_would_survive_its_clean_up() {
     let mut observed = with_controllers(0);
     let storage = json!({"etcd": {"extraArgs": {"data-dir": "/mnt/etcd"}}});

@@ -187,7 +187,8 @@ pub fn plan(observed: &Observed) -> Plan<RemoteMachineStatus, Action> {
         events.extend(condition.map(|condition| Event::of(condition, failed)));
     }
     let no_host = conditions.iter().find(|one| one.type_ == host_reserved::TYPE && observed.waits_for_host());
-    events.extend(no_host.map(|condition| Event::of(condition, true)));
+    // In a rollout, the former Machine returns its host first.
+    events.extend(no_host.into_iter().flat_map(|it| [Event::of(it, false), Event::if_lasting(it)]));
     let mut independent = Vec::new();
     for (name, uid) in &observed.unheld {
         match uid {
