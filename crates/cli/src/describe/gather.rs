@@ -28,6 +28,8 @@ pub struct Gathered {
     pub others: Vec<Value>,
     /// Why some of it could not be read.
     pub unreadable: Vec<String>,
+    /// When it was read.
+    pub now: jiff::Timestamp,
 }
 
 impl Gathered {
@@ -92,5 +94,5 @@ pub async fn gather(management: &Management, target: &Target) -> Result<Gathered
             Err(error) => gathered.unreadable.push(output::cause(&error)),
         }
     }
-    Ok(Gathered { cluster: found.cluster, hosted: found.hosted, ..gathered })
+    Ok(Gathered { cluster: found.cluster, hosted: found.hosted, now: reconcile::clock::now(), ..gathered })
 }

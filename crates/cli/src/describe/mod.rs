@@ -1,8 +1,11 @@
-//! The command `describe`. `gather` reads, `tree` and `why` decide what is said, and `text` prints it.
+//! The command `describe`. `gather` reads, `tree`, `why` and `causes` decide what is said, and `text` prints it.
 
 mod backups;
+mod causes;
 mod gather;
+mod nodes;
 mod pods;
+mod rank;
 #[cfg(test)]
 mod tests;
 mod text;

@@ -1,9 +1,11 @@
 //! The pods of a hosted control plane. They have no conditions that explain them, so this looks at containers and events.
 
 use api::reasons::pod::ready as reasons;
+use cluster_api::Reason;
 use serde_json::Value;
 
 use super::gather::Gathered;
+use super::rank::Rank;
 use super::tree::Part;
 use super::why::Finding;
 use crate::object::{condition, containers, is_deleting, is_true, own_container, text};
@@ -45,15 +47,28 @@ fn silent_node(pod: &Value) -> Option<Finding> {
         })
 }
 
-/// The remedy for a crash with these last words.
-fn remedy(why: &str) -> &'static str {
+/// The remedy for a crash with these last words, if they tell the cause.
+fn remedy(why: &str) -> Option<&'static str> {
     let has = |words: &[&str]| words.iter().any(|it| why.contains(it));
     if has(&["unknown flag", "flag provided", "invalid argument \"", "invalid value \""]) {
-        "Correct that flag in spec.k0sConfig, spec.controlPlaneFlags or spec.storage.etcd.args."
+        Some("Correct that flag in spec.k0sConfig, spec.controlPlaneFlags or spec.storage.etcd.args.")
     } else if has(&["no space left", "disk is full"]) {
-        "Enlarge the volume: spec.storage.etcd.persistence.size, or the request in spec.persistence."
+        Some("Enlarge the volume: spec.storage.etcd.persistence.size, or the request in spec.persistence.")
+    } else if has(&["OOMKilled"]) {
+        Some("Raise the memory limit in spec.resources, or in spec.storage.etcd.resources for etcd.")
     } else {
-        reasons::CRASHING.remedy
+        None
+    }
+}
+
+/// The remedy for a container whose image cannot be pulled.
+fn image_remedy(container: &Value) -> &'static str {
+    match text(container, "/name") {
+        "etcd" => "Set spec.storage.etcd.image to an image that the nodes can pull, or remove that field.",
+        "controller" | "worker" => reasons::IMAGE_NOT_PULLED.remedy,
+        _ => {
+            "Correct the image that the message names, where the spec sets it: in spec.monitoring, a podTemplate or a patch."
+        }
     }
 }
 
@@ -71,12 +86,16 @@ fn not_ready(gathered: &Gathered, pod: &Value) -> Finding {
         let waiting = &container["state"]["waiting"];
         let reason = match text(waiting, "/reason") {
             "ErrImagePull" | "ImagePullBackOff" | "InvalidImageName" | "ErrImageNeverPull" => {
-                reasons::IMAGE_NOT_PULLED
+                Reason { remedy: image_remedy(container), ..reasons::IMAGE_NOT_PULLED }
             }
             "CreateContainerConfigError" => reasons::INPUT_MISSING,
             _ => match crash(container, since) {
                 Some(why) => {
-                    return Finding { remedy: remedy(&why), ..Finding::new(reasons::CRASHING, &why, since) };
+                    let crash = Finding::new(reasons::CRASHING, &why, since);
+                    return match remedy(&why) {
+                        Some(remedy) => Finding { remedy, ..crash },
+                        None => Finding { rank: Rank::Failure, ..crash },
+                    };
                 }
                 None => continue,
             },

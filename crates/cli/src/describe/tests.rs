@@ -1,5 +1,7 @@
 //! What `describe` says about objects.
 
+mod causes;
+
 use serde_json::{Value, json};
 
 use super::gather::Gathered;

@@ -12,10 +12,19 @@ const MOST_HEALTHY: usize = 10;
 /// A heading and its state, or a line that has no second column.
 type Line = (String, Option<String>);
 
+/// The findings that the tree has above the main one. They are printed below the tree, so that the cause is read first.
+struct Later {
+    is_due: bool,
+    lines: Vec<Line>,
+}
+
 /// Without `now` it has no times.
 pub fn of(report: &Report, now: Option<Timestamp>) -> String {
     let mut lines = Vec::new();
-    part(&report.cluster, ("", ""), now, &mut lines);
+    let mut later =
+        Later { is_due: report.cluster.all_findings().iter().any(|it| it.is_main), lines: Vec::new() };
+    part(&report.cluster, ("", ""), now, &mut lines, &mut later);
+    lines.extend(later.lines);
     if let Some((end, now)) = report.deleted_at.zip(now) {
         let when =
             if end > now { format!("in {}", roughly(end.duration_since(now))) } else { "now".to_owned() };
@@ -31,17 +40,33 @@ pub fn of(report: &Report, now: Option<Timestamp>) -> String {
 }
 
 /// `first` begins the line of the part itself, and `further` all others.
-fn part(this: &Part, (first, further): (&str, &str), now: Option<Timestamp>, lines: &mut Vec<Line>) {
+fn part(
+    this: &Part,
+    (first, further): (&str, &str),
+    now: Option<Timestamp>,
+    lines: &mut Vec<Line>,
+    later: &mut Later,
+) {
     let is_hosted = this.kind == "Cluster" && this.api_version.starts_with("k0smotron.io/");
     let kind = if is_hosted { "Cluster.k0smotron.io" } else { &this.kind };
-    lines.push((format!("{first}{kind} {}", this.name), Some(this.state.clone())));
+    let same = this.same_as.as_ref().map(|other| format!("; same cause as {other}")).unwrap_or_default();
+    lines.push((format!("{first}{kind} {}", this.name), Some(format!("{}{same}", this.state))));
     let indent = format!("{further}{}", if this.parts.is_empty() { "  " } else { "│ " });
+    later.is_due &= !this.findings.iter().any(|it| it.is_main);
+    if later.is_due && !this.findings.is_empty() {
+        later.lines.push((format!("Also, of {kind} {}:", this.name), None));
+    }
     for one in &this.findings {
-        finding(one, &indent, now, lines);
+        if later.is_due {
+            finding(one, "  ", now, &mut later.lines);
+        } else {
+            finding(one, &indent, now, lines);
+        }
     }
     let mut healthy = 0;
     let is_shown = |part: &&Part| {
-        let is_healthy = part.kind == "Machine" && part.all_findings().is_empty();
+        let is_healthy =
+            part.kind == "Machine" && part.all_findings().is_empty() && !part.state.starts_with("not ");
         healthy += usize::from(is_healthy);
         !is_healthy || healthy <= MOST_HEALTHY
     };
@@ -50,7 +75,7 @@ fn part(this: &Part, (first, further): (&str, &str), now: Option<Timestamp>, lin
     for (index, one) in shown.iter().enumerate() {
         let (branch, below) =
             if index + 1 == this.parts.len() { ("└─", "  ") } else { ("├─", "│ ") };
-        part(one, (&format!("{further}{branch}"), &format!("{further}{below}")), now, lines);
+        part(one, (&format!("{further}{branch}"), &format!("{further}{below}")), now, lines, later);
     }
     if left_out > 0 {
         lines.push((format!("{further}└─and {left_out} more Machines that are as wanted"), None));

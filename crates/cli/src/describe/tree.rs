@@ -7,8 +7,9 @@ use serde::Serialize;
 use serde_json::{Value, from_value};
 
 use super::gather::{Gathered, Index};
-use super::pods;
+use super::rank::Rank;
 use super::why::{self, Finding};
+use super::{causes, nodes, pods};
 use crate::object::{condition, is_deleting, label, name, text};
 
 /// All that `describe` says.
@@ -32,6 +33,9 @@ pub struct Part {
     pub kind: String,
     pub name: String,
     pub state: String,
+    /// The kind and name of the part at which a finding of this one is told.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub same_as: Option<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub findings: Vec<Finding>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -45,6 +49,7 @@ impl Part {
             kind: text(object, "/kind").to_owned(),
             name: name(object).to_owned(),
             state,
+            same_as: None,
             findings: findings.into_iter().collect(),
             parts: Vec::new(),
         }
@@ -80,13 +85,14 @@ pub fn of(gathered: &Gathered) -> Report {
         let time_to_live = from_value(it["metadata"].clone()).map(|meta| TimeToLive::of_hosted(&meta));
         with_time_to_live(Part::new(it, pods::parts(gathered)), time_to_live)
     });
-    let cluster = match &gathered.cluster {
+    let mut cluster = match &gathered.cluster {
         Some(it) => {
             let time_to_live = from_value(it.clone()).map(|cluster| TimeToLive::of_cluster(&cluster));
             with_time_to_live(cluster(gathered, it, hosted), time_to_live)
         }
         None => hosted.unwrap_or_default(),
     };
+    causes::choose(&mut cluster);
     let cluster = super::backups::add(gathered, cluster);
     Report { cluster, deleted_at, unreadable: gathered.unreadable.clone() }
 }
@@ -95,13 +101,17 @@ fn cluster(gathered: &Gathered, cluster: &Value, hosted: Option<Part>) -> Part {
     let index = gathered.index();
     let mut machines: Vec<_> = gathered.of_kind("Machine").collect();
     let mut take = |belongs: &dyn Fn(&Value) -> bool| {
-        machines.extract_if(.., |it| belongs(it)).map(|it| machine(&index, it)).collect::<Vec<_>>()
+        machines
+            .extract_if(.., |it| belongs(it))
+            .map(|it| machine(&index, it, gathered.now))
+            .collect::<Vec<_>>()
     };
     let mut parts = Vec::new();
     match index.referred(&cluster["spec"]["controlPlaneRef"]) {
         Some(it) => {
             let controllers = take(&|machine| label(machine, LABEL_CONTROL_PLANE).is_some());
-            parts.push(Part::new(it, hosted.into_iter().chain(controllers)));
+            let own = why::without_repeats(it, gathered.hosted.as_ref().unwrap_or(&Value::Null));
+            parts.push(Part::new(&own, hosted.into_iter().chain(controllers)));
         }
         None => parts.extend(hosted),
     }
@@ -116,10 +126,15 @@ fn cluster(gathered: &Gathered, cluster: &Value, hosted: Option<Part>) -> Part {
 }
 
 /// Its config and its host are shown only if they have something to say.
-fn machine(index: &Index, machine: &Value) -> Part {
+fn machine(index: &Index, machine: &Value, now: Timestamp) -> Part {
     let references = [&machine["spec"]["bootstrap"]["configRef"], &machine["spec"]["infrastructureRef"]];
     let parts = references.into_iter().filter_map(|it| index.referred(it)).map(|it| Part::new(it, []));
-    Part::new(machine, parts.filter(|it| !it.findings.is_empty()))
+    let mut part = Part::new(machine, parts.filter(|it| !it.findings.is_empty()));
+    if let Some(cause) = nodes::without_network(machine, now) {
+        part.findings.retain(|it| it.rank != Rank::Summary);
+        part.findings.push(cause);
+    }
+    part
 }
 
 fn state(object: &Value) -> String {

@@ -2,35 +2,23 @@
 //! closest to it.
 
 use api::reasons::cluster::control_plane_functional::{NO_READY_REPLICAS, NOT_FOUND};
-use api::reasons::cluster::{resilient, secrets_encrypted, storage_available};
-use api::reasons::machine::{api_server_healthy, up_to_date};
-use api::reasons::remote_machine::host_key_verified;
+use api::reasons::cluster::{control_plane_up_to_date as up_to_date, resilient};
+use api::reasons::machine::api_server_healthy;
 use api::reasons::{self, FALSE_WHEN_WELL};
 use cluster_api::Reason;
 use jiff::Timestamp;
 use serde::Serialize;
 use serde_json::Value;
 
+use super::rank::Rank;
 use crate::object::{is_true, items, text};
 
 /// Conditions that only sum up others.
 const SUMMARIES: [&str; 3] = ["Available", "Ready", "MachinesReady"];
 /// Conditions of Cluster API that have a cause of their own.
 const OF_CLUSTER_API: [&str; 4] = ["Paused", "Deleting", "TopologyReconciled", "HealthCheckSucceeded"];
-/// Reasons that are worth knowing, but explain no failure.
-const REMARKS: [&str; 11] = [
-    secrets_encrypted::ADDING_KEY.name,
-    secrets_encrypted::SWITCHING_KEY.name,
-    secrets_encrypted::REWRITING.name,
-    secrets_encrypted::WAITING_FOR_SNAPSHOT.name,
-    secrets_encrypted::REWRITE_FAILED.name,
-    resilient::VOLUMES_DELETED.name,
-    resilient::NODE_ADDRESS.name,
-    resilient::QUORUM_IN_ONE_PLACE.name,
-    storage_available::ALMOST_FULL.name,
-    host_key_verified::INSECURE.name,
-    up_to_date::NOT_UP_TO_DATE.name,
-];
+/// Conditions of a Machine that its control plane repeats.
+const OF_COMPONENTS: [&str; 2] = ["SchedulerHealthy", "ControllerManagerHealthy"];
 /// What happens next after a reason that is not ours.
 const BY_CLUSTER_API: &str = "Its controller goes on when the cause is gone.";
 
@@ -55,6 +43,11 @@ pub struct Finding {
     /// What the user can do.
     #[serde(skip_serializing_if = "str::is_empty")]
     pub remedy: &'static str,
+    /// Whether it explains most of all findings of the cluster.
+    #[serde(rename = "main", skip_serializing_if = "std::ops::Not::not")]
+    pub is_main: bool,
+    #[serde(skip)]
+    pub rank: Rank,
 }
 
 impl Finding {
@@ -65,11 +58,13 @@ impl Finding {
             why: if why.trim().is_empty() { reason.meaning } else { why.trim() }.to_owned(),
             next: reason.next,
             remedy: reason.remedy,
+            is_main: false,
+            rank: Rank::of(reason.name, why, !reason.remedy.is_empty()),
         }
     }
 
     fn is_cause(&self) -> bool {
-        !REMARKS.contains(&&*self.reason)
+        self.rank < Rank::Remark && self.rank != Rank::Endpoint
     }
 
     fn repeats(&self, other: &Self) -> bool {
@@ -93,9 +88,14 @@ pub fn of(object: &Value, below: &[&Finding]) -> Vec<Finding> {
             findings.push(finding);
         }
     }
-    // While something needs the user, what goes on by itself is a consequence of it.
-    if findings.iter().chain(below.iter().copied()).any(|it| it.is_cause() && !it.remedy.is_empty()) {
-        findings.retain(|it| !it.remedy.is_empty() || it.next == BY_CLUSTER_API);
+    // While something needs the user, what goes on by itself is a consequence of it, or is held back by it.
+    let needs_user =
+        |it: &Finding| it.rank.is_fault() && (!it.remedy.is_empty() || it.reason == up_to_date::HIBERNATED);
+    if findings.iter().chain(below.iter().copied()).any(needs_user) {
+        findings.retain(|it| it.rank != Rank::Progress && (it.rank != Rank::Remark || !it.remedy.is_empty()));
+    }
+    if findings.iter().any(|it| it.reason == resilient::VOLUMES_DELETED) {
+        findings.retain(|it| it.rank != Rank::Progress || !it.why.contains("not restarted"));
     }
     if is_ours(object) && is_behind(object) && !is_true(object, "Paused") {
         findings.insert(0, Finding::new(NOT_RECONCILED, "", &Value::Null));
@@ -123,12 +123,29 @@ fn of_conditions(object: &Value) -> (Vec<Finding>, Vec<Finding>) {
             (known, known.is_some() || OF_CLUSTER_API.contains(&type_) || is_of_other_provider)
         };
         if SUMMARIES.contains(&type_) {
-            summaries.push(finding(condition, known));
-        } else if is_cause && !super::backups::CONDITIONS.contains(&type_) {
+            let summary = finding(condition, known);
+            // That of an object of ours may repeat a cause which no other condition has.
+            let rank = if known.is_some() && type_ == "Available" { summary.rank } else { Rank::Summary };
+            summaries.push(Finding { rank, ..summary });
+        } else if is_cause && !super::backups::CONDITIONS.contains(&type_) && !OF_COMPONENTS.contains(&type_)
+        {
             causes.push(finding(condition, known));
         }
     }
     (causes, summaries)
+}
+
+/// A K0smotronControlPlane without the conditions that repeat its `k0smotron.io` Cluster, under whatever type and reason.
+pub fn without_repeats(control_plane: &Value, hosted: &Value) -> Value {
+    let repeats = |own: &Value| {
+        let key = if text(own, "/message").is_empty() { "reason" } else { "message" };
+        items(hosted, "/status/conditions").iter().any(|it| it[key] == own[key])
+    };
+    let mut rest = control_plane.clone();
+    if let Some(Value::Array(all)) = rest.pointer_mut("/status/conditions") {
+        all.retain(|it| is_well(it) || ["Available", "Paused"].contains(&text(it, "/type")) || !repeats(it));
+    }
+    rest
 }
 
 fn is_ours(object: &Value) -> bool {
@@ -143,15 +160,16 @@ pub fn is_controller_without_node(machine: &Value) -> bool {
 pub fn finding(condition: &Value, known: Option<Reason>) -> Finding {
     let (reason, message) = (text(condition, "/reason"), text(condition, "/message"));
     let why = if message.is_empty() && known.is_none() { reason } else { message };
+    let rank = Rank::of(reason, why, known.is_none_or(|it| !it.remedy.is_empty()));
     let known = known.unwrap_or(Reason::new("", "", BY_CLUSTER_API, ""));
-    Finding { reason: reason.to_owned(), ..Finding::new(known, why, &condition["lastTransitionTime"]) }
+    Finding { reason: reason.to_owned(), rank, ..Finding::new(known, why, &condition["lastTransitionTime"]) }
 }
 
 fn is_well(condition: &Value) -> bool {
     if FALSE_WHEN_WELL.contains(&text(condition, "/type")) {
         condition["status"] != "True"
     } else {
-        condition["status"] == "True"
+        condition["status"] == "True" || condition["reason"] == "NotChecked"
     }
 }
 

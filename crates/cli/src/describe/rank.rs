@@ -1,0 +1,87 @@
+//! How much a finding explains.
+
+/// The first explains most.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Rank {
+    /// It says what has to be corrected.
+    Cause,
+    /// It says which part fails, and another finding may say why.
+    Failure,
+    /// The API does not answer the manager.
+    Outage,
+    /// The published address does not answer the manager. That may be harmless, or the reason why workers fail.
+    Endpoint,
+    /// It usually follows from something else.
+    Symptom,
+    /// It ends by itself.
+    Progress,
+    /// It only sums up other conditions.
+    Summary,
+    /// It is worth knowing, but explains no failure.
+    Remark,
+    /// Something could not be checked.
+    Doubt,
+}
+
+const BY_REASON: [(Rank, &[&str]); 7] = [
+    (Rank::Cause, &["Hibernated"]),
+    (
+        Rank::Failure,
+        &[
+            "RolloutStalled",
+            "QuorumLost",
+            "MemberNotReady",
+            "MembershipUnknown",
+            "QuorumAtRisk",
+            "ControllerUnhealthy",
+            "NotHealthy",
+            "NeverJoined",
+            "DanglingMemberSuspected",
+            "NodeSilent",
+            "SchedulerUnhealthy",
+            "ControllerManagerUnhealthy",
+        ],
+    ),
+    (Rank::Outage, &["ConnectionDown", "NoReadyReplicas"]),
+    (Rank::Endpoint, &["EndpointUnreachable"]),
+    (
+        Rank::Symptom,
+        &["KonnectivityUnhealthy", "WorkloadClusterUnreachable", "UnhealthyNode", "NodeStartupTimeout"],
+    ),
+    (
+        Rank::Remark,
+        &[
+            "AddingKey",
+            "SwitchingKey",
+            "Rewriting",
+            "WaitingForSnapshot",
+            "RewriteFailed",
+            "VolumesDeleted",
+            "NodeAddress",
+            "QuorumInOnePlace",
+            "AlmostFull",
+            "Insecure",
+            "NotUpToDate",
+        ],
+    ),
+    (Rank::Doubt, &["InspectionFailed"]),
+];
+
+/// What Go programs say when a peer does not answer.
+const NO_ANSWER: [&str; 4] = ["dial tcp", "deadline exceeded", "i/o timeout", "no such host"];
+
+impl Rank {
+    pub fn of(reason: &str, why: &str, needs_user: bool) -> Self {
+        match BY_REASON.iter().find(|(_, reasons)| reasons.contains(&reason)) {
+            Some((rank, _)) => *rank,
+            None if reason == "K0sFailing" && NO_ANSWER.iter().any(|it| why.contains(it)) => Self::Symptom,
+            None if needs_user => Self::Cause,
+            None => Self::Progress,
+        }
+    }
+
+    /// Whether something is wrong for certain.
+    pub fn is_fault(self) -> bool {
+        self <= Self::Outage
+    }
+}

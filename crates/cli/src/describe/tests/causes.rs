@@ -1,0 +1,194 @@
+//! Each cause is shown once, and ahead of its symptoms.
+
+use serde_json::{Value, json};
+
+use super::{Gathered, core, hosted, object, shown};
+
+const DOWN: &str = "Unknown ConnectionDown the workload cluster does not answer";
+const NO_ENDPOINT: &str = "EndpointReachable False EndpointUnreachable api.test:443 does not answer";
+
+/// The reasons in the order in which they are printed.
+fn reasons(gathered: &Gathered) -> Vec<String> {
+    let text = shown(gathered);
+    let lines: Vec<_> = text.lines().collect();
+    let headings = lines.windows(2).filter(|it| it[1].contains("why:  "));
+    headings.filter_map(|it| it[0].split([' ', '│']).find(|word| !word.is_empty())).map(Into::into).collect()
+}
+
+fn pod(name: &str, state: &Value) -> Value {
+    let container = if name.contains("etcd") { "etcd" } else { "controller" };
+    let status = json!({"status": {"containerStatuses": [{"name": container, "state": state}]}});
+    object("v1", "Pod", name, &["Ready False ContainersNotReady"], status)
+}
+
+fn standalone(conditions: &[&str], others: Vec<Value>) -> Gathered {
+    Gathered { hosted: Some(hosted(conditions)), others, ..Gathered::default() }
+}
+
+fn machine(name: &str, conditions: &[&str]) -> Value {
+    let labels = name.starts_with('c').then(|| json!({"cluster.x-k8s.io/control-plane": ""}));
+    let spec = json!({"infrastructureRef": {"kind": "RemoteMachine", "name": name}});
+    core("Machine", name, conditions, json!({"metadata": {"labels": labels}, "spec": spec}))
+}
+
+fn host(name: &str, condition: &str) -> Value {
+    object("infrastructure.cluster.x-k8s.io/v1beta2", "RemoteMachine", name, &[condition], json!({}))
+}
+
+fn with_control_plane(kind: &str, conditions: &[&str], mut others: Vec<Value>) -> Gathered {
+    others.push(object("controlplane.cluster.x-k8s.io/v1beta2", kind, "shop", conditions, json!({})));
+    let spec = json!({"spec": {"controlPlaneRef": {"kind": kind, "name": "shop"}}});
+    let now = "2026-01-01T00:03:00Z".parse().unwrap();
+    Gathered { cluster: Some(core("Cluster", "shop", &[], spec)), others, now, ..Gathered::default() }
+}
+
+#[test]
+fn a_cluster_that_does_not_answer_says_so_once() {
+    let mut machines = Vec::from(["c0", "c1"].map(|it| machine(it, &[&format!("APIServerHealthy {DOWN}")])));
+    machines.push(machine("w", &["Ready Unknown ReadyUnknown * NodeHealthy: Last successful probe at 1"]));
+    let conditions = [
+        "Available False ConnectionDown timeout",
+        "Reconciled False ConnectionDown no Machine is created: timeout; restore it",
+        "EtcdClusterHealthy Unknown ConnectionDown timeout",
+        NO_ENDPOINT,
+    ];
+    let found = reasons(&with_control_plane("K0sControlPlane", &conditions, machines));
+    assert_eq!(found, ["ConnectionDown", "EndpointUnreachable"]);
+}
+
+#[test]
+fn a_hibernation_is_shown_once_without_its_symptoms() {
+    let own = [
+        "Available False Hibernated set spec.hibernate to false",
+        "ControlPlaneFunctional False Hibernated set spec.hibernate to false",
+        "ConfigApplied False Pending it is about to be applied",
+        "EtcdHealthy False Hibernated",
+        NO_ENDPOINT,
+    ];
+    let worker = machine("w", &["Ready Unknown ReadyUnknown * NodeHealthy: Last successful probe at 1"]);
+    let above = [own[0], "EtcdClusterHealthy False Hibernated", NO_ENDPOINT];
+    let gathered = with_control_plane("K0smotronControlPlane", &above, vec![worker]);
+    assert_eq!(reasons(&Gathered { hosted: Some(hosted(&own)), ..gathered }), ["Hibernated"]);
+}
+
+#[test]
+fn a_restart_that_is_held_back_is_not_announced() {
+    let held = "0 of 1 replicas are up to date; pods with the database are not restarted, because their PVCs have been deleted";
+    for cause in
+        ["Resilient False VolumesDeleted replace its member", "CertificatesAvailable False CALost it is gone"]
+    {
+        let own = [
+            "Available True Available",
+            &format!("ControlPlaneUpToDate False NotAllReplicasUpToDate {held}"),
+            cause,
+        ];
+        let above = [own[0], &format!("RollingOut True RollingOut {held}"), cause];
+        let gathered = Gathered {
+            hosted: Some(hosted(&own)),
+            ..with_control_plane("K0smotronControlPlane", &above, Vec::new())
+        };
+        assert_eq!(reasons(&gathered), [cause.split(' ').nth(2).unwrap()]);
+        assert!(!shown(&gathered).contains("Retain"));
+    }
+}
+
+#[test]
+fn an_image_of_etcd_that_cannot_be_pulled_is_the_only_cause_and_has_its_own_field() {
+    let pull = json!({"waiting": {"reason": "ErrImagePull", "message": "no such image"}});
+    let crash = json!({"terminated": {"reason": "Error", "exitCode": 1, "message": "Error: timed out"}});
+    let conditions = [
+        "Available False NoReadyReplicas kmc-shop-0: Error",
+        "ControlPlaneUpToDate False RolloutStalled kmc-shop-etcd-1 cannot start: no such image; correct the spec",
+        "EtcdHealthy False QuorumLost 0 of 2 are Ready (kmc-shop-etcd-0: no such image); nothing is changed",
+        "ControlPlaneComponentsHealthy Unknown InspectionFailed no replica answers",
+        NO_ENDPOINT,
+    ];
+    let pods = vec![pod("kmc-shop-0", &crash), pod("kmc-shop-etcd-0", &pull), pod("kmc-shop-etcd-1", &pull)];
+    let gathered = standalone(&conditions, pods);
+    assert_eq!(reasons(&gathered), ["ImageNotPulled", "Crashing"]);
+    let text = shown(&gathered);
+    assert!(text.contains("Set spec.storage.etcd.image") && !text.contains("spec.version"), "{text}");
+    assert!(text.contains("as Pod kmc-shop-etcd-0"), "{text}");
+}
+
+#[test]
+fn a_crash_that_a_condition_quotes_is_shown_once() {
+    let crash = json!({"terminated": {"reason": "Error", "exitCode": 1, "message": "panic: no log"}});
+    let conditions =
+        ["EtcdHealthy False MemberNotReady not Ready: kmc-shop-etcd-1 (panic: no log); kubectl annotate"];
+    assert_eq!(reasons(&standalone(&conditions, vec![pod("kmc-shop-etcd-1", &crash)])), ["MemberNotReady"]);
+}
+
+#[test]
+fn an_available_cluster_shows_its_configuration_then_its_components_then_its_endpoint() {
+    let mut conditions = vec![
+        "Available True Available",
+        "Resilient False NodeAddress one node",
+        NO_ENDPOINT,
+        "ControlPlaneComponentsHealthy False SchedulerUnhealthy unknown flag",
+        "ConfigApplied False ConfigRolledBack the scheduler broke",
+    ];
+    for first in ["ConfigRolledBack", "SchedulerUnhealthy", "EndpointUnreachable"] {
+        let found = reasons(&standalone(&conditions, Vec::new()));
+        assert_eq!((&*found[0], found.len()), (first, conditions.len() - 1), "{found:?}");
+        conditions.pop();
+    }
+    let unknown = [
+        "EndpointReachable Unknown NotChecked",
+        "ControlPlaneComponentsHealthy Unknown InspectionFailed 404",
+    ];
+    assert_eq!(reasons(&standalone(&unknown, Vec::new())), ["InspectionFailed"]);
+}
+
+#[test]
+fn an_endpoint_explains_workers_that_cannot_connect_but_no_other_failure_of_theirs() {
+    let agents = "ControlPlaneComponentsHealthy False KonnectivityUnhealthy no agent";
+    for (error, first) in [("dial tcp: i/o timeout", "EndpointUnreachable"), ("unknown labels", "K0sFailing")]
+    {
+        let worker =
+            vec![machine("w", &[]), host("w", &format!("K0sRunning False K0sFailing k0s fails: {error}"))];
+        let found = reasons(&with_control_plane(
+            "K0sControlPlane",
+            &["Available True Available", agents, NO_ENDPOINT],
+            worker,
+        ));
+        assert_eq!((&*found[0], found.len()), (first, 3), "{found:?}");
+    }
+}
+
+#[test]
+fn the_error_of_k0s_comes_before_the_lease_that_it_does_not_renew() {
+    let late = "the controller of Machine c1 does not renew its lease";
+    let parts = vec![
+        machine(
+            "c0",
+            &["APIServerHealthy True Healthy", "SchedulerHealthy False SchedulerUnhealthy repeated"],
+        ),
+        machine("c1", &[&format!("APIServerHealthy False NotHealthy {late}")]),
+        host("c1", "K0sRunning False K0sFailing k0s fails: no space left"),
+    ];
+    let conditions = [
+        &*format!("Reconciled False ControllerUnhealthy {late}"),
+        &format!("EtcdClusterHealthy False QuorumAtRisk {late}"),
+    ];
+    assert_eq!(reasons(&with_control_plane("K0sControlPlane", &conditions, parts)), ["K0sFailing"]);
+}
+
+#[test]
+fn nodes_without_a_pod_network_are_named_once_when_it_has_had_time_to_start() {
+    let why =
+        "* Node.Ready: container runtime network not ready: NetworkReady=false reason:NetworkPluginNotReady";
+    let node = ["Ready False NotReady", "NodeReady False NodeNotReady"].map(|it| format!("{it} {why}"));
+    let workers = Vec::from(["w0", "w1"].map(|it| machine(it, &[&node[0], &node[1]])));
+    let conditions =
+        ["Available True Available", "ControlPlaneComponentsHealthy False KonnectivityUnhealthy no agent"];
+    let gathered = with_control_plane("K0sControlPlane", &conditions, workers);
+    assert_eq!(reasons(&gathered), ["NoPodNetwork", "KonnectivityUnhealthy"]);
+    let text = shown(&gathered);
+    assert!(
+        text.matches("NetworkPluginNotReady").count() == 1 && text.contains("you:  Install a CNI"),
+        "{text}"
+    );
+    let early = Gathered { now: "2026-01-01T00:00:30Z".parse().unwrap(), ..gathered };
+    assert!(!shown(&early).contains("NoPodNetwork"));
+}
