@@ -72,6 +72,7 @@ async fn scenario(run: &TestRun, name: &str, port: u16) -> Result<()> {
     let pod = format!("kmc-{name}-etcd-1");
     let lost = member(run, name, &pod).await?;
     ensure!(!lost.is_empty(), "{pod} has no member ID");
+    let fault = run.provokes(name, &["VolumesDeleted", "MemberNotReady", "MemberLost"]);
     run.bed.cluster.kubectl(&["delete", "pvc", &format!("etcd-data-{pod}"), "--wait=false"])?;
     run.bed.cluster.kubectl(&["delete", "pod", &pod, "--grace-period=1", "--wait=false"])?;
     eventually("the member with the lost volume is replaced", || async {
@@ -81,6 +82,7 @@ async fn scenario(run: &TestRun, name: &str, port: u16) -> Result<()> {
     .await?;
     hosted_ready(run, name, 3, 3).await?;
     acknowledged("a lost member was replaced")?;
+    drop(fault);
 
     let before = control_plane(run, name).await?;
     runs.1 = "2Gi";

@@ -24,6 +24,7 @@ pub async fn the_errors_of_a_host_are_reported_and_it_recovers(
     fleet: &Fleet,
     demo: &Demo,
 ) -> Result<()> {
+    let _faults = run.provokes(NAME, crate::warnings::ANY);
     let machine = fleet.machine(1)?;
     let right = std::fs::read_to_string(&fleet.key)?;
     let wrong = another_key(&run.folder("keys")?)?;

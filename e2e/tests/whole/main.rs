@@ -43,6 +43,7 @@ mod trials;
 mod troubles;
 mod unpacked;
 mod versions;
+mod warnings;
 mod workers_in_pods;
 
 use anyhow::Result;
@@ -65,7 +66,13 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
     if support::scenario() == recovery::snapshots::LOST_MANAGEMENT {
         return Box::pin(recovery::snapshots::a_bucket_and_a_key_are_enough(run)).await;
     }
-    let run = &run;
+    let result = Box::pin(chosen_scenarios(&run)).await;
+    // They may explain a failure, so they are printed after one, too.
+    let warnings = warnings::none_is_unprovoked(&run).await;
+    result.and(warnings.inspect_err(|error| run.log(&format!("{error:#}"))))
+}
+
+async fn chosen_scenarios(run: &TestRun) -> Result<()> {
     if support::scenario() == from_go::NAME {
         return Box::pin(from_go::clusters_outlive_their_manager(run)).await;
     }

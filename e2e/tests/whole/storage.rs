@@ -105,6 +105,7 @@ impl Storages {
             "stringData": {"K0SMOTRON_KINE_DATASOURCE_URL": postgres.data_source("kine")}});
         let mut samples = samples(run)?;
         samples.retain(|sample| sample.name != ON_A_HOST_PATH || runs_all_variants());
+        let _late_secret = run.provokes(ON_SQL, &["DataSourceMissing"]);
         for pair in samples.chunks(2) {
             for sample in pair {
                 run.apply(&[hosted(sample.name, &sample.spec)]).await?;

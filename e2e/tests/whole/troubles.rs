@@ -11,6 +11,11 @@ use crate::support::{CLUSTER, PlugIn, SERVICE, TestRun, WITHOUT_NODES};
 const REGISTRY: &str = "127.0.0.1:9/k0sproject/k0s";
 
 pub async fn hosted_clusters_report_their_errors_and_recover(run: &TestRun) -> Result<()> {
+    let _mistakes = [
+        run.provokes("port", &["NodePortTaken"]),
+        run.provokes("field", &["InvalidSpec"]),
+        run.provokes("version", &["RolloutStalled"]),
+    ];
     tokio::try_join!(a_taken_node_port(run), an_unknown_field(run), a_version_without_an_image(run))?;
     Ok(())
 }

@@ -33,6 +33,7 @@ impl OnMachines<'_> {
             host.exec(&hold).await.map(|_| host)
         })
         .await?;
+        let _faults = self.run.provokes(NAME, crate::warnings::ANY);
         self.pool.balancer.cut_off()?;
         joining.exec(&signal("CONT")).await?;
         let joiner = self.controllers().await?.swap_remove(1);

@@ -30,6 +30,7 @@ impl OnMachines<'_> {
         &self,
         machine: &Value,
     ) -> Result<()> {
+        let _fault = self.run.provokes(NAME, &["ControllerUnhealthy", "K0sFailing", "ConnectionDown"]);
         let host = self.host_of(machine).await?;
         host.exec(&format!("systemctl stop k0scontroller && mv {ETCD_DATA} {SAVED_DATA}")).await?;
         host.exec("systemctl start --no-block k0scontroller").await?;

@@ -27,6 +27,7 @@ impl<'a> OnSite<'a> {
             this.has_run_ignition(&worker).await?;
             this.kubectl_works_in_both_modes().await?;
             this.the_server_refuses_intruders().await?;
+            let _outage = run.provokes(this.name(), &["ConnectionDown", "NotReached"]);
             this.survives_a_reboot(&worker, &this.user_kubeconfig("tunnel").await?).await?;
             this.a_killed_server_comes_back().await
         })
@@ -124,6 +125,7 @@ impl<'a> OnSite<'a> {
 
     /// Starts a second cluster with the default ports, which this one has.
     pub(super) async fn a_neighbour_names_the_conflict(&self) -> Result<Self> {
+        let _conflict = self.run.provokes("second", &["PortConflict"]);
         let second = Self::start(self.run, "second").await?;
         second.apply_tunnelled(1)?;
         let conflict = async {
@@ -143,6 +145,7 @@ impl<'a> OnSite<'a> {
     /// The second cluster gets no hosts, so this takes only seconds.
     async fn a_neighbour_gets_other_ports_and_gives_them_back(&self) -> Result<()> {
         let (run, second) = (self.run, self.a_neighbour_names_the_conflict().await?);
+        let _no_hosts = run.provokes("second", &["ReferenceMissing"]);
         let missing = json!({"machineTemplate": {"spec": {"infrastructureRef": {"name": "missing"}}}});
         run.patch(CONTROL_PLANE, second.name(), json!({ "spec": missing })).await?;
         second

@@ -22,6 +22,8 @@ use kube::Client;
 use serde_json::{Value, json};
 use testbed::Cluster;
 
+use crate::warnings::Warnings;
+
 pub use e2e::wait::{INTERVAL, TIMEOUT, answer, eventually};
 pub use extension::Extension;
 pub use faulty_manager::FaultyManager;
@@ -60,6 +62,7 @@ pub struct TestRun {
     pub progress: Progress,
     /// The namespace of the objects that are read and written, also with kubectl.
     pub namespace: String,
+    pub warnings: Warnings,
     kubeconfig: PathBuf,
 }
 
@@ -90,7 +93,15 @@ impl TestRun {
         };
         bed.cluster.share_cpu_with_this_process()?;
         let client = bed.cluster.client().await?;
-        Ok(Self { kubeconfig: bed.cluster.kubeconfig(), bed, client, progress, namespace: "default".into() })
+        let warnings = Warnings::watch(&client).await?;
+        Ok(Self {
+            kubeconfig: bed.cluster.kubeconfig(),
+            bed,
+            client,
+            warnings,
+            progress,
+            namespace: "default".into(),
+        })
     }
 
     /// The same test bed for a scenario with its own namespace and its own k0s on hosts.
@@ -104,6 +115,7 @@ impl TestRun {
             bed,
             client: self.client.clone(),
             progress: self.progress.clone(),
+            warnings: self.warnings.clone(),
             namespace: namespace.into(),
             kubeconfig,
         })
