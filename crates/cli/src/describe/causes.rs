@@ -86,7 +86,7 @@ pub fn choose(cluster: &mut Part) {
     // Nothing works without the control plane, so its faults come before those of workers.
     let main = shown.iter().copied().min_by_key(|at| {
         let Placed { in_control_plane, finding, .. } = &all[*at];
-        (!(is_down && *in_control_plane && finding.rank.is_fault()), finding.rank)
+        (!(is_down && *in_control_plane && finding.rank.is_fault()), finding.order())
     });
     let mut index = 0;
     visit(cluster, false, &mut |part, _| {
@@ -97,7 +97,7 @@ pub fn choose(cluster: &mut Part) {
             part.same_as = part.same_as.take().or(same_as[at].take());
             shown.contains(&at)
         });
-        part.findings.sort_by_key(|it| it.rank);
+        part.findings.sort_by_key(Finding::order);
     });
 }
 

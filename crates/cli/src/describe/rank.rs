@@ -29,6 +29,7 @@ const BY_REASON: [(Rank, &[&str]); 7] = [
         Rank::Failure,
         &[
             "RolloutStalled",
+            "RolloutHalted",
             "QuorumLost",
             "MemberNotReady",
             "MembershipUnknown",
@@ -43,7 +44,7 @@ const BY_REASON: [(Rank, &[&str]); 7] = [
         ],
     ),
     (Rank::Outage, &["ConnectionDown", "NoReadyReplicas"]),
-    (Rank::Endpoint, &["EndpointUnreachable"]),
+    (Rank::Endpoint, &["EndpointUnreachable", "EndpointLost"]),
     (
         Rank::Symptom,
         &["KonnectivityUnhealthy", "WorkloadClusterUnreachable", "UnhealthyNode", "NodeStartupTimeout"],
@@ -83,5 +84,15 @@ impl Rank {
     /// Whether something is wrong for certain.
     pub fn is_fault(self) -> bool {
         self <= Self::Outage
+    }
+}
+
+#[test]
+fn every_ranked_reason_exists() {
+    let ours =
+        api::reasons::ALL.iter().flat_map(|it| it.conditions).flat_map(|it| it.reasons).map(|it| it.name);
+    let known: Vec<_> = ours.chain(["UnhealthyNode", "NodeStartupTimeout"]).collect();
+    for reason in BY_REASON.iter().flat_map(|(_, reasons)| *reasons) {
+        assert!(known.contains(reason), "{reason}");
     }
 }

@@ -63,6 +63,11 @@ impl Finding {
         }
     }
 
+    /// The lowest explains most. A rollout stops because of another failure.
+    pub fn order(&self) -> (Rank, bool) {
+        (self.rank, self.reason.starts_with("Rollout") && self.rank == Rank::Failure)
+    }
+
     fn is_cause(&self) -> bool {
         self.rank < Rank::Remark && self.rank != Rank::Endpoint
     }

@@ -133,6 +133,11 @@ fn an_available_cluster_shows_its_configuration_then_its_components_then_its_end
         assert_eq!((&*found[0], found.len()), (first, conditions.len() - 1), "{found:?}");
         conditions.pop();
     }
+    let halted = [
+        "ControlPlaneUpToDate False RolloutStalled the scheduler fails in a new pod",
+        "ControlPlaneComponentsHealthy False SchedulerUnhealthy unknown flag",
+    ];
+    assert_eq!(reasons(&standalone(&halted, Vec::new())), ["SchedulerUnhealthy", "RolloutStalled"]);
     let unknown = [
         "EndpointReachable Unknown NotChecked",
         "ControlPlaneComponentsHealthy Unknown InspectionFailed 404",
