@@ -7,6 +7,7 @@
 
 mod availability;
 mod charts;
+mod components;
 mod databases;
 mod docker;
 mod drill;
@@ -257,8 +258,11 @@ impl Hosted {
             storages.keep_their_data(run).await?;
             Ok(storages)
         };
-        let (storages, ()) =
-            try_join!(others, hosts::the_errors_of_a_host_are_reported_and_it_recovers(run, &fleet, &demo))?;
+        let (storages, (), ()) = try_join!(
+            others,
+            hosts::the_errors_of_a_host_are_reported_and_it_recovers(run, &fleet, &demo),
+            Box::pin(components::a_mistyped_scheduler_flag_is_taken_back(run))
+        )?;
         joining::a_worker_joins_by_hand_with_a_token(run, &fleet).await?;
         if e2e::unpacked::is_selected() {
             unpacked::all_pods_share_their_binaries(run).await?;
