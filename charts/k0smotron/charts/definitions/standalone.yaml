@@ -4167,6 +4167,62 @@ spec:
                 items:
                   type: string
                 type: array
+              health:
+                description: What the health checks remember.
+                properties:
+                  failingSince:
+                    description: Since when the scheduler or the controller manager has been failing.
+                    format: date-time
+                    type: string
+                  ignored:
+                    description: A configuration that k0s rejects.
+                    properties:
+                      cause:
+                        description: The error that k0s reported.
+                        type: string
+                      digest:
+                        description: Its digest.
+                        type: string
+                    required:
+                    - digest
+                    - cause
+                    type: object
+                  lastGoodSettings:
+                    description: |-
+                      The sections `scheduler`, `controllerManager` and `featureGates` of the k0s configuration with which the components
+                      last worked, as JSON.
+                    type: string
+                  reachedEndpoint:
+                    description: The published address at which the manager last reached this cluster.
+                    type: string
+                  rolledBack:
+                    description: Settings that were taken back because they broke a component.
+                    properties:
+                      cause:
+                        description: How the component failed.
+                        type: string
+                      digest:
+                        description: Digest of these settings.
+                        type: string
+                      hasHelped:
+                        description: Whether the components have worked since.
+                        type: boolean
+                      replacement:
+                        description: The settings that are applied in their place, as JSON.
+                        type: string
+                      revisions:
+                        description: The revisions of the replicas on which they failed.
+                        items:
+                          type: string
+                        type: array
+                    required:
+                    - digest
+                    - revisions
+                    - hasHelped
+                    - cause
+                    - replacement
+                    type: object
+                type: object
               highestVersion:
                 description: A higher version that has served during an upgrade which has not ended.
                 type: string
@@ -7580,6 +7636,62 @@ spec:
                 items:
                   type: string
                 type: array
+              health:
+                description: What the health checks remember.
+                properties:
+                  failingSince:
+                    description: Since when the scheduler or the controller manager has been failing.
+                    format: date-time
+                    type: string
+                  ignored:
+                    description: A configuration that k0s rejects.
+                    properties:
+                      cause:
+                        description: The error that k0s reported.
+                        type: string
+                      digest:
+                        description: Its digest.
+                        type: string
+                    required:
+                    - digest
+                    - cause
+                    type: object
+                  lastGoodSettings:
+                    description: |-
+                      The sections `scheduler`, `controllerManager` and `featureGates` of the k0s configuration with which the components
+                      last worked, as JSON.
+                    type: string
+                  reachedEndpoint:
+                    description: The published address at which the manager last reached this cluster.
+                    type: string
+                  rolledBack:
+                    description: Settings that were taken back because they broke a component.
+                    properties:
+                      cause:
+                        description: How the component failed.
+                        type: string
+                      digest:
+                        description: Digest of these settings.
+                        type: string
+                      hasHelped:
+                        description: Whether the components have worked since.
+                        type: boolean
+                      replacement:
+                        description: The settings that are applied in their place, as JSON.
+                        type: string
+                      revisions:
+                        description: The revisions of the replicas on which they failed.
+                        items:
+                          type: string
+                        type: array
+                    required:
+                    - digest
+                    - revisions
+                    - hasHelped
+                    - cause
+                    - replacement
+                    type: object
+                type: object
               highestVersion:
                 description: A higher version that has served during an upgrade which has not ended.
                 type: string
@@ -8770,6 +8882,12 @@ rules:
   - watch
   - create
   - delete
+- apiGroups:
+  - ""
+  resources:
+  - pods/log
+  verbs:
+  - get
 - apiGroups:
   - apps
   resources:
