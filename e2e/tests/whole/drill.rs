@@ -3,14 +3,14 @@
 use std::fs;
 use std::path::PathBuf;
 
-use anyhow::{Context, Result, bail, ensure};
+use anyhow::{Context, Result, bail};
 use serde_json::{Value, json};
 use testbed::cluster::network::LOAD_BALANCER_SUBNET;
 use testbed::s3::{self, S3};
 
 use crate::recovery::snapshots::steps;
 use crate::recovery::store::BUCKET;
-use crate::support::manual::{blocks, shell};
+use crate::support::manual::{blocks, ensure_printed, shell};
 use crate::support::{TIMEOUT, TestRun, WITHOUT_NODES, hosted_ready};
 
 const STEPS: &str = "create,lose,restore,undo,bucket,new-cas,delete";
@@ -104,17 +104,11 @@ kubectl k0smotron connect shop -- kubectl get configmap unsaved",
         self.types("kubectl --kubeconfig known.kubeconfig get configmap drill").await
     }
 
-    /// Runs the commands under a heading. They must print the lines that it shows, in order; `...` stands for any text.
+    /// Runs the commands under a heading. They must print what it shows.
     async fn follows(&self, page: &str, heading: &str) -> Result<()> {
         self.types(&format!("(\n{}) 2>&1 | tee printed", blocks(page, heading, "sh run")?)).await?;
         let printed = fs::read_to_string(self.home.join("printed"))?;
-        let mut rest = printed.as_str();
-        for shown in blocks(page, heading, "text")?.lines().flat_map(|line| line.split("...")).map(str::trim)
-        {
-            ensure!(rest.contains(shown), "{page} shows {shown:?} under {heading:?}, which was not printed");
-            rest = rest.split_once(shown).unwrap().1;
-        }
-        Ok(())
+        ensure_printed(page, heading, &printed)
     }
 
     async fn types(&self, commands: &str) -> Result<()> {

@@ -6,9 +6,9 @@ use futures::future::join_all;
 use crate::operations::{overlaps, soak};
 use crate::support::{TestRun, with_other_namespaces_left_alone};
 use crate::{
-    availability, charts, databases, drill, dual_stack, hosting, jobs, kubernetes, machines, mistakes,
-    observed, old_etcd, one_address, platform, plug_in, private_images, recovery, security, sites, trials,
-    workers_in_pods,
+    availability, catalogue, charts, databases, drill, dual_stack, hosting, jobs, kubernetes, machines,
+    mistakes, observed, old_etcd, one_address, platform, plug_in, private_images, recovery, security, sites,
+    trials, workers_in_pods,
 };
 
 const STAGES: &str = include_str!("../../long-stages");
@@ -49,6 +49,7 @@ pub async fn scenarios(run: &TestRun, names: &[&str]) -> Result<()> {
             trials::NAME => Box::pin(trials::the_host_of_an_expired_cluster_joins_another(run)).await,
             plug_in::INTERRUPTED => Box::pin(plug_in::interrupted_jobs_leave_nothing(run)).await,
             mistakes::NAME => Box::pin(mistakes::are_named_on_the_cluster(run)).await,
+            catalogue::NAME => Box::pin(catalogue::faults_are_named_and_their_remedies_work(run)).await,
             overlaps::NAME => Box::pin(overlaps::cost_neither_api_nor_data(run)).await,
             soak::NAME => Box::pin(soak::clusters_settle_and_lose_no_write(run)).await,
             private_images::NAME => Box::pin(private_images::run_with_a_pull_secret(run)).await,

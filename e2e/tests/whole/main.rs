@@ -6,6 +6,7 @@
 #![allow(clippy::unwrap_used, clippy::print_stderr, reason = "a test")]
 
 mod availability;
+mod catalogue;
 mod charts;
 mod components;
 mod databases;
@@ -76,6 +77,9 @@ async fn clusters_live_and_die_as_their_users_expect() -> Result<()> {
 async fn chosen_scenarios(run: &TestRun) -> Result<()> {
     if support::scenario() == from_go::NAME {
         return Box::pin(from_go::clusters_outlive_their_manager(run)).await;
+    }
+    if support::scenario() == catalogue::WITH_GO {
+        return Box::pin(catalogue::counts_what_go_reports(run)).await;
     }
     if platform::INSTALLERS.contains(&&*support::scenario()) {
         return Box::pin(platform::scenario(run, &support::scenario())).await;

@@ -43,6 +43,8 @@ const PROVOKING: &[(&str, Names, Names)] = &[
         &["default", "go-machines"],
         &["PendingChange", "NotTakenOver", "ConversionDue", "EndpointPortMismatch"],
     ),
+    ("catalogue", &[], ANY),
+    ("catalogue-go", &["catalogue"], ANY),
     ("mistakes", &["strict", "memory", "volumes", "flag", "api-flag", "member-flag"], ANY),
     ("adoption", &[], ANY),
     ("static-adoption", &[], ANY),

@@ -19,7 +19,7 @@ use testbed::cluster::{Cluster, ClusterOptions};
 
 use crate::recovery::snapshots::steps;
 use crate::support::{Kind, TestRun, kubectl};
-use providers::Go;
+pub use providers::Go;
 
 pub const NAME: &str = "from-go";
 const STATEFUL_SET: Kind = ("apps", "v1", "StatefulSet", "statefulsets");

@@ -48,6 +48,11 @@ impl Go {
         self.version.starts_with("v1.")
     }
 
+    pub async fn is_installed(&self, run: &TestRun) -> Result<bool> {
+        let images = ask(run, &["get", "deployments", "-n", NAMESPACE, "-o=jsonpath={..image}"]).await?;
+        Ok(images.split(' ').any(|it| it == self.image))
+    }
+
     pub async fn install(&self, run: &TestRun) -> Result<()> {
         let cluster = &run.bed.cluster;
         // Go's pods use getent and bash, which the official images have. Ours must do without.

@@ -84,7 +84,7 @@ impl TestRun {
             }
             Ok(())
         };
-        let bed = if scenario() == crate::from_go::NAME {
+        let bed = if [crate::from_go::NAME, crate::catalogue::WITH_GO].contains(&&*scenario()) {
             crate::from_go::bed_without_providers(options).await?
         } else if crate::platform::INSTALLERS.contains(&&*scenario()) {
             crate::platform::bed_without_providers(options).await?
