@@ -21,7 +21,7 @@
     heading: A node mask that does not fit the pod range
     cause: |
       configure 'controllerManager: {extraArgs: {node-cidr-mask-size: "8"}}'
-    names: mask size
+    names: node-cidr-mask-size
     unrepaired: a_pod_is_scheduled
     advises: Correct
     remedy: |
@@ -112,7 +112,7 @@
     cause: |
       create 'resources: {limits: {memory: 20Mi}}'
     names: OOMKilled
-    advises: raise the memory limit
+    advises: Raise the memory limit
     remedy: |
       change 'resources: {limits: {memory: 2Gi}}'
   - name: etcd-image
@@ -145,7 +145,7 @@
     cause: |
       create "externalAddress: $NOWHERE"
     names: .250:30443
-    advises: externalAddress
+    advises: Correct the address
     remedy: &balancers-address |
       change "externalAddress: $(kubectl get services -o 'jsonpath={.items[*].status.loadBalancer.ingress[0].ip}')"
   - name: address-foreign
@@ -153,13 +153,13 @@
     cause: |
       create "externalAddress: $NODE, service: {apiPort: 6443}"
     names: certificate
-    advises: externalAddress
+    advises: Correct the address
     remedy: *balancers-address
   - name: node-mask-new
     heading: A component that has never worked
     cause: |
       create 'k0sConfig: {spec: {controllerManager: {extraArgs: {node-cidr-mask-size: "8"}}}}'
-    names: mask size
+    names: node-cidr-mask-size
     advises: Correct
     remedy: |
       configure 'controllerManager: {extraArgs: {node-cidr-mask-size: "24"}}'
@@ -173,14 +173,14 @@
     create
     kubectl wait k0scontrolplane/metal --for 'jsonpath={.status.readyReplicas}=3' --timeout 10m
   faults:
-  - {<<: *scheduler-flag, name: scheduler-flag-machines}
-  - {<<: *node-mask, name: node-mask-machines}
+  - {<<: *scheduler-flag, name: scheduler-flag-machines, heading: A mistyped scheduler flag on machines}
+  - {<<: *node-mask, name: node-mask-machines, heading: A wrong node mask on machines}
   - {<<: *worker-profile, name: worker-profile-machines}
   - name: controller-stopped
     heading: k0s is stopped on a controller
     cause: on 1 'systemctl stop k0scontroller'
-    names: lease
-    advises: Repair its host
+    names: k0scontroller
+    advises: on the host
     remedy: on 1 'systemctl start k0scontroller'
   - name: balancer-down
     heading: A load balancer that does not answer
@@ -206,7 +206,7 @@
       ssh-keygen -q -t ed25519 -N '' -f other
       kubectl create secret generic other --from-file value=other
       add_worker '' 'sshKeyRef: {name: other}'
-    names: key
+    names: refuses user
     advises: Add the public key
     remedy: |
       on 0 "echo '$(cat other.pub)' >>.ssh/authorized_keys"
@@ -243,7 +243,7 @@
       on 0 'mv /etc/cni/net.d/10-bridge.conflist /root'
       add_worker
     names: cni plugin not initialized
-    advises: CNI
+    advises: Install a CNI
     remedy: on 0 'cp /root/10-bridge.conflist /etc/cni/net.d'
     afterwards: remove_worker
   - name: konnectivity-port
@@ -252,7 +252,7 @@
       on 0 'for chain in OUTPUT PREROUTING; do iptables -t raw -A $chain -p tcp --dport 30132 -j DROP; done'
       add_worker
     names: onnectivity
-    advises: port
+    advises: let the workers reach port 30132
     remedy: on 0 'iptables -t raw -F'
   - name: drain-blocked
     heading: A PodDisruptionBudget that blocks a drain
