@@ -8,7 +8,9 @@ use super::gather::Gathered;
 use super::rank::Rank;
 use super::tree::Part;
 use super::why::Finding;
-use crate::object::{condition, containers, is_deleting, is_true, own_container, text};
+use crate::object::{condition, containers, is_deleting, is_true, items, own_container, text};
+
+const NO_VOLUME: &str = "Create the StorageClass of this PVC, or repair its provisioner.";
 
 pub fn parts(gathered: &Gathered) -> impl Iterator<Item = Part> {
     let pods = gathered.of_kind("Pod").map(|pod| {
@@ -72,14 +74,26 @@ fn image_remedy(container: &Value) -> &'static str {
     }
 }
 
+/// The scheduler says only that a PVC is unbound. The cause is in the events of that PVC.
+fn failed_volume(gathered: &Gathered, pod: &Value) -> Option<String> {
+    let is_its_claim = |name: &Value| {
+        items(pod, "/spec/volumes").iter().any(|it| it["persistentVolumeClaim"]["claimName"] == *name)
+    };
+    let failures = gathered.of_kind("Event").filter(|it| it["reason"] == "ProvisioningFailed");
+    let last = failures
+        .filter(|it| is_its_claim(&it["involvedObject"]["name"]))
+        .max_by_key(|it| text(it, "/lastTimestamp"))?;
+    Some(format!("PVC {} gets no volume: {}", text(last, "/involvedObject/name"), text(last, "/message")))
+}
+
 fn not_ready(gathered: &Gathered, pod: &Value) -> Finding {
     let scheduled = condition(pod, "PodScheduled");
     if scheduled["status"] == "False" {
-        return Finding::new(
-            reasons::UNSCHEDULABLE,
-            text(scheduled, "/message"),
-            &scheduled["lastTransitionTime"],
-        );
+        let (why, since) = (text(scheduled, "/message"), &scheduled["lastTransitionTime"]);
+        return match failed_volume(gathered, pod).filter(|_| why.contains("PersistentVolumeClaim")) {
+            Some(why) => Finding { remedy: NO_VOLUME, ..Finding::new(reasons::UNSCHEDULABLE, &why, since) },
+            None => Finding::new(reasons::UNSCHEDULABLE, why, since),
+        };
     }
     let since = &condition(pod, "Ready")["lastTransitionTime"];
     for container in containers(pod) {

@@ -21,6 +21,8 @@ const OF_CLUSTER_API: [&str; 4] = ["Paused", "Deleting", "TopologyReconciled", "
 const OF_COMPONENTS: [&str; 2] = ["SchedulerHealthy", "ControllerManagerHealthy"];
 /// What happens next after a reason that is not ours.
 const BY_CLUSTER_API: &str = "Its controller goes on when the cause is gone.";
+const DRAIN_BLOCKED: &str =
+    "If this lasts, let enough of these pods run on other Nodes, or relax their PodDisruptionBudget.";
 
 /// The status of an object of ours lags behind its spec.
 const NOT_RECONCILED: Reason = Reason::new(
@@ -166,7 +168,9 @@ pub fn finding(condition: &Value, known: Option<Reason>) -> Finding {
     let (reason, message) = (text(condition, "/reason"), text(condition, "/message"));
     let why = if message.is_empty() && known.is_none() { reason } else { message };
     let rank = Rank::of(reason, why, known.is_none_or(|it| !it.remedy.is_empty()));
-    let known = known.unwrap_or(Reason::new("", "", BY_CLUSTER_API, ""));
+    let remedy =
+        if reason == "DrainingNode" && why.contains("disruption budget") { DRAIN_BLOCKED } else { "" };
+    let known = known.unwrap_or(Reason::new("", "", BY_CLUSTER_API, remedy));
     Finding { reason: reason.to_owned(), rank, ..Finding::new(known, why, &condition["lastTransitionTime"]) }
 }
 

@@ -197,3 +197,30 @@ fn nodes_without_a_pod_network_are_named_once_when_it_has_had_time_to_start() {
     let early = Gathered { now: "2026-01-01T00:00:30Z".parse().unwrap(), ..gathered };
     assert!(!shown(&early).contains("NoPodNetwork"));
 }
+
+#[test]
+fn an_unbound_pvc_is_explained_by_its_own_event() {
+    let unbound = ["PodScheduled False Unschedulable pod has unbound immediate PersistentVolumeClaims"];
+    let volumes = json!({"spec": {"volumes": [{"persistentVolumeClaim": {"claimName": "data-0"}}]}});
+    let with_event_of = |claim: &str| {
+        let event = json!({"kind": "Event", "reason": "ProvisioningFailed", "involvedObject": {"name": claim},
+            "message": "storageclass fast not found"});
+        shown(&standalone(
+            &[],
+            vec![object("v1", "Pod", "kmc-shop-etcd-0", &unbound, volumes.clone()), event],
+        ))
+    };
+    let text = with_event_of("data-0");
+    assert!(text.contains("PVC data-0 gets no volume: storageclass fast not found"), "{text}");
+    assert!(with_event_of("other").contains("unbound immediate"));
+}
+
+#[test]
+fn only_a_drain_that_a_budget_blocks_has_a_remedy() {
+    let has_remedy = |why: &str| {
+        let workers = vec![machine("w", &[&format!("Deleting True DrainingNode {why}")])];
+        shown(&with_control_plane("K0sControlPlane", &["Available True Available"], workers)).contains("you:")
+    };
+    assert!(has_remedy("cannot evict pod as it would violate the pod's disruption budget"));
+    assert!(!has_remedy("deletionTimestamp set, but still not removed from the Node"));
+}
