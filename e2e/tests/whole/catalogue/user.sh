@@ -113,5 +113,5 @@ profiles_have() { [[ $(inside get configmaps -n kube-system -l k0s.k0sproject.io
 add_profile() {
   local first
   first=$(kubectl patch --local -f objects/*ControlPlane-* --type merge -p '{}' -o 'jsonpath={..workerProfiles[0]}')
-  configure "workerProfiles: [$first, {name: large, values: {$1}}]"
+  configure "workerProfiles: [$first, {name: large, values: {failCgroupV1: false, $1}}]"
 }
