@@ -4,6 +4,8 @@ use crate::Component;
 
 /// The longest error that goes into a condition.
 const LONGEST: usize = 400;
+/// So many lines are searched for the cause of a lost Lease. Older errors are unrelated.
+const NEARBY: usize = 3;
 
 /// The last error before the component's last exit. Its time is left out, which would change the condition at every attempt.
 pub(crate) fn last_error(log: &str, component: Component) -> Option<String> {
@@ -13,7 +15,12 @@ pub(crate) fn last_error(log: &str, component: Component) -> Option<String> {
         ["terminated unexpectedly", "Failed to wait for process"].iter().any(|it| line.contains(it))
     };
     let end = lines.iter().rposition(is_exit).unwrap_or(lines.len());
-    let error = lines[..end].iter().rev().find_map(|line| error_in(message(line)?))?;
+    let mut earlier = lines[..end].iter().rev().map(|line| error_in(message(line)?));
+    let mut error = earlier.by_ref().flatten().next()?;
+    // A leader that fails gives up its Lease, and says so right after the cause.
+    if error.contains("leaderelection lost") {
+        error = earlier.take(NEARBY).flatten().next().unwrap_or(error);
+    }
     // That also hides passwords in URLs.
     let error = reconcile::last_error(&error.replace("\\\"", "'").replace('\\', ""))?;
     Some(workload::one_line(&cluster_api::shortened(&error, LONGEST)))

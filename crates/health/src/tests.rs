@@ -244,6 +244,18 @@ fn the_error_before_the_last_exit_is_found_without_its_time() {
     assert_eq!(errors, ["'command failed' err='too big'", "unknown flag: --leader-elekt"]);
 }
 
+#[test]
+fn a_lost_lease_gives_way_to_the_error_just_before_it() {
+    let with_lines_between = |count| {
+        let mut messages = vec!["E0101 00:00:01.1 9 a.go:1] mask too small"];
+        messages.extend(["I0101 00:00:02.1 9 a.go:2] synced"].repeat(count));
+        messages.push("E0101 00:00:03.1 9 a.go:3] leaderelection lost/stopped");
+        log::last_error(&messages.iter().map(|it| line("kube-scheduler", it)).collect::<String>(), Scheduler)
+    };
+    assert_eq!(with_lines_between(0).unwrap(), "mask too small");
+    assert_eq!(with_lines_between(9).unwrap(), "leaderelection lost/stopped");
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { rng_seed: RngSeed::Fixed(1), ..ProptestConfig::default() })]
 
