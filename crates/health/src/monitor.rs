@@ -39,6 +39,8 @@ pub struct Subject {
     pub expects_nodes: bool,
     /// Host and port of the published address, unless the user does not want it checked.
     pub endpoint: Option<(String, u16)>,
+    /// The controller's own connection to that address fails.
+    pub is_cut_off: bool,
     /// The cluster in which the replicas are pods.
     pub pods: Option<Client>,
     /// The status says that all this works.
@@ -77,7 +79,7 @@ struct State {
     history: History,
     /// The findings besides those of the history.
     others: Findings,
-    /// When the configuration, a replica or the address was last new.
+    /// When the configuration, a replica or the address was last new, or the connection was lost.
     changed: Timestamp,
 }
 
@@ -177,6 +179,8 @@ impl State {
         if address.as_ref() != self.others.endpoint.as_ref().map(|(known, _)| known) {
             (self.others.endpoint, is_new) = (address.map(|address| (address, None)), true);
         }
+        // Only the address check tells a dead load balancer from dead replicas, so it must not wait for its turn.
+        is_new |= subject.is_cut_off && !self.subject.is_cut_off;
         // k0s restarts konnectivity whenever the number of replicas changes.
         if is_new || subject.replicas.len() != self.subject.replicas.len() {
             self.changed = now;

@@ -49,6 +49,7 @@ pub fn subject(observed: &Observed) -> Option<Subject> {
         expects_nodes: true,
         endpoint: endpoint
             .and_then(|it| Some((it.host.trim_matches(['[', ']']).to_owned(), it.port.try_into().ok()?))),
+        is_cut_off: observed.workload.why_not().is_some(),
         pods: None,
         is_proven: is_proven && is_true(conditions(observed), healthy::TYPE),
     })

@@ -53,6 +53,7 @@ impl Reader<'_> {
             expects_nodes: has_control_plane(&reconcile.object)
                 || !requests_for(hosted, &seen.origin.uid).is_empty(),
             endpoint: endpoint.and_then(|it| Some((it.host.clone(), it.port.try_into().ok()?))),
+            is_cut_off: false,
             pods: Some(hosted.context.client().clone()),
             is_proven: is_true(&seen.status.conditions, components_healthy::TYPE)
                 && (!is_dynamic || dynamic_config::with_record(seen, &wanted).is_proven()),
