@@ -25,6 +25,8 @@ for s in k0scontroller k0sworker; do
       activating | deactivating) state=restarting ;;
     esac
     error=$(journalctl -q -u "$s" -o cat --since "@$since" -r | head -n 5000 | tac | last_error)
+    # A service that somebody has stopped did not end because of a program that it once restarted.
+    case $(systemctl is-active "$s"):$error in inactive:time=*' component='*' stream='*) error= ;; esac
     log="journalctl -u $s"
   elif [ -x "/etc/init.d/$s" ]; then
     ! "/etc/init.d/$s" status > /dev/null 2>&1 || state=running
