@@ -170,7 +170,9 @@ async fn cause(run: &TestRun, subject: &Subject, fault: &Fault) -> Result<(Alarm
 async fn suffer(run: &TestRun, subject: &Subject, fault: &Fault, outcome: &mut Outcome) -> Result<()> {
     let (before, began) = cause(run, subject, fault).await?;
     let named = until_named(subject, fault, &before, began, outcome).await;
-    let limit = outcome.note(run, named).map_or(Duration::ZERO, |()| TO_SETTLE);
+    // A cause may be named early, and get its remedy only when it has lasted.
+    let rest = TO_REPORT.saturating_sub(began.elapsed());
+    let limit = outcome.note(run, named).map_or(Duration::ZERO, |()| rest.max(TO_SETTLE));
     if let Some(commands) = &fault.unrepaired {
         let ended = subject.types(commands, TO_HEAL.saturating_sub(began.elapsed())).await;
         outcome.unrepaired = outcome.note(run, ended).map(|()| began.elapsed());
