@@ -156,8 +156,9 @@ pub fn no_manager_lacks_a_right(run: &TestRun) -> Result<()> {
         }
         let is_too_late = deleted.contains(&entry.namespace) && ["create", "patch"].contains(&&*entry.verb);
         // So do Pod Security and quotas. The scenario that sets them up checks that they are the cause.
-        let is_provoked = ["strict", "memory"].iter().chain(&WITH_QUOTA).any(|it| *it == entry.namespace)
-            && entry.uri.contains("/pods?&dryRun=All");
+        let is_restricted = ["strict", "memory"].iter().chain(&WITH_QUOTA).any(|it| *it == entry.namespace)
+            || entry.namespace.starts_with(crate::catalogue::NAME);
+        let is_provoked = is_restricted && entry.uri.contains("/pods?&dryRun=All");
         // The Go manager has the same ServiceAccounts, and the user agent of client-go.
         let is_ours = entry.user.starts_with(&ours) && !entry.user_agent.contains(" kubernetes/");
         is_ours && entry.code == 403 && !is_too_late && !is_provoked
