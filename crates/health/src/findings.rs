@@ -26,6 +26,8 @@ pub struct Findings {
     pub konnectivity: Option<Result<(), String>>,
     /// The published address, if it is checked, and who answers there.
     pub endpoint: Option<(String, Option<Contact>)>,
+    /// The controller is cut off, and the published address is why: replicas answer at their own addresses.
+    pub blames_endpoint: bool,
 }
 
 /// The state of one component on one replica.

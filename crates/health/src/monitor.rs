@@ -181,6 +181,7 @@ impl State {
         }
         // Only the address check tells a dead load balancer from dead replicas, so it must not wait for its turn.
         is_new |= subject.is_cut_off && !self.subject.is_cut_off;
+        self.others.blames_endpoint &= subject.is_cut_off;
         // k0s restarts konnectivity whenever the number of replicas changes.
         if is_new || subject.replicas.len() != self.subject.replicas.len() {
             self.changed = now;
@@ -190,8 +191,8 @@ impl State {
     }
 
     fn findings(&self, now: Timestamp) -> Findings {
-        let Findings { errors, acceptance, konnectivity, endpoint, .. } = self.others.clone();
-        Findings { errors, acceptance, konnectivity, endpoint, ..self.history.findings(now) }
+        let Findings { states, is_silent, config, trial, .. } = self.history.findings(now);
+        Findings { states, is_silent, config, trial, ..self.others.clone() }
     }
 }
 

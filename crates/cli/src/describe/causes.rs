@@ -31,6 +31,12 @@ impl Placed {
         let (own, theirs) = (&self.finding, &other.finding);
         let explains_outage = is_down && other.in_control_plane;
         match own.rank {
+            // Kubernetes and Cluster API report these too, with less advice.
+            _ if own.reason == "NotCreated" => theirs.reason == "PodRefused",
+            _ if own.reason == "Paused" && own.remedy.is_empty() => {
+                theirs.reason == own.reason && !theirs.remedy.is_empty()
+            }
+            _ if own.reason == "BootstrapSecretMissing" => other.kind.ends_with("Config"),
             Rank::Failure if own.reason == "Crashing" => {
                 theirs.rank == Rank::Failure && other.kind != "Pod" && other.names(self)
             }

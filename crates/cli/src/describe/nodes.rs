@@ -9,7 +9,7 @@ use super::why::Finding;
 use crate::object::{condition, text};
 
 /// Every new Node lacks its network until the pod of the CNI plugin has started there.
-const NETWORK_START: SignedDuration = SignedDuration::from_secs(75);
+const NETWORK_START: SignedDuration = SignedDuration::from_secs(45);
 
 const NO_POD_NETWORK: Reason = Reason::new(
     "NoPodNetwork",

@@ -70,8 +70,12 @@ impl Checker {
             return (Duration::ZERO, false);
         }
         state.history.record(now, &answers);
+        let has_own_answer = self.ways.keys().any(|name| answers.get(name).is_some_and(|it| !it.is_empty()));
+        let blames_endpoint =
+            state.subject.is_cut_off && self.endpoint.failing_since.is_some() && has_own_answer;
         let Findings { errors, acceptance, konnectivity, endpoint, .. } = others;
-        state.others = Findings { errors, acceptance, konnectivity, endpoint, ..Findings::default() };
+        state.others =
+            Findings { errors, acceptance, konnectivity, endpoint, blames_endpoint, ..Findings::default() };
         let is_open = self.konnectivity.is_open(changed) || self.endpoint.is_open(changed);
         let pause = state.history.pause(now).min(if is_open { Lapse::RETRY } else { SELDOM });
         (pause.unsigned_abs(), state.findings(now) != before)

@@ -102,6 +102,14 @@ pub fn release(observed: &Observed, machine: &Machine, guard: Guard) -> Effect<A
 }
 
 /// Why the members are not known.
-pub fn why_unknown(observed: &Observed) -> &str {
-    observed.workload.why_not().unwrap_or("the workload cluster has not listed its EtcdMembers yet")
+pub fn why_unknown(observed: &Observed) -> String {
+    let blamed = observed.health.as_ref().filter(|it| it.blames_endpoint).and_then(|it| it.endpoint.as_ref());
+    match (observed.workload.why_not(), blamed) {
+        (Some(_), Some((address, _))) => format!(
+            "the endpoint {address} does not lead to the controllers, which answer at their own addresses; check its load \
+             balancer and its DNS record"
+        ),
+        (Some(why), None) => why.to_owned(),
+        (None, _) => "the workload cluster has not listed its EtcdMembers yet".to_owned(),
+    }
 }

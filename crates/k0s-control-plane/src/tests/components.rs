@@ -113,3 +113,18 @@ fn h_106_after_a_correction_the_controller_that_fails_goes_first() {
     find(&mut observed, &[("m1", State::Working), ("m3", DOWN)], Trial::Open);
     assert!(matches!(&plan(&observed).effects[..], [Effect::Delete { what, .. }] if what.name == "m3"));
 }
+
+#[test]
+fn h_107_an_outage_names_the_endpoint_only_if_the_controllers_answer_directly() {
+    let mut observed = with_controllers(3);
+    observed.workload = Reach::No("timeout".into());
+    for blames_endpoint in [true, false] {
+        let endpoint = Some(("192.0.2.1:6443".to_owned(), None));
+        observed.health = Some(Findings { endpoint, blames_endpoint, ..Findings::default() });
+        for type_ in ["Available", "Reconciled"] {
+            let found = condition(&observed, type_);
+            assert_eq!(found.reason, "ConnectionDown");
+            assert_eq!(found.message.contains("192.0.2.1:6443 does not lead"), blames_endpoint, "{type_}");
+        }
+    }
+}

@@ -117,6 +117,13 @@ mod tests {
     }
 
     #[test]
+    fn r37_an_error_of_the_scheduler_explains_no_unhealthy_machine() {
+        let line = r#"time="1" level=info msg="Error: unknown flag" component=kube-scheduler stream=stderr"#;
+        assert!(!from_log(line).contains("unknown flag"));
+        assert!(from_log(&line.replace("kube-scheduler", "kube-apiserver")).contains("unknown flag"));
+    }
+
+    #[test]
     fn r37_an_error_of_several_lines_is_reported_whole() {
         let log = r#"time="1" level=info msg="E1 7 run.go:72] \"command failed\" err=<" component=kubelet stream=stderr
 time="1" level=info msg="\tunknown labels: [hunter2]" component=kubelet stream=stderr

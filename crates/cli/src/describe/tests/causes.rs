@@ -224,3 +224,24 @@ fn only_a_drain_that_a_budget_blocks_has_a_remedy() {
     assert!(has_remedy("cannot evict pod as it would violate the pod's disruption budget"));
     assert!(!has_remedy("deletionTimestamp set, but still not removed from the Node"));
 }
+
+#[test]
+fn a_pause_a_refused_pod_and_missing_content_are_each_shown_once() {
+    let worker = machine("w", &["Paused True Paused Cluster spec.paused is set to true"]);
+    let paused = ["Paused True Paused spec.paused of Cluster shop is set"];
+    assert_eq!(reasons(&with_control_plane("K0sControlPlane", &paused, vec![worker])), ["Paused"]);
+
+    let set = object("apps/v1", "StatefulSet", "kmc-shop", &[], json!({"spec": {"replicas": 1}}));
+    let event = json!({"kind": "Event", "involvedObject": {"uid": "kmc-shop"}, "reason": "FailedCreate",
+        "message": "violates PodSecurity"});
+    let refused = ["ControlPlaneFunctional False PodRefused pod kmc-shop-0 is refused by a policy"];
+    assert_eq!(reasons(&standalone(&refused, vec![set, event])), ["PodRefused"]);
+
+    let mut worker = machine("w", &[]);
+    worker["spec"]["bootstrap"] = json!({"configRef": {"kind": "K0sWorkerConfig", "name": "w"}});
+    let waiting = ["DataSecretAvailable False WaitingForContent Secret greeting does not exist"];
+    let config = object("bootstrap.cluster.x-k8s.io/v1beta2", "K0sWorkerConfig", "w", &waiting, json!({}));
+    let others =
+        vec![worker, config, host("w", "BootstrapExecSucceeded False BootstrapSecretMissing no data")];
+    assert_eq!(reasons(&with_control_plane("K0sControlPlane", &[], others)), ["WaitingForContent"]);
+}
