@@ -60,8 +60,9 @@ reasons! {
         }
         BOOTSTRAP_NOT_UNDONE "BootstrapNotUndone" {
             meaning: "The host has run bootstrap data without k0s, such as kubeadm's, and no cleanUpCommands have undone that.",
-            next: "The host stays in the pool, and the next RemoteMachine gets it as it is.",
-            remedy: "Reset the host, set the annotation k0smotron.io/mark-clean: \"true\", and add \
+            next: "The host stays in the pool, and a RemoteMachine gets it as it is if no clean one is free.",
+            remedy: "Set the annotation cluster.x-k8s.io/paused, check that the host is not reserved, and reset it. Then \
+                     set the annotation k0smotron.io/mark-clean: \"true\" and end the pause. Add \
                      spec.machine.cleanUpCommands for the next time.",
         }
         UNVERIFIED "Unverified" {

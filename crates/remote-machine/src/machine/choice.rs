@@ -11,7 +11,7 @@ use reconcile::Event;
 
 use super::observe::Observed;
 use super::pooled::{goes_first, is_controller, needs_host};
-use crate::names::LAST_FAILURE;
+use crate::names::{LAST_FAILURE, NOT_UNDONE};
 use crate::pool::inventory::reservation;
 
 /// The rules, in order:
@@ -21,7 +21,8 @@ use crate::pool::inventory::reservation;
 ///    Machine would get the same broken host.
 /// 3. The Machine's failure domain comes first. If it is full, a controller prefers the one with the fewest controllers
 ///    of its Cluster.
-/// 4. Machines that are created together try different hosts. None waits for its turn, because those before it may
+/// 4. Clean hosts come before those with the remains of another provider's bootstrap.
+/// 5. Machines that are created together try different hosts. None waits for its turn, because those before it may
 ///    lack their bootstrap data.
 pub(super) fn choose<'a>(
     remote: &RemoteMachine,
@@ -42,8 +43,10 @@ pub(super) fn choose<'a>(
     free.sort_by_key(|&host| (host.annotations().get(LAST_FAILURE), Reverse(distance(host))));
     let free = free.get(kept..)?;
     let good = free.iter().copied().filter(|host| !host.annotations().contains_key(LAST_FAILURE));
-    let best: Vec<_> = match good.clone().map(distance).min() {
-        Some(nearest) => good.filter(|host| distance(host) == nearest).collect(),
+    let drawbacks =
+        |host: &PooledRemoteMachine| (distance(host), host.annotations().contains_key(NOT_UNDONE));
+    let best: Vec<_> = match good.clone().map(drawbacks).min() {
+        Some(least) => good.filter(|host| drawbacks(host) == least).collect(),
         None => free.to_vec(),
     };
     let rank = peers.iter().filter(|other| other.metadata.name < remote.metadata.name).count();

@@ -29,8 +29,8 @@ pub(super) fn deletion(observed: &Observed) -> Step {
     match pooled::return_host(observed, why, *dirty) {
         Some(step) => step,
         None if !dirty && leaves_foreign_bootstrap(observed) => remove_finalizer(
-            "the host has run bootstrap data of another provider, and the built-in cleanup undoes only k0s; reset the \
-             host, and set cleanUpCommands for the next time",
+            "the host has run bootstrap data of another provider, and the built-in cleanup undoes only k0s; set \
+             cleanUpCommands for the next time, and reset the host unless another Machine has taken it",
             true,
         ),
         None => step,

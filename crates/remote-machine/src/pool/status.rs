@@ -39,7 +39,8 @@ pub(super) fn clean(observed: &Observed) -> Condition {
         _ if let Some(name) = observed.host.annotations().get(NOT_UNDONE) => {
             let message = format!(
                 "RemoteMachine {name} has run bootstrap data of another provider here, and no cleanUpCommands have undone \
-                 that; the host stays in the pool, so reset it, then set annotation {MARK_CLEAN}: \"true\""
+                 that; another Machine may take the host at any time, so pause this object and check that it is not \
+                 reserved before you reset the host"
             );
             Condition::new(clean::TYPE, false, clean::BOOTSTRAP_NOT_UNDONE, message)
         }

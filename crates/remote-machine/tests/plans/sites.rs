@@ -128,3 +128,19 @@ fn r49_mixed_architectures_publish_nothing_and_values_that_no_autoscaler_can_use
     let paths: Vec<_> = offer("x86_64", json!({"cpu": 0})).errors().into_iter().map(|it| it.path).collect();
     assert_eq!(paths, ["spec.capacity.cpu", "spec.capacity.memory", "spec.nodeInfo.architecture"]);
 }
+
+#[test]
+fn r60_a_clean_host_comes_before_one_with_the_remains_of_another_bootstrap() {
+    for used in 0..2 {
+        let mut hosts = [2, 3].map(|n| host(n, json!({})));
+        hosts[used].annotations_mut().insert("k0smotron.io/bootstrap-not-undone".into(), "former".into());
+        let choice = |hosts: &[PooledRemoteMachine]| {
+            PoolFacts::in_domain(None, &waiting("w").remote, &Vec::from_iter(hosts), &[])
+                .choice
+                .unwrap()
+                .name_any()
+        };
+        assert_eq!(choice(&hosts), hosts[1 - used].name_any());
+        assert_eq!(choice(&hosts[used..=used]), hosts[used].name_any());
+    }
+}
