@@ -110,10 +110,13 @@ impl<'a> Config<'a> {
         }
     }
 
-    /// A replica of another revision may know the flag or have the file, so the settings get another attempt there.
+    /// A replica of another revision may know the flag or have the file, so the settings get another attempt there. They
+    /// also get one when a rollout has ended, because the old replicas may have been the ones that failed.
     pub(crate) fn rolled_back(&self) -> Option<&'a RolledBackSettings> {
         let rolled_back = self.record?.rolled_back.as_ref().filter(|it| it.digest == self.digest())?;
-        self.revisions.iter().all(|it| rolled_back.revisions.contains(it)).then_some(rolled_back)
+        let has_rollout_ended = rolled_back.revisions.len() > 1 && self.revisions.len() == 1;
+        let are_known = self.revisions.iter().all(|it| rolled_back.revisions.contains(it));
+        (are_known && !has_rollout_ended).then_some(rolled_back)
     }
 
     /// The paths of the settings in which the spec differs from these.

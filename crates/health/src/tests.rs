@@ -169,6 +169,18 @@ fn h_106_only_the_settings_of_components_are_taken_back_until_they_change_or_a_n
 }
 
 #[test]
+fn h_106_settings_that_failed_during_a_rollout_are_tried_once_more_after_it() {
+    let mut plane = Plane { revisions: vec!["a".into(), "b".into()], ..Plane::default() };
+    plane.applies(flag("v"), Trial::Passed, None);
+    assert_eq!(plane.applies(flag("new"), FAILED, None), flag("v"));
+    plane.revisions.remove(0);
+    assert_eq!(plane.config().in_force(), flag("new"));
+    for trial in [FAILED, Trial::Passed] {
+        assert_eq!(plane.applies(flag("new"), trial, None), flag("v"));
+    }
+}
+
+#[test]
 fn h_106_no_attempt_to_repair_a_broken_cluster_is_taken_back() {
     let mut plane = Plane::default();
     for (name, trial) in [("a", Trial::Passed), ("a", FAILED), ("b", FAILED), ("c", Trial::Passed)] {

@@ -1,5 +1,7 @@
 //! Whether the API server reaches a kubelet, as it must for logs and exec.
 
+use std::collections::BTreeMap;
+
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
 use serde_json::Value;
@@ -11,31 +13,48 @@ const MOST_TRIED: usize = 2;
 /// An agent may take this long to pull its image.
 const START_LIMIT: SignedDuration = SignedDuration::from_mins(5);
 
-/// `Ok` also if no Node could have an agent, and `None` if that cannot be told. `known` is a Node that was reached before.
-pub(super) async fn check(
-    client: &Client,
-    known: &mut Option<String>,
-    now: Timestamp,
-) -> Option<Result<(), String>> {
-    if let Some(node) = known
+/// What one check remembers for the next.
+#[derive(Default)]
+pub(super) struct Known {
+    /// A Node that the API server has reached.
+    pub node: Option<String>,
+    /// The first old renewal time that was seen of each Node that is not reached.
+    renewals: BTreeMap<String, Timestamp>,
+}
+
+impl Known {
+    /// A Node stays Ready for almost a minute after its host has stopped. The time in its Lease is that of the host, whose
+    /// clock may be behind, so any renewal counts too.
+    fn is_alive(&mut self, node: &str, renewed: Timestamp, now: Timestamp) -> bool {
+        now.duration_since(renewed) < SignedDuration::from_secs(30)
+            || *self.renewals.entry(node.to_owned()).or_insert(renewed) != renewed
+    }
+}
+
+/// `Ok` also if no Node could have an agent, and `None` if that cannot be told.
+pub(super) async fn check(client: &Client, known: &mut Known, now: Timestamp) -> Option<Result<(), String>> {
+    if let Some(node) = &known.node
         && reach(client, node).await.is_ok()
     {
         return Some(Ok(()));
     }
-    *known = None;
+    known.node = None;
     let nodes: Vec<_> = {
         let all = get(client, "/api/v1/nodes?limit=10&fieldSelector=spec.unschedulable%3Dfalse").await?;
         let in_service = list(&all["items"]).filter(|node| is_in_service(node));
         in_service.take(MOST_TRIED).map(|node| text(&node["metadata"]["name"]).to_owned()).collect()
     };
+    known.renewals.retain(|node, _| nodes.contains(node));
     let mut error = None;
     for node in nodes {
         match reach(client, &node).await {
             Ok(()) => {
-                *known = Some(node);
+                *known = Known { node: Some(node), ..Known::default() };
                 return Some(Ok(()));
             }
-            Err(failure) if is_alive(client, &node, now).await => error = Some(failure),
+            Err(failure) if known.is_alive(&node, renewed(client, &node).await?, now) => {
+                error = Some(failure)
+            }
             Err(_) => {}
         }
     }
@@ -54,12 +73,10 @@ fn is_in_service(node: &Value) -> bool {
         && text(&node["metadata"]["name"]).chars().all(is_plain)
 }
 
-/// A Node stays Ready for almost a minute after its host has stopped.
-async fn is_alive(client: &Client, node: &str, now: Timestamp) -> bool {
+async fn renewed(client: &Client, node: &str) -> Option<Timestamp> {
     let lease =
         get(client, &format!("/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/{node}")).await;
-    let renewed = lease.and_then(|lease| text(&lease["spec"]["renewTime"]).parse().ok());
-    renewed.is_some_and(|at| now.duration_since(at) < SignedDuration::from_secs(30))
+    text(&lease?["spec"]["renewTime"]).parse().ok()
 }
 
 /// Any other error comes from the kubelet or its host, and so has passed through the tunnel.
@@ -127,4 +144,16 @@ fn an_agent_that_is_still_starting_is_no_fault() {
     assert!(of(waiting("ContainerCreating"), 5).contains("has started"));
     assert!(of(waiting("ImagePullBackOff"), 0).contains("the image typo"));
     assert!(of(serde_json::json!({"running": {}}), 0).contains("port 8132 of lb"));
+}
+
+#[test]
+fn a_node_whose_clock_is_behind_is_alive_once_it_renews_its_lease() {
+    let at = |seconds| Timestamp::UNIX_EPOCH + SignedDuration::from_secs(seconds);
+    let mut known = Known::default();
+    let stopped =
+        [(0, 10), (5, 20), (5, 40), (5, 50)].map(|(renewed, now)| known.is_alive("a", at(renewed), at(now)));
+    assert_eq!(stopped, [true, true, false, false]);
+    let behind =
+        [(0, 300), (60, 360), (60, 365)].map(|(renewed, now)| known.is_alive("b", at(renewed), at(now)));
+    assert_eq!(behind, [false, true, true]);
 }

@@ -23,16 +23,15 @@ pub(super) struct Checker {
     access: Option<Access>,
     /// The way on which each replica last answered.
     ways: BTreeMap<String, Way>,
-    /// A Node that the API server has reached.
-    node: Option<String>,
+    nodes: konnectivity::Known,
     konnectivity: Lapse,
     endpoint: Lapse,
 }
 
 impl Checker {
     pub fn new(workloads: WorkloadClusters) -> Self {
-        let (konnectivity, endpoint) = Default::default();
-        Self { workloads, access: None, ways: BTreeMap::new(), node: None, konnectivity, endpoint }
+        let (nodes, konnectivity, endpoint) = Default::default();
+        Self { workloads, access: None, ways: BTreeMap::new(), nodes, konnectivity, endpoint }
     }
 
     /// This sends a request only if the kubeconfig has changed.
@@ -127,7 +126,7 @@ impl Checker {
         (now, changed): (Timestamp, Timestamp),
         findings: &mut Findings,
     ) {
-        let has_nodes = self.node.is_some() || self.konnectivity.failing_since.is_some();
+        let has_nodes = self.nodes.node.is_some() || self.konnectivity.failing_since.is_some();
         let interval = if has_nodes || subject.expects_nodes { SELDOM } else { RARELY };
         if !subject.has_konnectivity {
             (self.konnectivity, findings.konnectivity) = (Lapse::default(), None);
@@ -136,7 +135,7 @@ impl Checker {
             let is_one_of_several = subject.replicas.len() > 1 && !self.ways.is_empty();
             let usual =
                 self.access.as_ref().filter(|_| is_one_of_several).and_then(|it| it.client(&subject.way));
-            let result = konnectivity::check(&usual.unwrap_or(client), &mut self.node, now).await;
+            let result = konnectivity::check(&usual.unwrap_or(client), &mut self.nodes, now).await;
             if self.konnectivity.counts(!matches!(result, Some(Err(_))), now, changed) && result.is_some() {
                 findings.konnectivity = result;
             }

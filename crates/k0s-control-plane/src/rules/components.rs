@@ -10,6 +10,7 @@ use api::reasons::k0s_control_plane::{
 };
 use cluster_api::Reason;
 use cluster_api::conditions::is_true;
+use cluster_api::names::ANNOTATION_CLONED_FROM_NAME;
 use health::{ANY_REPLICA, Component, Config, Halt, Place, Replica, Report, State, Subject};
 use k0s::ClusterConfig;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Condition;
@@ -19,7 +20,7 @@ use reconcile::Key;
 use serde_json::{Value, json};
 use workload::Way;
 
-use crate::model::annotations::CREATED_FROM;
+use crate::model::annotations::CONFIG_HASH;
 use crate::model::{Observed, OwnMachine};
 use crate::rules::{adoption, up_to_date};
 
@@ -81,11 +82,15 @@ fn record(observed: &Observed) -> Option<&HealthStatus> {
 }
 
 fn with_record(observed: &Observed) -> Option<Config<'_>> {
+    // The k0s configuration is left out, or each replaced controller would bring back the settings that have failed.
     let revision = |machine: &OwnMachine| {
-        k0s::digest(&json!([machine.annotation(CREATED_FROM), machine.object.spec.version]))
+        let template =
+            machine.infrastructure.as_ref().and_then(|it| it.annotation(ANNOTATION_CLONED_FROM_NAME));
+        k0s::digest(&json!([machine.annotation(CONFIG_HASH), template, machine.object.spec.version]))
     };
+    let revisions = observed.joined().filter(|it| !it.object.is_deleting()).map(revision).collect();
     let wanted = observed.desired.as_ref()?.config.dynamic_part();
-    Some(Config { wanted, revisions: observed.joined().map(revision).collect(), record: record(observed) })
+    Some(Config { wanted, revisions, record: record(observed) })
 }
 
 /// The dynamic configuration that the running cluster should have. It lacks settings that were taken back.

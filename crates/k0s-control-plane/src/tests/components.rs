@@ -54,6 +54,17 @@ fn h_106_a_mistyped_scheduler_flag_is_taken_back_and_reported() {
     let synced = condition(&observed, "K0sConfigSynced");
     assert_eq!(synced.reason, "ConfigRolledBack");
     assert!(synced.message.ends_with("correct spec.k0sConfigSpec.k0s.spec.scheduler.extraArgs.leader-elekt"));
+
+    // A controller that is created after the edit does not bring the flag back, unless it has another version.
+    let created_from = crate::model::annotations::CREATED_FROM;
+    machine(&mut observed, 2)
+        .metadata
+        .annotations
+        .get_or_insert_default()
+        .insert(created_from.into(), "later".into());
+    assert_eq!(components::in_force(&observed), good);
+    machine(&mut observed, 2).spec.version = Some("v1.99.0+k0s.0".into());
+    assert_ne!(components::in_force(&observed), good);
 }
 
 /// m3 has joined to replace one of the others.
