@@ -23,7 +23,11 @@ impl Placed {
 
     fn repeats(&self, other: &Self) -> bool {
         let (own, other) = (&self.finding, &other.finding);
-        own.reason == other.reason && (own.why == other.why || OF_THE_WHOLE.contains(&&*own.reason))
+        let is_of_the_whole = |it: &Finding| {
+            OF_THE_WHOLE.contains(&&*it.reason) || (it.reason == "Paused" && it.why.contains("spec.paused"))
+        };
+        own.reason == other.reason
+            && (own.why == other.why || (is_of_the_whole(own) && is_of_the_whole(other)))
     }
 
     /// Whether it adds nothing to `other`.
@@ -31,11 +35,8 @@ impl Placed {
         let (own, theirs) = (&self.finding, &other.finding);
         let explains_outage = is_down && other.in_control_plane;
         match own.rank {
-            // Kubernetes and Cluster API report these too, with less advice.
+            // These repeat another part's finding, with less advice.
             _ if own.reason == "NotCreated" => theirs.reason == "PodRefused",
-            _ if own.reason == "Paused" && own.remedy.is_empty() => {
-                theirs.reason == own.reason && !theirs.remedy.is_empty()
-            }
             _ if own.reason == "BootstrapSecretMissing" => other.kind.ends_with("Config"),
             Rank::Failure if own.reason == "Crashing" => {
                 theirs.rank == Rank::Failure && other.kind != "Pod" && other.names(self)

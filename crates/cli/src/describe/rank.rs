@@ -57,7 +57,6 @@ const BY_REASON: [(Rank, &[&str]); 7] = [
             "Rewriting",
             "WaitingForSnapshot",
             "RewriteFailed",
-            "VolumesDeleted",
             "NodeAddress",
             "QuorumInOnePlace",
             "AlmostFull",

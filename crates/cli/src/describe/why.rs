@@ -2,7 +2,7 @@
 //! closest to it.
 
 use api::reasons::cluster::control_plane_functional::{NO_READY_REPLICAS, NOT_FOUND};
-use api::reasons::cluster::{control_plane_up_to_date as up_to_date, resilient};
+use api::reasons::cluster::control_plane_up_to_date as up_to_date;
 use api::reasons::machine::api_server_healthy;
 use api::reasons::{self, FALSE_WHEN_WELL};
 use cluster_api::Reason;
@@ -100,9 +100,6 @@ pub fn of(object: &Value, below: &[&Finding]) -> Vec<Finding> {
         |it: &Finding| it.rank.is_fault() && (!it.remedy.is_empty() || it.reason == up_to_date::HIBERNATED);
     if findings.iter().chain(below.iter().copied()).any(needs_user) {
         findings.retain(|it| it.rank != Rank::Progress && (it.rank != Rank::Remark || !it.remedy.is_empty()));
-    }
-    if findings.iter().any(|it| it.reason == resilient::VOLUMES_DELETED) {
-        findings.retain(|it| it.rank != Rank::Progress || !it.why.contains("not restarted"));
     }
     if is_ours(object) && is_behind(object) && !is_true(object, "Paused") {
         findings.insert(0, Finding::new(NOT_RECONCILED, "", &Value::Null));

@@ -243,5 +243,15 @@ fn a_pause_a_refused_pod_and_missing_content_are_each_shown_once() {
     let config = object("bootstrap.cluster.x-k8s.io/v1beta2", "K0sWorkerConfig", "w", &waiting, json!({}));
     let others =
         vec![worker, config, host("w", "BootstrapExecSucceeded False BootstrapSecretMissing no data")];
-    assert_eq!(reasons(&with_control_plane("K0sControlPlane", &[], others)), ["WaitingForContent"]);
+    assert_eq!(
+        reasons(&with_control_plane("K0sControlPlane", &["Available True Available"], others)),
+        ["WaitingForContent"]
+    );
+}
+
+#[test]
+fn deleted_volumes_come_before_an_address_that_the_manager_cannot_reach() {
+    let conditions =
+        ["Available True Available", NO_ENDPOINT, "Resilient False VolumesDeleted replace its member"];
+    assert_eq!(reasons(&standalone(&conditions, Vec::new()))[0], "VolumesDeleted");
 }
