@@ -8,7 +8,7 @@ reasons! {
                 reports the cause.",
 
         AVAILABLE "Available" {
-            meaning: "At least one replica is Ready, and the API can be reached.",
+            meaning: "At least one replica is Ready. EndpointReachable tells whether the published address leads to it.",
             next: "There is nothing to do.",
             remedy: "",
         }

@@ -41,8 +41,8 @@ pub(super) fn of(situation: &Situation<'_>, step: &Step) -> Vec<Condition> {
     let loss = situation.loss.map(|loss| {
         Condition::new(reconciled::TYPE, false, reconciled::DATA_MISSING, loss.message(&situation.wanted))
     });
-    // The probes of the API servers notice a lost quorum only later.
-    let outage = etcd.iter().filter(|it| super::etcd::is_down(it));
+    // A lost quorum does not count, because members on a node that has stopped reporting may still serve.
+    let outage = etcd.iter().filter(|it| it.reason == etcd_healthy::POD_REFUSED);
     let parts: Vec<_> = loss.iter().chain(&conditions).chain(outage).cloned().collect();
     conditions.insert(0, available(&parts));
     conditions.push(certificates(situation));

@@ -101,11 +101,6 @@ pub(super) fn healthy(situation: &Situation<'_>, membership: &Membership) -> Con
     Condition::new(type_, true, etcd_healthy::ALL_MEMBERS_HEALTHY, message)
 }
 
-/// Whether this condition says that etcd has failed.
-pub(super) fn is_down(condition: &Condition) -> bool {
-    condition.reason == etcd_healthy::QUORUM_LOST || condition.reason == etcd_healthy::POD_REFUSED
-}
-
 fn refusal(situation: &Situation<'_>) -> Option<String> {
     let seen = situation.seen;
     seen.refusal_in(seen.etcd.as_ref()?).and(seen.pod_refusal())

@@ -75,12 +75,12 @@ fn refused_pods_are_no_lost_quorum() {
 }
 
 #[test]
-fn a_lost_quorum_ends_available_before_the_api_servers_notice() {
+fn a_cluster_whose_api_server_is_ready_stays_available_while_etcd_pods_are_not() {
     let mut seen = settled(ETCD);
     seen.etcd_pods[1..].iter_mut().for_each(|pod| pod.fact.ready_since = None);
     let next = plan(&seen);
-    let available = condition(&next, "Available");
-    assert_eq!((available.status, &*available.reason), (ConditionStatus::False, "QuorumLost"));
+    assert_eq!(condition(&next, "Available").status, ConditionStatus::True);
+    assert_eq!(condition(&next, "EtcdHealthy").reason, "QuorumLost");
 }
 
 #[test]
