@@ -22,6 +22,8 @@ pub struct Findings {
     pub trial: Trial,
     /// What k0s has said about it.
     pub acceptance: Option<Acceptance>,
+    /// Konnectivity is checked.
+    pub has_konnectivity: bool,
     /// Whether the API server reaches Nodes, or the cause and the remedy.
     pub konnectivity: Option<Result<(), String>>,
     /// The published address, if it is checked, and who answers there.

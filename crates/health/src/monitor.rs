@@ -192,7 +192,8 @@ impl State {
 
     fn findings(&self, now: Timestamp) -> Findings {
         let Findings { states, is_silent, config, trial, .. } = self.history.findings(now);
-        Findings { states, is_silent, config, trial, ..self.others.clone() }
+        let has_konnectivity = self.subject.has_konnectivity;
+        Findings { states, is_silent, config, trial, has_konnectivity, ..self.others.clone() }
     }
 }
 

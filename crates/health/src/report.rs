@@ -35,7 +35,7 @@ pub struct Report<'a> {
 impl Report<'_> {
     /// `ControlPlaneComponentsHealthy`.
     pub fn components(self) -> Option<Condition> {
-        let findings = self.findings.filter(|it| !it.states.is_empty() || it.konnectivity.is_some())?;
+        let findings = self.findings.filter(|it| !it.states.is_empty() || it.has_konnectivity)?;
         let failed = |reason, message: String| Some(Condition::new(healthy::TYPE, false, reason, message));
         if let Some((component, failure, replicas)) = findings.first_failure() {
             let Place { field, log } = self.place;
@@ -71,6 +71,7 @@ impl Report<'_> {
             _ if is_unproven => former,
             Some(Err(problem)) => failed(healthy::KONNECTIVITY_UNHEALTHY, problem.clone()),
             None if was(healthy::KONNECTIVITY_UNHEALTHY) => former,
+            None if findings.states.is_empty() => former,
             _ if has(State::Working) || findings.states.is_empty() => {
                 Some(Condition::new(healthy::TYPE, true, healthy::HEALTHY, ""))
             }

@@ -235,6 +235,19 @@ fn h_107_only_an_address_that_has_answered_is_lost() {
     assert_eq!(reason("b:1", Contact::Foreign), "EndpointForeign");
 }
 
+#[test]
+fn h_22_a_new_manager_keeps_the_condition_of_a_cluster_with_only_konnectivity_until_it_has_a_verdict() {
+    let stored = json!([{"type": "ControlPlaneComponentsHealthy", "status": "True", "reason": "Healthy", "message": "",
+        "lastTransitionTime": at(0)}]);
+    let former: Vec<_> = serde_json::from_value(stored).unwrap();
+    for has_konnectivity in [true, false] {
+        let findings = Findings { has_konnectivity, ..Findings::default() };
+        let place = Place { field: "", log: "" };
+        let report = Report { findings: Some(&findings), config: &Config::default(), former: &former, place };
+        assert_eq!(report.components().is_some(), has_konnectivity);
+    }
+}
+
 fn line(component: &str, message: &str) -> String {
     format!("time=\"2026-01-01 00:00:00\" level=info msg=\"{message}\" component={component} stream=stderr\n")
 }
