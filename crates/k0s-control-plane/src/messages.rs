@@ -20,9 +20,14 @@ use crate::rules::outage::why_unknown;
 use crate::rules::{
     certificates, endpoint, health_paths, in_place, late_endpoint, obstacles, refused, up_to_date,
 };
+use crate::status::AVAILABLE_AFTER;
 
 /// k0s gives up a join after four minutes, so after this time users are told what may have happened.
 pub const SLOW_JOIN: SignedDuration = SignedDuration::from_mins(5);
+
+fn has_just_joined(observed: &Observed, machine: &OwnMachine) -> bool {
+    matches!(machine.record(), Record::Joined(at) if observed.now.duration_since(at) < AVAILABLE_AFTER)
+}
 
 pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
     if let Some(of_restart) = certificates::of_cause(observed, cause) {
@@ -158,6 +163,10 @@ pub fn of_cause(observed: &Observed, cause: &Cause) -> (Reason, String) {
                  workload cluster to true"
             ),
         ),
+        // k0s creates the EtcdMember first, and then writes its status.
+        Cause::CannotBeAsked(name) if observed.machine(name).is_some_and(|it| has_just_joined(observed, it)) => {
+            (reasons::WAITING_FOR_JOIN, format!("waiting for k0s to complete the EtcdMember of Machine {name}"))
+        }
         Cause::CannotBeAsked(name) => (
             reasons::MACHINE_HELD,
             format!(

@@ -394,6 +394,18 @@ fn h43_a_cluster_that_does_not_answer_gets_a_warning_only_if_that_lasts() {
 }
 
 #[test]
+fn h43_an_incomplete_etcd_member_is_no_fault_in_the_first_minute() {
+    for (seconds, reason) in [(5, "WaitingForJoin"), (60, "MachineHeld")] {
+        let mut observed = with_controllers(2);
+        let joined = observed.now - jiff::SignedDuration::from_secs(seconds);
+        machine(&mut observed, 1).annotations_mut().insert(JOINED_AT.into(), joined.to_string());
+        shown(&mut observed).members.as_mut().unwrap()[1].joined = None;
+        let plan = plan(&observed);
+        assert_eq!((plan.step, plan.events.iter().any(|it| it.warning)), (reason, seconds == 60));
+    }
+}
+
+#[test]
 fn r4_no_remote_machine_is_created_whose_database_would_survive_its_clean_up() {
     let mut observed = with_controllers(0);
     let storage = json!({"etcd": {"extraArgs": {"data-dir": "/mnt/etcd"}}});

@@ -1,8 +1,22 @@
 //! Reading errors of the Kubernetes client.
 
 use std::error::Error;
+use std::fmt;
 
 use kube::core::Status;
+
+/// A workload cluster or another peer has not served a request. Healthy ones fail some during an election or a restart, so
+/// this error becomes a warning event only if it repeats (H-43).
+#[derive(Debug)]
+pub struct Unreached(pub String);
+
+impl fmt::Display for Unreached {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+impl Error for Unreached {}
 
 /// An error with its causes, each of them once. A refusal by the API server appears as its message.
 pub fn error_chain(error: &(dyn Error + 'static)) -> String {

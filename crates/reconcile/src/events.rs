@@ -12,7 +12,7 @@ use crate::controller::Controller;
 use crate::driver::Driver;
 use crate::effect::{Event, Plan, PublishWhen};
 use crate::entry::{Entry, Key};
-use crate::errors::for_users;
+use crate::errors::{Unreached, for_users};
 use crate::{clock, status};
 
 /// The object that an event is about.
@@ -25,6 +25,13 @@ pub(crate) fn reference<K: Resource<DynamicType = ()>>(meta: &ObjectMeta) -> Obj
         uid: meta.uid.clone(),
         ..ObjectReference::default()
     }
+}
+
+/// Whether the last of so many failures in a row may still end by itself.
+fn is_passing(error: &anyhow::Error, failures: u32) -> bool {
+    /// The pauses between that many attempts add up to a minute.
+    const LASTING: u32 = 7;
+    failures < LASTING && error.chain().any(<dyn std::error::Error>::is::<Unreached>)
 }
 
 impl<C: Controller> Driver<C> {
@@ -88,6 +95,9 @@ impl<C: Controller> Driver<C> {
 
     /// Reports a failure, unless the last event was about the same one.
     pub(crate) async fn publish_failure(&self, key: &Key, object: &ObjectReference, error: &anyhow::Error) {
+        if is_passing(error, self.remember(key, |memory| memory.failures)) {
+            return;
+        }
         let message = for_users(error);
         let last = self.remember(key, |memory| memory.reported_failure.replace(message.clone()));
         if last.as_ref() != Some(&message) {
@@ -111,4 +121,12 @@ impl<C: Controller> Driver<C> {
             tracing::warn!(reason = event.reason, %error, "cannot publish an event");
         }
     }
+}
+
+#[test]
+fn h_43_a_peer_that_does_not_answer_is_reported_only_after_several_attempts() {
+    let unreached =
+        anyhow::Error::new(Unreached("no answer within 2 s".into())).context("cannot label a node");
+    assert!(is_passing(&unreached, 1) && !is_passing(&unreached, 7));
+    assert!(!is_passing(&anyhow::anyhow!("refused"), 1));
 }

@@ -62,7 +62,7 @@ pub use controller::{Controller, Primary, Reads, Reconcile};
 pub use driver::run;
 pub use effect::{Condition, ConditionStatus, Effect, Event, Guard, Next, ObjectId, Plan, PublishWhen};
 pub use entry::{Change, Entry, Key};
-pub use errors::{error_chain, for_users};
+pub use errors::{Unreached, error_chain, for_users};
 pub use fence::Fence;
 pub use field_manager::FieldManager;
 pub use health::{Ready, serve_health};

@@ -40,7 +40,7 @@ impl<T> Reach<T> {
     pub fn required(self) -> anyhow::Result<T> {
         match self {
             Self::Yes(answer) => Ok(answer),
-            Self::No(why) => Err(anyhow::anyhow!(why)),
+            Self::No(why) => Err(reconcile::Unreached(why).into()),
         }
     }
 }

@@ -80,9 +80,8 @@ pub(super) async fn revoke(controller: &JoinTokens, observed: &Observed) -> anyh
         other => other.map(|_| false),
     };
     match removed {
-        Reach::Yes(existed) => Ok(existed),
         Reach::No(_) if expired => Ok(false),
-        Reach::No(why) => bail!(why),
+        other => other.required(),
     }
 }
 
