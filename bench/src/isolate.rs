@@ -12,6 +12,8 @@ use crate::{environment, manager};
 
 /// The addresses of simulated pods. Connections to them reach this program.
 pub const PODS: &str = "10.128.0.0/16";
+/// The published addresses of simulated clusters, which also lead here. The manager's address check skips loopback addresses.
+const PUBLISHED: &str = "100.64.0.0/12";
 
 /// Runs this program again in a new network namespace, with the same arguments and `--isolated`, after everything that
 /// it needs is on this computer. Fails if it fails.
@@ -46,8 +48,8 @@ fn run_again(more: &[&Path]) -> Result<()> {
     command.env("GOMEMLIMIT", format!("{}KiB", memory_in_kib()? * 2 / 5));
     // The manager and this program need a file descriptor for each connection to a simulated cluster.
     let files = "ulimit -n \"$(ulimit -H -n)\"";
-    let script =
-        format!("{files} && ip link set lo up && ip route add local {PODS} dev lo && exec \"$0\" \"$@\"");
+    let routes = [PODS, PUBLISHED].map(|range| format!("ip route add local {range} dev lo")).join(" && ");
+    let script = format!("{files} && ip link set lo up && {routes} && exec \"$0\" \"$@\"");
     command.args(["--", "sh", "-c", &script]).arg(program);
     let status = command
         .args(std::env::args_os().skip(1))

@@ -1,7 +1,7 @@
 //! Answers requests to the API servers and the etcds of simulated clusters, so that the manager can reconcile them,
 //! and counts these requests.
 //!
-//! Each cluster has its own loopback address as `spec.externalAddress`, by which its API is recognised. An API
+//! Each cluster has its own local address as `spec.externalAddress`, by which its API is recognised. An API
 //! behind an ingress and an etcd member are recognised by the server name in the TLS handshake.
 //! Both have certificates of the CAs of their cluster.
 //! The clusters of a namespace can also be made unresponsive.

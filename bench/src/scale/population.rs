@@ -197,11 +197,11 @@ pub fn measured(count: u16) -> Vec<Place> {
     places(NAMESPACE, 1, count)
 }
 
-/// Clusters with addresses in `127.network.0.0/16`.
+/// Clusters with addresses in `100.(64 + network).0.0/16`.
 fn places(namespace: &'static str, network: u8, count: u16) -> Vec<Place> {
     let place = |number: u16| {
         let ([high, low], name) = (number.to_be_bytes(), format!("c{number:05}"));
-        Place { namespace, cas_of: name.clone(), name, address: Ipv4Addr::new(127, network, high, low) }
+        Place { namespace, cas_of: name.clone(), name, address: Ipv4Addr::new(100, 64 + network, high, low) }
     };
     (0..count).map(place).collect()
 }
