@@ -89,9 +89,11 @@ impl History {
             self.series.entry(key).or_insert(Series::new(State::Starting));
         }
         let is_new = self.config != config || self.series.len() > known;
+        if self.config != config {
+            self.series.values_mut().for_each(|series| *series = Series::new(series.state));
+        }
         if is_new {
             self.exits.clear();
-            self.series.values_mut().for_each(|series| *series = Series::new(series.state));
             (self.changed, self.trial) = (Some(now), Trial::Open);
         }
         (self.config, self.replicas) = (config.to_owned(), replicas.to_vec());

@@ -9,7 +9,7 @@ use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
 use serde_json::{Map, Value, json};
 
-use crate::{ANY_REPLICA, Acceptance, Contact, Findings, Trial};
+use crate::{ANY_REPLICA, Acceptance, Component, Contact, Findings, Trial};
 
 const SECTIONS: [&str; 3] = ["controllerManager", "featureGates", "scheduler"];
 /// Larger settings are not recorded, so that the status stays small.
@@ -48,9 +48,9 @@ impl<'a> Config<'a> {
     ///
     /// 1. k0s ignores the configuration: the components tell nothing about it.
     /// 2. They work with it, or nothing better is known: its settings are the last good ones.
-    /// 3. One fails with the last good settings too: there are none any more, so that no repair is taken back. A
+    /// 3. One fails with its last good settings too: there are none any more, so that no repair is taken back. A
     ///    rollback that has never helped ends.
-    /// 4. One fails with other settings: the last good ones take their place.
+    /// 4. One fails with other settings: its last good ones take their place. The other component keeps its own.
     pub fn next_record(
         &self,
         applied: Option<&str>,
@@ -93,21 +93,33 @@ impl<'a> Config<'a> {
             }
             // A change in the first minute needs a way back too.
             (Trial::Open, None) if next.failing_since.is_none() => next.last_good_settings = present,
-            (Trial::Failed(..), good) if *good == present => {
-                next.last_good_settings = None;
-                next.rolled_back.take_if(|it| !it.has_helped);
-            }
             (Trial::Failed(component, failure), Some(good)) => {
+                let replacement = self.with_former(component, good);
+                if present.as_ref() == Some(&replacement) {
+                    next.last_good_settings = None;
+                    next.rolled_back.take_if(|it| !it.has_helped);
+                    return;
+                }
                 next.rolled_back = Some(RolledBackSettings {
                     digest: self.digest(),
                     revisions: self.revisions.iter().cloned().collect(),
                     has_helped: false,
                     cause: findings.problem(component, failure, ANY_REPLICA),
-                    replacement: good.clone(),
+                    replacement,
                 });
             }
             (Trial::Open | Trial::Failed(..), _) => {}
         }
+    }
+
+    /// The settings in force, with the `good` ones in place of those that reach this component.
+    fn with_former(&self, component: Component, good: &str) -> String {
+        let (in_force, mut mixed) = (self.in_force(), sections(good).unwrap_or_default());
+        for section in Component::ALL.into_iter().filter(|it| *it != component).map(Component::section) {
+            mixed.remove(section);
+            mixed.extend(in_force.get(section).map(|it| (section.to_owned(), it.clone())));
+        }
+        Some(settings(&mixed.into())).filter(|text| text.len() <= LARGEST).unwrap_or_else(|| good.to_owned())
     }
 
     /// A replica of another revision may know the flag or have the file, so the settings get another attempt there. They

@@ -69,6 +69,18 @@ fn h_105_exits_beside_a_failing_database_are_no_failure() {
 }
 
 #[test]
+fn h_105_a_new_replica_does_not_delay_the_verdict_on_an_old_one() {
+    let mut history = History::default();
+    for second in (0..=48).step_by(4) {
+        let names = if second < 32 { &["old"][..] } else { &["old", "new"] };
+        let replicas: Vec<_> = names.iter().map(|it| ((*it).to_owned(), String::new())).collect();
+        history.follow(at(second), "config", &replicas, &[Scheduler]);
+        history.record(at(second), &[("old".to_owned(), [(Scheduler, second == 0)].into())].into());
+    }
+    assert_eq!(history.findings(at(48)).state(Scheduler, "old"), State::Failing(Failure::Down));
+}
+
+#[test]
 fn h_105_a_repaired_component_recovers() {
     let rounds = watch(1, 300, |_, second| Some(second > 100));
     let (_, last) = rounds.last().unwrap();
@@ -178,6 +190,19 @@ fn h_106_settings_that_failed_during_a_rollout_are_tried_once_more_after_it() {
     for trial in [FAILED, Trial::Passed] {
         assert_eq!(plane.applies(flag("new"), trial, None), flag("v"));
     }
+}
+
+#[test]
+fn h_106_the_settings_of_the_other_component_stay_unless_it_fails_too() {
+    let mut plane = Plane::default();
+    plane.applies(flag("v"), Trial::Passed, None);
+    let with_manager = |mut part: Value| {
+        part["controllerManager"] = json!({"extraArgs": {"new": "1"}});
+        part
+    };
+    let wanted = with_manager(flag("typo"));
+    assert_eq!(plane.applies(wanted.clone(), FAILED, None), with_manager(flag("v")));
+    assert_eq!(plane.applies(wanted, Trial::Failed(ControllerManager, Failure::Down), None), flag("v"));
 }
 
 #[test]

@@ -53,7 +53,7 @@ pub(super) async fn check(client: &Client, known: &mut Known, now: Timestamp) ->
                 return Some(Ok(()));
             }
             Err(failure) if known.is_alive(&node, renewed(client, &node).await?, now) => {
-                error = Some(failure)
+                error = Some(failure);
             }
             Err(_) => {}
         }

@@ -15,6 +15,10 @@
     advises: Correct
     remedy: |
       configure 'scheduler: {extraArgs: {leader-elekt: null, leader-elect: "true"}}'
+  - <<: *scheduler-flag
+    name: scheduler-flag-rollout
+    cause: |
+      change 'k0sConfig: {spec: {scheduler: {extraArgs: {leader-elekt: "true"}}}}, podTemplate: {metadata: {labels: {team: shop}}}'
   # The controller manager takes its Lease before it finds this out.
   - &node-mask
     name: node-mask
