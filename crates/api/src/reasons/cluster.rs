@@ -219,13 +219,13 @@ reasons! {
         }
         SCHEDULER_UNHEALTHY "SchedulerUnhealthy" {
             meaning: "The scheduler does not run, so new pods may get no node.",
-            next: "If new settings caused this, the controller brings back the former ones.",
-            remedy: "Correct the scheduler's settings in the k0s configuration.",
+            next: "If a change of the k0s configuration caused this, the controller takes it back.",
+            remedy: "Correct the scheduler's settings in the k0s configuration or in the flags of k0s.",
         }
         CONTROLLER_MANAGER_UNHEALTHY "ControllerManagerUnhealthy" {
             meaning: "The controller manager does not run, so Deployments may get no pods and Nodes no pod range.",
-            next: "If new settings caused this, the controller brings back the former ones.",
-            remedy: "Correct the controller manager's settings or the network ranges in the k0s configuration.",
+            next: "If a change of the k0s configuration caused this, the controller takes it back.",
+            remedy: "Correct the network ranges, or the controller manager's settings in the k0s configuration or in the flags of k0s.",
         }
         KONNECTIVITY_UNHEALTHY "KonnectivityUnhealthy" {
             meaning: "The API server cannot reach Ready Nodes, so logs, exec and webhooks fail.",

@@ -41,7 +41,7 @@ reasons! {
         WAITING_FOR_CLUSTER "WaitingForCluster" {
             meaning: "The Cluster does not exist, is being deleted, or lacks infrastructure or an endpoint.",
             next: "The controller creates no Machine until then.",
-            remedy: "Create a Cluster with this control plane in spec.controlPlaneRef, and give it the \
+            remedy: "Unless the Cluster is being deleted, it needs this control plane in spec.controlPlaneRef and the \
                      endpoint of a load balancer.",
         }
         WAITING_FOR_CERTIFICATES "WaitingForCertificates" {

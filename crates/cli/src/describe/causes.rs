@@ -38,6 +38,12 @@ impl Placed {
             // These repeat another part's finding, with less advice.
             _ if own.reason == "NotCreated" => theirs.reason == "PodRefused",
             _ if own.reason == "BootstrapSecretMissing" => other.kind.ends_with("Config"),
+            // A halt repeats the component's error. So does a rollback, unless the component has failed again since.
+            Rank::Failure if ["SchedulerUnhealthy", "ControllerManagerUnhealthy"].contains(&&*own.reason) => {
+                let problem = own.why.split(';').next().unwrap_or_default();
+                (theirs.reason.starts_with("Rollout") && theirs.why.starts_with(problem))
+                    || (theirs.reason == "ConfigRolledBack" && theirs.since >= own.since)
+            }
             Rank::Failure if own.reason == "Crashing" => {
                 theirs.rank == Rank::Failure && other.kind != "Pod" && other.names(self)
             }

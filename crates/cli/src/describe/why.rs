@@ -164,9 +164,12 @@ pub fn is_controller_without_node(machine: &Value) -> bool {
 pub fn finding(condition: &Value, known: Option<Reason>) -> Finding {
     let (reason, message) = (text(condition, "/reason"), text(condition, "/message"));
     let why = if message.is_empty() && known.is_none() { reason } else { message };
-    let rank = Rank::of(reason, why, known.is_none_or(|it| !it.remedy.is_empty()));
     let remedy =
         if reason == "DrainingNode" && why.contains("disruption budget") { DRAIN_BLOCKED } else { "" };
+    // The steps of a deletion by Cluster API end by themselves.
+    let needs_user =
+        known.map_or(condition["type"] != "Deleting" || !remedy.is_empty(), |it| !it.remedy.is_empty());
+    let rank = Rank::of(reason, why, needs_user);
     let known = known.unwrap_or(Reason::new("", "", BY_CLUSTER_API, remedy));
     Finding { reason: reason.to_owned(), rank, ..Finding::new(known, why, &condition["lastTransitionTime"]) }
 }

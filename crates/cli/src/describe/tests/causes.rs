@@ -126,9 +126,9 @@ fn an_available_cluster_shows_its_configuration_then_its_components_then_its_end
         "Resilient False NodeAddress one node",
         NO_ENDPOINT,
         "ControlPlaneComponentsHealthy False SchedulerUnhealthy unknown flag",
-        "ConfigApplied False ConfigRolledBack the scheduler broke",
+        "ConfigApplied False ConfigIgnored a worker profile is invalid",
     ];
-    for first in ["ConfigRolledBack", "SchedulerUnhealthy", "EndpointUnreachable"] {
+    for first in ["ConfigIgnored", "SchedulerUnhealthy", "EndpointUnreachable"] {
         let found = reasons(&standalone(&conditions, Vec::new()));
         assert_eq!((&*found[0], found.len()), (first, conditions.len() - 1), "{found:?}");
         conditions.pop();
@@ -254,4 +254,23 @@ fn deleted_volumes_come_before_an_address_that_the_manager_cannot_reach() {
     let conditions =
         ["Available True Available", NO_ENDPOINT, "Resilient False VolumesDeleted replace its member"];
     assert_eq!(reasons(&standalone(&conditions, Vec::new()))[0], "VolumesDeleted");
+}
+
+#[test]
+fn a_failing_component_is_told_once_and_ahead_of_a_machine_that_leaves() {
+    let failing = "ControlPlaneComponentsHealthy False SchedulerUnhealthy kube-scheduler does not start on c1; correct that";
+    let with = |other: &str| {
+        let leaving = machine("c0", &["Deleting True WaitingForPreTerminateHook waiting for a hook"]);
+        reasons(&with_control_plane("K0sControlPlane", &[failing, other], vec![leaving]))
+    };
+    assert_eq!(with("Available True Available")[0], "SchedulerUnhealthy");
+    for (other, reason) in [
+        (
+            "Reconciled False RolloutHalted kube-scheduler does not start on c1; it works on c0",
+            "RolloutHalted",
+        ),
+        ("K0sConfigSynced False ConfigRolledBack the former settings are back", "ConfigRolledBack"),
+    ] {
+        assert_eq!(with(other), [reason, "WaitingForPreTerminateHook"]);
+    }
 }

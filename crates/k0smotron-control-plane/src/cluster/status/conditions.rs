@@ -298,6 +298,8 @@ fn up_to_date(situation: &Situation<'_>) -> Condition {
         return Condition::new(up_to_date::TYPE, false, up_to_date::ROLLOUT_STALLED, message);
     }
     if let Some(health::Halt::Regression(message)) = situation.halt() {
+        let message =
+            message + "; do that soon, because an old pod that is evicted returns with the new template";
         return Condition::new(up_to_date::TYPE, false, up_to_date::ROLLOUT_STALLED, message);
     }
     if let Some(Restart::OutsideWindow(opening)) =
