@@ -184,7 +184,8 @@ impl State {
         self.others.blames_endpoint &= subject.is_cut_off;
         // k0s restarts konnectivity whenever the number of replicas changes.
         if is_new || subject.replicas.len() != self.subject.replicas.len() {
-            self.changed = now;
+            // A round may have begun since the reconcile did, and its answers must count as older.
+            self.changed = clock::now();
         }
         self.subject = subject;
         is_new
@@ -233,4 +234,31 @@ fn address(host: &str, port: u16) -> String {
 
 fn lock<T>(what: &Mutex<T>) -> MutexGuard<'_, T> {
     what.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+#[test]
+fn h_107_a_check_from_the_time_of_a_reconcile_is_repeated_for_what_that_has_changed() {
+    let subject = |config: &str| {
+        Arc::new(Subject {
+            cluster: Key::new("ns", "one"),
+            way: Way::AsWritten,
+            replicas: Vec::new(),
+            components: Vec::new(),
+            config: config.to_owned(),
+            has_konnectivity: true,
+            expects_nodes: false,
+            endpoint: None,
+            is_cut_off: false,
+            pods: None,
+            is_proven: false,
+        })
+    };
+    let [reconcile, round] = [2, 1].map(|ago| clock::now() - SignedDuration::from_secs(ago));
+    let (history, others) = Default::default();
+    let mut state = State { subject: subject(""), history, others, changed: reconcile };
+    let mut check = Lapse::default();
+    check.counts(true, round, state.changed);
+    assert!(!check.is_due(clock::now(), state.changed, SELDOM));
+    assert!(state.follow(subject("new"), reconcile));
+    assert!(check.is_due(clock::now(), state.changed, SELDOM));
 }

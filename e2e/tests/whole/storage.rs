@@ -116,6 +116,7 @@ impl Storages {
             }
             for sample in pair {
                 hosted_ready(run, sample.name, 1, sample.members).await?;
+                run.until_true(CLUSTER, sample.name, "ControlPlaneComponentsHealthy").await?;
             }
         }
         run.log("control planes on sqlite, PostgreSQL and etcd are Available");

@@ -127,7 +127,8 @@ impl Checker {
         findings: &mut Findings,
     ) {
         let has_nodes = self.nodes.node.is_some() || self.konnectivity.failing_since.is_some();
-        let interval = if has_nodes || subject.expects_nodes { SELDOM } else { RARELY };
+        let is_idle = !has_nodes && !subject.expects_nodes && findings.konnectivity.is_some();
+        let interval = if is_idle { RARELY } else { SELDOM };
         if !subject.has_konnectivity {
             (self.konnectivity, findings.konnectivity) = (Lapse::default(), None);
         } else if self.konnectivity.is_due(now, changed, interval) {
