@@ -173,6 +173,7 @@ async fn a_developer_uses_a_cluster(run: &TestRun, plug_in: &PlugIn<'_>) -> Resu
         anyhow::Ok(())
     };
     tokio::time::timeout(TIMEOUT, until_it_shows("Cluster")).await??;
+    let _mistake = run.provokes("mine", &["InvalidDeleteAfter"]);
     run.annotate(CLUSTER, "mine", DELETE_AFTER, "soon").await?;
     tokio::time::timeout(TIMEOUT, until_it_shows("soon"))
         .await
