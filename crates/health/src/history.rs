@@ -148,6 +148,9 @@ impl History {
         let exits = self.exits.get(&component);
         let is_calm = exits.is_none_or(|(_, last)| now.duration_since(*last) >= STEADY);
         let repeats = exits.is_some_and(|(count, _)| *count >= REPEATED.0) && !is_calm;
+        // That series exists only while no replica can be reached directly, so their answers are not worth a wait.
+        let is_indirect = self.series.contains_key(&(component, ANY_REPLICA.to_owned()));
+        let silence_limit = if is_indirect { SignedDuration::ZERO } else { SILENCE_LIMIT };
         for (_, series) in self.series.iter_mut().filter(|(key, _)| key.0 == component) {
             let is_new = matches!(series.state, State::Starting | State::Unknown);
             let [up, down, silent] = [Some(true), Some(false), None].map(|answer| series.lasts(answer, now));
@@ -157,7 +160,7 @@ impl History {
                 (series.state, series.is_confirmed) = (State::Failing(Failure::Exits), true);
             } else if (up.is_some() && is_new) || (up >= Some(STEADY) && is_calm) {
                 series.state = State::Working;
-            } else if silent >= Some(if is_new { SILENCE_LIMIT } else { DOWN_LIMIT }) {
+            } else if silent >= Some(if is_new { silence_limit } else { DOWN_LIMIT }) {
                 series.state = State::Unknown;
             } else if down.is_some() && is_new {
                 series.state = State::Starting;

@@ -43,7 +43,7 @@ pub struct Subject {
     pub is_cut_off: bool,
     /// The cluster in which the replicas are pods.
     pub pods: Option<Client>,
-    /// The status says that all this works.
+    /// The status says that all this works, and no rollout waits for a verdict.
     pub is_proven: bool,
 }
 

@@ -103,6 +103,14 @@ fn h_106_a_replica_that_does_not_answer_holds_up_nothing() {
 }
 
 #[test]
+fn h_106_replicas_that_answer_only_at_the_clusters_address_hold_up_nothing() {
+    let mut history = History::default();
+    history.follow(at(0), "config", &["old", "new"].map(|it| (it.to_owned(), String::new())), &[Scheduler]);
+    history.record(at(0), &[(ANY_REPLICA.to_owned(), [(Scheduler, true)].into())].into());
+    assert_eq!(history.findings(at(0)).halt(&["old"], &["new"]), None);
+}
+
+#[test]
 fn h_106_a_failure_of_one_new_replica_halts_the_rollout_and_blames_no_setting() {
     let rounds = watch(3, 200, |replica, _| Some(replica != 2));
     let halt = |round: &(i64, Findings)| round.1.halt(&["0", "1"], &["2"]);

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use api::health::{CHECK_ENDPOINT, HealthStatus};
 use api::reasons::k0s_control_plane::{
-    control_plane_components_healthy as healthy, k0s_config_synced, reconciled,
+    control_plane_components_healthy as healthy, k0s_config_synced, reconciled, rolling_out,
 };
 use cluster_api::Reason;
 use cluster_api::conditions::is_true;
@@ -52,7 +52,9 @@ pub fn subject(observed: &Observed) -> Option<Subject> {
             .and_then(|it| Some((it.host.trim_matches(['[', ']']).to_owned(), it.port.try_into().ok()?))),
         is_cut_off: observed.workload.why_not().is_some(),
         pods: None,
-        is_proven: is_proven && is_true(conditions(observed), healthy::TYPE),
+        is_proven: is_proven
+            && is_true(conditions(observed), healthy::TYPE)
+            && !is_true(conditions(observed), rolling_out::TYPE),
     })
 }
 

@@ -43,6 +43,7 @@ impl Reader<'_> {
         let is_wanted = seen.origin.annotations.get(CHECK_ENDPOINT).is_none_or(|value| value != "false");
         let endpoint = seen.status.endpoint.as_ref().filter(|_| is_wanted);
         let host = format!("{service}.{}.svc", seen.origin.namespace);
+        let is_rolling_out = seen.pods.windows(2).any(|pair| pair[0].fact.revision != pair[1].fact.revision);
         Some(Subject {
             cluster: reconcile.key.clone(),
             way: if is_near { Way::Service { host, port } } else { Way::AsWritten },
@@ -56,6 +57,7 @@ impl Reader<'_> {
             is_cut_off: false,
             pods: Some(hosted.context.client().clone()),
             is_proven: is_true(&seen.status.conditions, components_healthy::TYPE)
+                && !is_rolling_out
                 && (!is_dynamic || dynamic_config::with_record(seen, &wanted).is_proven()),
         })
     }
