@@ -375,7 +375,7 @@ reasons! {
             remedy: "",
         }
         POD_REFUSED "PodRefused" {
-            meaning: "etcd is down because Pod Security, a quota or a policy refuses its pods. Their volumes are intact.",
+            meaning: "Pod Security, a quota or a policy refuses the etcd pods, so etcd is down. Its volumes are intact.",
             next: "The StatefulSet tries again, at growing intervals.",
             remedy: "Remove the cause that the message names; for a quota, set spec.storage.etcd.resources.",
         }
