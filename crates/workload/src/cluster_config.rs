@@ -69,8 +69,8 @@ fn verdict(result: kube::Result<()>, config: &Value) -> kube::Result<Result<(), 
 /// of the default interval at which the log is flushed.
 fn reveal_raw_args(config: &mut Value) {
     const FLAG: &str = "log-flush-frequency";
-    for section in ["scheduler", "controllerManager"] {
-        let Some(Value::Object(settings)) = config["spec"].get_mut(section) else { continue };
+    for section in ["/spec/scheduler", "/spec/controllerManager"] {
+        let Some(Value::Object(settings)) = config.pointer_mut(section) else { continue };
         let Some(raw) = settings.get("rawArgs").filter(|raw| raw.get(0).is_some()) else { continue };
         let nanoseconds = u32::from_str_radix(&k0s::digest(raw)[..7], 16).unwrap_or_default();
         if let Value::Object(extra) = settings.entry("extraArgs").or_insert_with(|| json!({})) {
@@ -111,6 +111,9 @@ mod tests {
         assert_eq!(extra_args(json!({"rawArgs": []})), Value::Null);
         let own = json!({"log-flush-frequency": "1s"});
         assert_eq!(extra_args(json!({"rawArgs": ["--v=2"], "extraArgs": own})), own);
+        let mut empty = json!({});
+        reveal_raw_args(&mut empty);
+        assert_eq!(empty, json!({}), "the API server refuses a spec that is null");
     }
 
     #[test]
