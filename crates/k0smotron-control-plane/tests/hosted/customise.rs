@@ -186,7 +186,12 @@ async fn h60_the_policy_for_tenants_refuses_what_reaches_beyond_their_namespace(
     world.until("one", "available", available).await?;
     let before = shape(&world).await?;
 
-    let foreign = world.patch("one", json!({"spec": {"ingress": ingress(".other.invalid")}})).await;
+    let change = json!({"spec": {"ingress": ingress(".other.invalid")}});
+    // The API server may load the file's second policy later than the first.
+    let option = format!("--patch={change}");
+    let probe = ["patch", "clusters.k0smotron.io", "one", "--type=merge", &option, "--dry-run=server"];
+    world.eventually("both policies are in effect", || async { Ok(world.kubectl(&probe).is_err()) }).await?;
+    let foreign = world.patch("one", change).await;
     assert!(format!("{foreign:?}").contains("must end in .shop.invalid"), "{foreign:?}");
 
     let pod = |spec: Value| json!({"podTemplate": {"spec": spec}});
