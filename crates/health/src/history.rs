@@ -151,10 +151,13 @@ impl History {
         // That series exists only while no replica can be reached directly, so their answers are not worth a wait.
         let is_indirect = self.series.contains_key(&(component, ANY_REPLICA.to_owned()));
         let silence_limit = if is_indirect { SignedDuration::ZERO } else { SILENCE_LIMIT };
-        for (_, series) in self.series.iter_mut().filter(|(key, _)| key.0 == component) {
+        // k0s starts both components together, so one that runs shows that the replica's start is over.
+        let steady = self.series.iter().filter(|(_, series)| series.lasts(Some(true), now) >= Some(STEADY));
+        let started: Vec<_> = steady.map(|((_, name), _)| name.clone()).collect();
+        for ((_, name), series) in self.series.iter_mut().filter(|(key, _)| key.0 == component) {
             let is_new = matches!(series.state, State::Starting | State::Unknown);
             let [up, down, silent] = [Some(true), Some(false), None].map(|answer| series.lasts(answer, now));
-            if down >= Some(if is_new { START_LIMIT } else { DOWN_LIMIT }) {
+            if down >= Some(if is_new && !started.contains(name) { START_LIMIT } else { DOWN_LIMIT }) {
                 (series.state, series.is_confirmed) = (State::Failing(Failure::Down), true);
             } else if repeats && series.has_exited {
                 (series.state, series.is_confirmed) = (State::Failing(Failure::Exits), true);

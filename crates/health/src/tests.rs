@@ -81,6 +81,20 @@ fn h_105_a_new_replica_does_not_delay_the_verdict_on_an_old_one() {
 }
 
 #[test]
+fn h_105_a_new_replica_gets_its_extra_time_only_until_the_other_component_runs() {
+    for (other_starts, verdict) in [(0, 40), (20, 52), (100, 60)] {
+        let mut history = History::default();
+        history.follow(at(0), "config", &[("new".to_owned(), String::new())], &Component::ALL);
+        let found = (0..100).step_by(4).find(|second| {
+            let answer = [(Scheduler, false), (ControllerManager, *second >= other_starts)].into();
+            history.record(at(*second), &[("new".to_owned(), answer)].into());
+            history.findings(at(*second)).state(Scheduler, "new") == State::Failing(Failure::Down)
+        });
+        assert_eq!(found, Some(verdict));
+    }
+}
+
+#[test]
 fn h_105_a_repaired_component_recovers() {
     let rounds = watch(1, 300, |_, second| Some(second > 100));
     let (_, last) = rounds.last().unwrap();
