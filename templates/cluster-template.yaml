@@ -62,8 +62,8 @@ spec:
   template:
     spec:
       pool: "${POOL_NAME:=default}"
-      # The Machine of a lost host goes, so that it holds up no rollout. The host stays out of the pool until you mark it
-      # as clean.
+      # The Machine of a lost host goes, so that it holds up no rollout. When the host comes back, the manager
+      # wipes it and returns it to the pool. To rescue its data first, see "Cleanup" in docs/remote-machines.md.
       cleanUpPolicy: BestEffort
 ---
 apiVersion: controlplane.cluster.x-k8s.io/v1beta2

@@ -444,8 +444,8 @@ spec:
   template:
     spec:
       pool: default
-      # The Machine of a lost host goes, so that it holds up no rollout. The host stays out of the pool until you mark it
-      # as clean.
+      # The Machine of a lost host goes, so that it holds up no rollout. When the host comes back, the manager
+      # wipes it and returns it to the pool. To rescue its data first, see "Cleanup" in docs/remote-machines.md.
       cleanUpPolicy: BestEffort
 ---
 apiVersion: infrastructure.cluster.x-k8s.io/v1beta2

@@ -73,7 +73,7 @@ enum Command {
     Backup(backup::Options),
     /// Replaces the data of a cluster with that of a Snapshot
     Restore(restore::Options),
-    /// Writes objects, events and logs to an archive, without passwords
+    /// Writes objects, events and logs to an archive, and removes the secrets that it recognises
     SupportBundle(support::Options),
     /// Converts manifests from v1beta1 to v1beta2
     Convert(convert::Options),

@@ -317,9 +317,10 @@ reasons! {
         }
         HOST_NOT_CLEANED "HostNotCleaned" {
             meaning: "The RemoteMachine is deleted, but its host was not cleaned; the message tells why.",
-            next: "The controller does not try again.",
-            remedy: "Clean the host before you use it again, for example with `sh \
-                     /var/lib/k0smotron/clean-up.sh` as root.",
+            next: "If its PooledRemoteMachine has the annotation k0smotron.io/pending-clean-up, the controller wipes the \
+                   host as soon as it answers. It leaves other hosts alone.",
+            remedy: "To rescue data from a pooled host, remove that annotation first. Clean other hosts before you use \
+                     them again, for example with `sh /var/lib/k0smotron/clean-up.sh` as root.",
         }
     }
 }
