@@ -112,16 +112,18 @@ impl Manager {
         self.quiet(SETTLED).await
     }
 
-    /// Waits until it has used no CPU for five seconds, which is longer than the timers that matter here, and returns its
+    /// Waits until the manager has only checked these clusters for five seconds, longer than the timers that matter, and returns its
     /// resources. The metrics are not read for this, because they cost more with each cluster.
-    pub async fn at_rest(&self) -> Result<Usage> {
+    pub async fn at_rest(&self, clusters: u16) -> Result<Usage> {
         /// Two ticks of the clock: watches are started again in that time.
         const NEXT_TO_NOTHING: f64 = 0.025;
+        /// Twice the target for one cluster's health checks in that time.
+        const CHECKS: f64 = 0.0002;
         let (mut before, start) = (self.usage()?, Instant::now());
         while start.elapsed() < SETTLE_TIMEOUT {
             tokio::time::sleep(Duration::from_secs(5)).await;
             let now = self.usage()?;
-            if now.cpu - before.cpu < NEXT_TO_NOTHING {
+            if now.cpu - before.cpu < NEXT_TO_NOTHING + CHECKS * f64::from(clusters) {
                 return Ok(now);
             }
             before = now;

@@ -169,7 +169,7 @@ async fn with_manager(plan: &Plan) -> Result<(Outcome, Option<Recording>, Durati
 
     let mut manager = Manager::start(&start)?;
     manager.synced().await?;
-    let empty = manager.at_rest().await?;
+    let empty = manager.at_rest(0).await?;
     let warm_up = Duration::from_secs_f64(manager.age());
 
     let mut quiet = None;
@@ -209,7 +209,7 @@ async fn with_manager(plan: &Plan) -> Result<(Outcome, Option<Recording>, Durati
     if wanted(Phase::Restart) {
         let next = Start { program: plan.next.clone(), ..start };
         let measured;
-        (manager, measured) = restarted(meter, manager, &next, empty, &probe).await?;
+        (manager, measured) = restarted(meter, manager, &next, empty, &probe, count).await?;
         restart = Some(measured);
     }
     if wanted(Phase::Delete) {
@@ -243,6 +243,7 @@ async fn restarted(
     next: &Start,
     empty: Usage,
     probe: &Population,
+    clusters: u16,
 ) -> Result<(Manager, Restart)> {
     let before = Snapshot::take(&meter.environment.admin).await?;
     // What a start costs without clusters is left out.
@@ -251,7 +252,7 @@ async fn restarted(
     let ended = manager.stop();
     let manager = Manager::start(next)?;
     let synced = manager.synced().await?;
-    manager.at_rest().await?;
+    manager.at_rest(clusters).await?;
     let cost = meter.since(mark, &manager).await?;
     before.ensure_unchanged(&meter.environment.admin).await?;
 
@@ -260,7 +261,7 @@ async fn restarted(
     let manager = Manager::start(next)?;
     let probe = probe.until_noticed().await?;
     manager.synced().await?;
-    manager.at_rest().await?;
+    manager.at_rest(clusters).await?;
     Ok((manager, Restart { ended, synced, cost, probe }))
 }
 
