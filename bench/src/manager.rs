@@ -112,8 +112,8 @@ impl Manager {
         self.quiet(SETTLED).await
     }
 
-    /// Waits until the manager has only checked these clusters for five seconds, longer than the timers that matter, and returns its
-    /// resources. The metrics are not read for this, because they cost more with each cluster.
+    /// Waits until the manager has done nothing but health checks for five seconds, which is longer than the timers that matter,
+    /// and returns its resources. The metrics are not read for this, because they cost more with each cluster.
     pub async fn at_rest(&self, clusters: u16) -> Result<Usage> {
         /// Two ticks of the clock: watches are started again in that time.
         const NEXT_TO_NOTHING: f64 = 0.025;

@@ -152,7 +152,7 @@ impl Monitors {
             }
             loop {
                 tokio::select! {
-                    () = clock::sleep(pause) => {}
+                    () = clock::sleep(to_whole_second(pause, clock::now())) => {}
                     () = shared.changed.notified() => {}
                 }
                 let has_changed;
@@ -226,6 +226,13 @@ impl Lapse {
         (self.asked, self.failing_since) = (Some(now), self.failing_since.or(Some(now)).filter(|_| !works));
         !self.is_open(changed)
     }
+}
+
+/// Lets a long pause end at a whole second. Clusters that are checked together share the processor's wake-up and caches.
+fn to_whole_second(pause: Duration, now: Timestamp) -> Duration {
+    let Ok(end) = now.checked_add(pause) else { return pause };
+    let rest = Duration::from_nanos(1_000_000_000 - u64::from(end.subsec_nanosecond().unsigned_abs()));
+    if pause > Lapse::RETRY.unsigned_abs() { pause + rest } else { pause }
 }
 
 fn address(host: &str, port: u16) -> String {
