@@ -111,6 +111,7 @@ impl Monitors {
         subject.components.retain(|_| checks.components);
         subject.has_konnectivity &= checks.components;
         subject.endpoint.take_if(|_| !checks.endpoints);
+        subject.replicas.shrink_to_fit();
         let subject = Arc::new(subject);
         let monitor =
             lock(&self.all).entry(who.clone()).or_insert_with(|| self.start(who, &subject, now)).0.clone();
@@ -162,7 +163,9 @@ impl Monitors {
                 }
             }
         };
-        (monitor, tokio::spawn(self.context.stop().clone().run_until_cancelled_owned(check)).abort_handle())
+        // Without the box, the task would hold two copies of the future.
+        let task = tokio::spawn(self.context.stop().clone().run_until_cancelled_owned(Box::pin(check)));
+        (monitor, task.abort_handle())
     }
 }
 

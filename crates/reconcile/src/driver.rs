@@ -64,7 +64,8 @@ pub(crate) struct Driver<C: Controller> {
     pub(crate) primary: Cache<C::Kind>,
     pub(crate) resource: ApiResource,
     queue: Arc<Queue>,
-    memory: Mutex<HashMap<Key, Memory>>,
+    /// Boxed, because up to half of a table's slots are empty.
+    memory: Mutex<HashMap<Key, Box<Memory>>>,
 }
 
 /// What is remembered of an object between two reconciles. If it is lost, an event may be repeated or missing, no more.

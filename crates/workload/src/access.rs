@@ -41,7 +41,9 @@ pub struct Access {
 
 impl Access {
     pub(crate) async fn new(digest: String, kubeconfig: &[u8], fence: &Fence) -> Self {
-        Self { digest, config: kubeconfig::config(kubeconfig).await.ok().map(Box::new), fence: fence.clone() }
+        // A clone has no spare capacity.
+        let config = kubeconfig::config(kubeconfig).await.as_ref().ok().cloned().map(Box::new);
+        Self { digest, config, fence: fence.clone() }
     }
 
     /// A new client, whose connection ends with it.
@@ -52,15 +54,15 @@ impl Access {
     /// Who answers a TLS handshake at an address that a tenant has chosen. Nothing else is sent. `None` if the address would
     /// lead to this process's own host or to a metadata service, so that it is not dialled.
     pub async fn handshake(&self, host: &str, port: u16) -> Option<Handshake> {
-        let block = |der| {
-            format!("-----BEGIN CERTIFICATE-----\n{}\n-----END CERTIFICATE-----\n", STANDARD.encode(der))
-        };
-        let ca: String = self.config.as_ref()?.root_cert.as_ref()?.iter().map(block).collect();
+        let ca = self.config.as_ref()?.root_cert.as_ref()?;
         let result = if proxy::is_proxied(host, port) {
             if is_local_name(host) {
                 return None;
             }
-            handshake(host, port, ca.as_bytes()).await
+            let block = |der| {
+                format!("-----BEGIN CERTIFICATE-----\n{}\n-----END CERTIFICATE-----\n", STANDARD.encode(der))
+            };
+            handshake(host, port, ca.iter().map(block).collect::<String>().as_bytes()).await
         } else {
             let Ok(Ok(found)) = tokio::time::timeout(PATIENCE, lookup_host((host, port))).await else {
                 return Some(Handshake::Unreachable);
@@ -70,7 +72,7 @@ impl Access {
             if addresses.is_empty() {
                 return None;
             }
-            handshake::over(first_to_accept(addresses), host, ca.as_bytes()).await
+            handshake::over(first_to_accept(addresses), host, ca).await
         };
         Some(result.unwrap_or(Handshake::Unreachable))
     }

@@ -38,14 +38,15 @@ pub enum Handshake {
 /// Shakes hands with `host`, and sends nothing else. The names in the certificate do not count, because pods get a new
 /// host name only after it has been tried. `ca` is in PEM.
 pub async fn handshake(host: &str, port: u16, ca: &[u8]) -> anyhow::Result<Handshake> {
-    over(Box::pin(crate::proxy::dial(host, port, ca)), host, ca).await
+    let roots: Vec<_> = CertificateDer::pem_slice_iter(ca).flatten().map(|it| it.to_vec()).collect();
+    over(Box::pin(crate::proxy::dial(host, port, ca)), host, &roots).await
 }
 
-/// The same over this connection.
+/// The same over this connection, with the CA's certificates in DER.
 pub(crate) async fn over(
     connect: impl Future<Output = anyhow::Result<Box<dyn crate::proxy::Stream>>>,
     host: &str,
-    ca: &[u8],
+    ca: &[Vec<u8>],
 ) -> anyhow::Result<Handshake> {
     let provider = Arc::new(crypto::aws_lc_rs::default_provider());
     let algorithms = provider.signature_verification_algorithms;
@@ -66,7 +67,7 @@ pub(crate) async fn over(
         return Ok(Handshake::Broken);
     };
     let mut roots = RootCertStore::empty();
-    roots.add_parsable_certificates(CertificateDer::pem_slice_iter(ca).flatten());
+    roots.add_parsable_certificates(ca.iter().map(|der| CertificateDer::from(&der[..])));
     let signed = ParsedCertificate::try_from(leaf).and_then(|leaf| {
         let now = UnixTime::now();
         verify_server_cert_signed_by_trust_anchor(&leaf, &roots, intermediates, now, algorithms.all)

@@ -35,7 +35,8 @@ pub(super) struct Management {
     pub references: References,
     pub rewrites: encryption::Rewrites,
     pub monitors: health::Monitors,
-    pub memory: Mutex<HashMap<Key, Memory>>,
+    /// Boxed, because up to half of a table's slots are empty.
+    pub memory: Mutex<HashMap<Key, Box<Memory>>>,
 }
 
 /// What is remembered of a cluster between reconciles. A manager that has restarted does without it, and sends a few
