@@ -3,6 +3,7 @@
 #![allow(clippy::needless_pass_by_value)] // literal values are handed over
 
 mod args;
+mod custom_user_data;
 mod formats;
 mod pools;
 mod taints;
@@ -452,24 +453,6 @@ fn c29_a_failing_command_of_the_user_stops_the_bootstrap_over_ssh_unless_the_spe
 }
 
 #[test]
-fn c13_custom_user_data_is_merged_with_the_generated_data() {
-    let spec = json!({
-        "provisioner": {"customUserDataRef": {"secretRef": {"name": "s", "key": "k"}}},
-        "files": [{"path": "/etc/one", "content": "1"}, {"path": "/etc/two", "content": ""}],
-    });
-    let (setup, _) = commands(&spec, true);
-    let text = cloud_config(&setup).unwrap();
-    let text = text.expose_str().unwrap();
-    assert!(text.starts_with("## template: jinja\n#cloud-config\n"), "{text}");
-    let read: Value = serde_saphyr::from_str(text).unwrap();
-    assert_eq!(read["packages"], json!(["c"]));
-    assert_eq!(read["runcmd"], json!(["/bin/sh /etc/k0s/k0smotron-bootstrap.sh"]));
-    let paths: Vec<_> =
-        read["write_files"].as_array().unwrap().iter().map(|file| file["path"].clone()).collect();
-    assert_eq!(paths, ["/etc/k0s.token", "/etc/one", "/etc/two", "/etc/k0s/k0smotron-bootstrap.sh"]);
-}
-
-#[test]
 fn the_json_form_for_remote_machines_is_read_back() {
     let (setup, _) = commands(&json!({"preK0sCommands": ["a"]}), true);
     assert_eq!(from_json(to_json(&setup).expose()).unwrap(), setup);
@@ -485,16 +468,6 @@ fn the_user_data_of_a_worker() {
     let (setup, _) = commands(&spec, false);
     let text = cloud_config(&setup).unwrap();
     insta::assert_snapshot!(text.expose_str().unwrap());
-}
-
-#[test]
-fn c93_user_data_that_cannot_be_read_gets_a_warning_and_holds_nothing_up() {
-    let observed = with(json!({"userDataFlaw": "line 5 is not valid YAML"}));
-    assert_eq!(decide(&observed), Step::MakeData);
-    let events = plan(&observed).events;
-    assert!(
-        events.iter().any(|it| it.warning && it.reason == "UserDataInvalid" && it.message.contains("line 5"))
-    );
 }
 
 #[test]
