@@ -21,9 +21,6 @@ use crate::progress::Progress;
 use crate::status;
 use crate::writer::{Outdated, Writer};
 
-/// A step usually takes a tenth of this.
-const SLOW: Duration = Duration::from_secs(1);
-
 /// The result of the effects of a plan.
 #[derive(Default)]
 struct Done {
@@ -88,8 +85,7 @@ impl<C: Controller> Driver<C> {
         }
         // A reconcile that has changed something is followed by one that sees the result and writes the status. So
         // there is one write less.
-        let is_slow = C::REPORTS_SLOW_STEPS && plan.disruptive && clock::now() > reconcile.now + SLOW;
-        if !changed || failed || is_slow {
+        if !changed || failed || (C::REPORTS_SLOW_STEPS && plan.disruptive) {
             self.publish_conditions(&object, &plan, &live).await;
             let written = self.write_plan_status(key, entry, &live, &plan, failed, writer).await;
             let without_status = failures.first().map(|(error, _)| error).filter(|_| plan.status.is_none());

@@ -73,8 +73,8 @@ pub trait Controller: Send + Sync + 'static {
     /// Whether the driver reports a pause in the condition `Paused`, and other obstacles in conditions too. It must not
     /// if the status of this kind belongs to another controller.
     const REPORTS_PAUSE: bool = true;
-    /// Whether the status of a plan describes its step. It is then also written after a slow step that has changed
-    /// something, because several such steps in a row would leave users with a message that is long outdated.
+    /// Whether the status of a plan describes its step. It is then also written after each disruptive step, because the
+    /// next status may be slow to come: more steps may follow, or the step may interrupt the observation.
     const REPORTS_SLOW_STEPS: bool = false;
     /// Whether [`Context::running`] counts it. One that may never begin must not, or it would be taken for another.
     const IS_AWAITED: bool = true;

@@ -5,7 +5,6 @@ use std::time::Duration;
 use anyhow::Result;
 use serde_json::json;
 use testbed::ControlPlaneOnly;
-use testbed::faults::{Fault, Rule};
 
 use crate::actor::State::{Asked, Gone, Joining, Left, Voting};
 use crate::objects::{condition, is_deleting};
@@ -21,13 +20,12 @@ async fn no_controller_leaves_at_the_cost_of_the_quorum() -> Result<()> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_step_that_is_slow_is_shown_before_the_next_one_has_ended() -> Result<()> {
+async fn a_step_is_shown_before_the_next_one_has_ended() -> Result<()> {
     let server = api_server().await?;
     let mut world = World::new(&server, "slow", 2, "v1.36.3+k0s").await?;
     world.settles(2).await?;
     world.age().await?;
-    // The event about the step makes it slow, and the next reconcile waits for the caches.
-    world.faults.fail(Rule::every(Fault::Timeout(Duration::from_millis(1100))).resource("events"));
+    // The step is quick, but the next reconcile waits for the caches.
     world.faults.delay_watches(Duration::from_secs(4));
     world.edit(json!({"replicas": 1})).await?;
     world.says("Reconciled", &["deleting Machine", "fewer replicas"]).await.map(drop)

@@ -96,7 +96,7 @@ async fn controllers_join_one_at_a_time(world: &mut World<'_>) -> Result<()> {
     let waiting = format!("waiting for Machine {} to join", world.machine(1));
     world.says("ScalingUp", &["1 of 3", &waiting]).await?;
     world.stays(&[Voting, Joining]).await?;
-    // A slow step may show its own message in between.
+    // A step may show its own message in between.
     let is_in_table =
         |world: &World<'_>, _: &_| world.kubectl("get k0scontrolplane").unwrap().contains(&waiting);
     world.until("the message in the table", is_in_table).await?;
