@@ -6,12 +6,29 @@ use testbed::manual::Page;
 const RUN: &str = "sh run";
 const OTHER_YAML: &str = "yaml not-kubernetes";
 
+/// The headings that the guides to infrastructure providers share.
+const IN_EVERY_CLOUD: &[&str] = &[
+    "Install the providers",
+    "Create a hosted cluster",
+    "Create a cluster on machines",
+    "Get the kubeconfig",
+    "Scale a hosted cluster",
+    "Scale a cluster on machines",
+    "Upgrade a hosted cluster",
+    "Upgrade a cluster on machines",
+    "Correct an image",
+    "Replace a machine",
+    "Delete the cluster",
+];
+
 /// Page, kind of block, and headings.
 const USED: &[(&str, &str, &[&str])] = &[
     ("README.md", RUN, &["Install it in your cluster", "With Cluster API"]),
     ("docs/adoption.md", RUN, &["Import the keys", "Read the report", "Confirm"]),
     ("docs/adoption.md", "yaml", &["Describe the cluster", "Describe each host"]),
     ("docs/audit.md", "yaml", &["Rules"]),
+    ("docs/aws.md", RUN, IN_EVERY_CLOUD),
+    ("docs/aws.md", RUN, &["Add a machine pool", "Upgrade a machine pool"]),
     ("docs/backup-and-move.md", RUN, &["Moving a hosted cluster with its data", "In the target"]),
     ("docs/backup-and-move.md", RUN, &["Saving with Velero", "Restoring with Velero"]),
     ("docs/backup.md", RUN, &["Setup"]),
@@ -33,6 +50,8 @@ const USED: &[(&str, &str, &[&str])] = &[
     ("docs/tutorials/ci-jobs.md", RUN, &["An account for the jobs", "The job", "Workers and your own image"]),
     ("docs/tutorials/ci-jobs.md", OTHER_YAML, &["GitHub Actions", "GitLab CI"]),
     ("docs/tutorials/first-cluster.md", RUN, &["Create a cluster", "Use it", "Look at it", "Delete it"]),
+    ("docs/vsphere.md", RUN, IN_EVERY_CLOUD),
+    ("docs/vsphere.md", RUN, &["Define the zones"]),
 ];
 
 #[test]

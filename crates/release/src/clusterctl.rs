@@ -18,8 +18,11 @@ const NAMES: [&str; 2] = ["k0smotron", "k0sproject-k0smotron"];
 
 /// What clusterctl reads of one provider.
 pub fn of_provider(manager: Manager, bundle: &str) -> Result<Files> {
-    let mut all =
-        if bundle == "infrastructure" { Files::read(&source("templates"))? } else { Files::default() };
+    let mut all = if bundle == "infrastructure" {
+        Files::read(&source("templates"))?.top_level()
+    } else {
+        Files::default()
+    };
     all.add(&components(bundle), manager.bundle(bundle)?);
     all.copy("metadata.yaml", &source("metadata.yaml"))?;
     Ok(all)
@@ -35,6 +38,8 @@ pub fn files(manager: Manager) -> Result<Files> {
         }
         page.extend(files);
     }
+    // These are for the infrastructure of other providers, so they are not among the flavors of ours.
+    page.extend(Files::read(&source("templates/clouds"))?);
     // clusterctl replaces variables in these addresses, and accepts only absolute paths.
     let on_disk =
         |bundle: &str, name: &str| format!("file://${{K0SMOTRON_REPOSITORY}}/{}", folder(bundle, name));

@@ -56,6 +56,13 @@ impl Files {
         Self(self.0.into_iter().map(|(name, content)| (format!("{folder}/{name}"), content)).collect())
     }
 
+    /// Those that are not in a folder.
+    #[must_use]
+    pub fn top_level(mut self) -> Self {
+        self.0.retain(|name, _| !name.contains('/'));
+        self
+    }
+
     /// Writes them into a folder.
     pub fn write(&self, folder: &Path) -> Result<()> {
         for (name, content) in &self.0 {
