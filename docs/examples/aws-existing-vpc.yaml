@@ -42,7 +42,16 @@ kind: K0smotronControlPlane
 metadata:
   name: my-cluster
 spec:
+  replicas: 3
   version: v1.36.3+k0s
+  # For up to 10 Nodes; see docs/sizing.md.
+  resources:
+    requests: {cpu: 100m, memory: 1Gi}
+  storage:
+    etcd:
+      persistence: {size: 8Gi}
+      resources:
+        requests: {cpu: 50m, memory: 128Mi}
   service:
     type: LoadBalancer
     apiPort: 6443

@@ -27,9 +27,8 @@ apiVersion: infrastructure.cluster.x-k8s.io/v1alpha1
 kind: KubevirtCluster
 metadata:
   name: my-cluster
-  annotations:
-    # Otherwise the provider creates a Service for controllers, and publishes it as the endpoint.
-    cluster.x-k8s.io/managed-by: k0smotron
+# The provider creates a Service for controllers, which stays unused: k0smotron overwrites the endpoint. The annotation
+# managed-by avoids that Service, but also turns off the check over SSH that a bootstrap has succeeded.
 spec: {}
 ---
 apiVersion: controlplane.cluster.x-k8s.io/v1beta2
@@ -37,7 +36,16 @@ kind: K0smotronControlPlane
 metadata:
   name: my-cluster
 spec:
+  replicas: 3
   version: v1.36.3+k0s
+  # For up to 10 Nodes; see docs/sizing.md.
+  resources:
+    requests: {cpu: 100m, memory: 1Gi}
+  storage:
+    etcd:
+      persistence: {size: 8Gi}
+      resources:
+        requests: {cpu: 50m, memory: 128Mi}
   service:
     type: LoadBalancer
     apiPort: 6443

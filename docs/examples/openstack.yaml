@@ -1,6 +1,6 @@
 # A class and a cluster with a hosted control plane and workers on OpenStack. The management cluster needs the OpenStack
 # provider, the Secret `cloud-config` with your clouds.yaml, and Services of type LoadBalancer that the workers can
-# reach. Set the external network, the flavor and the image.
+# reach. Set the external network, the DNS server, the flavor and the image.
 #
 # Checked against the CRDs of the OpenStack provider 0.14.7; not run in a cloud.
 apiVersion: cluster.x-k8s.io/v1beta2
@@ -49,6 +49,8 @@ spec:
           name: public
       managedSubnets:
       - cidr: 10.6.0.0/24
+        # Not every cloud gives a subnet a resolver, and hosts need one to download k0s.
+        dnsNameservers: [192.0.2.53]
       managedSecurityGroups:
         allowAllInClusterTraffic: true
 ---
@@ -59,6 +61,14 @@ metadata:
 spec:
   template:
     spec:
+      # For up to 10 Nodes; see docs/sizing.md.
+      resources:
+        requests: {cpu: 100m, memory: 1Gi}
+      storage:
+        etcd:
+          persistence: {size: 8Gi}
+          resources:
+            requests: {cpu: 50m, memory: 128Mi}
       service:
         type: LoadBalancer
         apiPort: 6443
@@ -70,6 +80,9 @@ spec:
           network:
             # The network of the cloud drops packets from addresses of pods, so they are sent through VXLAN.
             provider: calico
+            calico:
+              # Tenant networks often have an MTU of 1450 or 1442, of which VXLAN takes 50.
+              mtu: 1390
 ---
 apiVersion: infrastructure.cluster.x-k8s.io/v1beta1
 kind: OpenStackMachineTemplate
@@ -106,6 +119,8 @@ spec:
     classRef:
       name: k0smotron-openstack
     version: v1.36.3+k0s
+    controlPlane:
+      replicas: 3
     workers:
       machineDeployments:
       - class: worker
