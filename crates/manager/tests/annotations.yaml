@@ -271,6 +271,7 @@ records:
 - k0smotron.io/authority-digests
 - k0smotron.io/bootstrap-inputs
 - k0smotron.io/bootstrap-not-undone
+- k0smotron.io/bootstrap-version
 - k0smotron.io/clean-up
 - k0smotron.io/cluster
 - k0smotron.io/cluster-spec-hash
@@ -286,6 +287,7 @@ records:
 - k0smotron.io/dynamic-part
 - k0smotron.io/endpoint-settings-for
 - k0smotron.io/etcd-upgrade-from
+- k0smotron.io/failed-domains
 - k0smotron.io/failed-template
 - k0smotron.io/finalizer
 - k0smotron.io/former-endpoint
@@ -315,6 +317,7 @@ records:
 - k0smotron.io/marked-to-leave-at
 - k0smotron.io/monitoring-patches
 - k0smotron.io/network
+- k0smotron.io/next-data-secret
 - k0smotron.io/not-clean
 - k0smotron.io/pending-clean-up
 - k0smotron.io/pooled-machine
